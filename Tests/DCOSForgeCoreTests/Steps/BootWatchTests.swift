@@ -12,7 +12,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Boots that have visibly failed, and those that only look so.
+/// These tests check how a run detects a failed boot from a VM's console output.
 @Suite(.limited(.cpu)) struct BootWatchTests {
   private static let agent = Samples.name("lxb003")
   private static let bios =
@@ -48,7 +48,9 @@ import Testing
       bios + "Boot failed: not a bootable disk\r\n\r\nNo bootable device.\r\n", "no bootable device"
     ),
   ])
-  func aFailedBootIsNamedAtOnce(_ console: String, _ cause: String) throws {
+  func upReportsBootFailureFromConsoleWithoutWaitingForTimeout(_ console: String, _ cause: String)
+    throws
+  {
     let bench = Bench(seed: 1, faults: [.neverBoots(Self.agent), .prints(Self.agent, console)])
     let record = try #require(failure(try bench.up(until: .machines)))
     let error = try #require(record.failure)
@@ -65,21 +67,22 @@ import Testing
     bios + "No bootable device.  Retrying in 60 seconds.\r\n",
     bios + "No bootable device.\r\n" + bios,
   ])
-  func aBootThatWentOnIsAwaited(_ console: String) throws {
+  func upKeepsWaitingWhenBootContinuesAfterConsoleError(_ console: String) throws {
     let bench = Bench(
       seed: 2, faults: [.slowBoot(Self.agent, by: .seconds(90)), .prints(Self.agent, console)])
     #expect(try bench.up(until: .machines).status == .success)
   }
 
-  @Test func aVMThatLosesPowerWhileItBootsEndsTheWait() throws {
+  @Test func upStopsWaitingWhenVMPowersOffDuringBoot() throws {
     let faults: FaultPlan = [.neverBoots(Self.agent), .powersOff(Self.agent, at: .seconds(30))]
     let record = try #require(failure(try Bench(seed: 2, faults: faults).up(until: .machines)))
     #expect(record.failure?.code == .machineOff)
     #expect(record.ended - record.started < .seconds(150))
   }
 
-  /// A directly booted kernel has no firmware that prints before it.
-  @Test func onlyTheCurrentBootCounts() throws {
+  /// A directly booted kernel prints no firmware banner that would separate one boot from the next
+  /// in the console log.
+  @Test func startIgnoresConsoleErrorsFromEarlierBoots() throws {
     let bench = try Bench.installed(until: .machines)
     bench.cluster.plant(.neverBoots(Self.agent), .prints(Self.agent, Self.panic))
     for _ in 1...2 {
@@ -97,7 +100,7 @@ import Testing
     ("\u{1B}]0;title\u{07}a\u{1B}P+q6E\u{1B}\\b\u{1B}(Bc\u{00}", "abc"),
     ("a\u{1B}[1;\nb\u{1B}]0;cut\nü\u{1B}", "a\nb\nü"),
   ])
-  func escapeSequencesGoWhole(_ log: String, _ text: String) {
+  func consoleLogStripsEntireEscapeSequences(_ log: String, _ text: String) {
     #expect(ConsoleLog.tail(of: Array(log.utf8), lines: 5) == text)
   }
 }

@@ -9,9 +9,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The advice for nodes that cannot get through their host.
+/// These tests check the advice for nodes whose traffic the hypervisor's firewall may be blocking.
 @Suite(.limited(.cpu)) struct HostFirewallTests {
-  @Test func aRunNamesTheHostsFirewall() throws {
+  @Test func upAdvisesCheckingHostFirewallWhenClockNeverSynchronizes() throws {
     let fault = Fault.clockNeverSyncs(Samples.name("lxcm02"))
     let report = try Bench(seed: 1, faults: [fault]).up(until: .prerequisites)
     let error = try #require(report.records.compactMap(\.failure).first)
@@ -24,7 +24,9 @@ import Testing
     ("Cannot find a valid baseurl for repo: base", .isolated, false),
     ("GPG check FAILED", .nat, false),
   ])
-  func onlyForwardedTrafficNamesIt(_ output: String, _ mode: NetworkSpec.Mode, _ isNamed: Bool) {
+  func adviceMentionsFirewallOnlyForNetworkErrorsOnNATOrBridge(
+    _ output: String, _ mode: NetworkSpec.Mode, _ isNamed: Bool
+  ) {
     let error = ForgeError(.step, "prerequisites not met", observed: output, code: .yumFailed)
     let advice = StepRunner.addingHostFirewall(to: error, of: Samples.spec.nodes[0], mode).advice
     #expect(advice.contains("firewall") == isNamed)

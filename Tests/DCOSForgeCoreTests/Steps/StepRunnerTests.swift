@@ -45,8 +45,8 @@ import Testing
     return step
   }
 
-  /// It must never pass as a step that had nothing to do.
-  @Test func aStepForAnUnknownNodeOrHypervisorIsAnInternalFault() throws {
+  /// Such a step must fail rather than pass as a step that had nothing to do.
+  @Test func stepForUnknownNodeOrHypervisorThrowsInternalError() throws {
     var ids = [StepID(.adopt, Samples.name("lxb001"))]
     for row in StepCatalog.rows where row.extent != .once {
       ids.append(row.extent == .eachHypervisor ? StepID(row.kind, on: "nowhere") : StepID(row.kind))
@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: StepKind.allCases.filter { $0 != .adopt })
-  func theCatalogShowsWhatAStepReadsAndWrites(_ kind: StepKind) throws {
+  func catalogListsInputAndOutputOfEachStep(_ kind: StepKind) throws {
     let step = try Self.runner(on: SimulatedCluster(seed: 1))
       .step(for: step(StepID(kind, Samples.name("lxb001"))))
     let fields = Mirror(reflecting: step).children.map(\.value)
@@ -78,9 +78,9 @@ import Testing
     #expect(outputs.first == kind.row.output)
   }
 
-  @Test func aStepRequiresTheProducerOfItsInput() throws {
+  @Test func everyStepDependsOnStepThatProducesItsInput() throws {
     func requirements(of kind: StepKind) -> Set<StepKind> {
-      // Kinds may form a cycle through different nodes.
+      // Step kinds can depend on each other in a cycle, through steps on different nodes.
       var found = Set<StepKind>()
       var waits = kind.row.requires
       while let wait = waits.popLast() {
@@ -98,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func anInputBeforeItsOutputIsAnInternalFault() throws {
+  @Test func readingInputBeforeOutputIsSetThrowsInternalError() throws {
     let output = StepOutput<Int>(.installerChecksum)
     let input = output.input
     #expect(try #require(throws: ForgeError.self) { try input.get() }.category == .internalFault)

@@ -1,6 +1,6 @@
-/// Code that some files must not have, with the files that may.
+/// This rule forbids certain code patterns in a set of files, apart from listed exceptions.
 struct ForbiddenCode: Sendable {
-  /// A file that may have some of the code, and why.
+  /// An exception allows one file to use some of the forbidden patterns, for a stated reason.
   struct Exception: Sendable {
     let path: String
     let code: [String]
@@ -17,7 +17,7 @@ struct ForbiddenCode: Sendable {
   let covers: @Sendable (SourceFile) -> Bool
   let exceptions: [Exception]
 
-  /// An exception that excuses nothing is a finding, too.
+  /// Returns each use of a forbidden pattern, and each exception that is not needed.
   func findings(in repository: Repository) -> [TidyFinding] {
     var findings: [TidyFinding] = []
     var used: Set<String> = []
@@ -137,7 +137,7 @@ extension ForbiddenCode {
     covers: { $0.isUnder(pureDirectory) },
     exceptions: [])
 
-  /// What a terminal gets is cleaned in one place.
+  /// All output must go through `Console`, so that text for the terminal is sanitized in one place.
   static let output = ForbiddenCode(
     code: [
       "OutputQueue.standard.write", "FileHandle.standardOutput", "FileHandle.standardError",
@@ -150,7 +150,7 @@ extension ForbiddenCode {
         because: "the exit itself")
     ])
 
-  /// What takes something away is checked against the plan in one place.
+  /// Destructive hypervisor calls must go through `LossGate`, which checks them against the plan.
   static let destructive = ForbiddenCode(
     code: [
       ".destroyDomain(", ".shutDownDomain(", ".undefineDomain(", ".revertDomain(",
@@ -162,7 +162,8 @@ extension ForbiddenCode {
         && !$0.path.hasPrefix(core + "Operations/ClusterAccess/LossGate")
     }, exceptions: [])
 
-  /// A crash abandons a run midway, and debug-only code makes the tests miss what is released.
+  /// These patterns are forbidden because a crash abandons a run midway, and because debug-only
+  /// code makes the tested build differ from the released one.
   static let forced = ForbiddenCode(
     code: ["try!", "as!", "fatalError(", "#if DEBUG"],
     covers: { $0.isUnder("Sources") },

@@ -1,6 +1,6 @@
-/// Only one directory imports each C library.
+/// This rule allows only one directory to import each C library.
 ///
-/// A direct call from elsewhere would escape the rules on purity and on the loss gate.
+/// A direct call from elsewhere would bypass the rules for pure code and for the loss gate.
 enum LibraryRule {
   private static let importers = [
     "CLibvirt": "Libvirt", "CSSH2": "SSH", "CYAML": "Configuration", "CKeys": "Keys",

@@ -1,9 +1,11 @@
-/// Links in the pages that lead nowhere.
+/// This rule finds broken links in Markdown files.
 enum LinkRule {
   struct Link {
-    /// The file or folder that it leads to, relative to the top; nil above the top.
+    /// The target's path is relative to the repository root.
+    ///
+    /// It is nil if the link leads outside the repository.
     var path: String?
-    /// What follows `#`; empty without one.
+    /// This is the text after `#`, or empty if the link has no anchor.
     var anchor: String
     var target: String
     var line: Int
@@ -17,16 +19,15 @@ enum LinkRule {
       links(of: page).compactMap { link in
         let exists = link.path.map { $0.isEmpty || repository.paths.contains($0) } ?? false
         let names = link.path.flatMap { anchors[$0] }
-        guard !exists || !link.anchor.isEmpty && names?.contains(link.anchor) == false else {
-          return nil
-        }
+        let isAnchorMissing: Bool = !link.anchor.isEmpty && names?.contains(link.anchor) == false
+        guard !exists || isAnchorMissing else { return nil }
         return TidyFinding(
           path: page.path, line: link.line, message: "\(link.target) leads nowhere")
       }
     }
   }
 
-  /// The lines outside fenced code, counted from 1.
+  /// Returns the lines outside fenced code blocks, with line numbers that start at 1.
   private static func prose(of page: SourceFile) -> [(line: Int, text: Substring)] {
     var isCode = false
     return page.lines.enumerated().compactMap { index, line in
@@ -38,7 +39,7 @@ enum LinkRule {
     }
   }
 
-  /// The links within the repository.
+  /// Returns the page's links, except for URLs and email addresses.
   static func links(of page: SourceFile) -> [Link] {
     prose(of: page).flatMap { line, text in
       text.split(separator: "](", omittingEmptySubsequences: false).dropFirst().compactMap { rest in
@@ -65,7 +66,7 @@ enum LinkRule {
     return parts.joined(separator: "/")
   }
 
-  /// The anchors that GitHub makes of the headings.
+  /// Returns the anchors that GitHub generates for the page's headings.
   static func anchors(of page: SourceFile) -> Set<String> {
     var anchors: Set<String> = []
     for (_, text) in prose(of: page) where text.hasPrefix("#") {

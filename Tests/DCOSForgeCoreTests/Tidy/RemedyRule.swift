@@ -1,4 +1,5 @@
-/// A refusal has a next move, and a move that erases says what.
+/// This rule requires every refusal to suggest a remedy, and every destructive remedy to state what
+/// it erases.
 enum RemedyRule {
   static func findings(_ repository: Repository) -> [TidyFinding] {
     repository.swift(under: "Sources").flatMap { file in
@@ -12,7 +13,8 @@ enum RemedyRule {
     }
   }
 
-  /// The calls without the label whose first argument has a token that needs it.
+  /// Reports each call that lacks the argument `label` although a token of its first argument
+  /// satisfies `needs`.
   private static func calls(
     of code: String, in file: SourceFile, lacking label: String, needs: (Token) -> Bool
   ) -> [TidyFinding] {

@@ -1,4 +1,3 @@
-/// A declaration, found by its keyword.
 struct Declaration {
   enum Keyword: String {
     case `func`, `init`, `deinit`, `subscript`, `var`, `let`, `case`
@@ -12,27 +11,31 @@ struct Declaration {
     }
   }
 
-  /// Where a declaration stands.
+  /// The owner is the scope that directly contains a declaration.
   enum Owner: Equatable { case file, type(Int), code }
 
   var keyword: Keyword
-  /// The keyword itself, when there is no name.
+  /// For a declaration without a name, such as `init`, this is the keyword.
   var name: String
   var line: Int
   var token: Int
   var owner: Owner
-  /// The tokens of the body with its braces; empty without a body.
+  /// These are the token indices of the body, including its braces.
+  ///
+  /// The range is empty if there is no body.
   var body: Range<Int> = 0..<0
 
   var nameToken: Int { keyword == .case ? token : token + 1 }
 
-  /// The words between the keyword and the body, as the types that it conforms to.
+  /// Returns the words between the keyword and the body, which include the protocols that a type
+  /// conforms to.
   func head(in tokens: [Token]) -> Set<String> {
     Set(tokens[token..<max(token, body.lowerBound)].filter { $0.kind == .word }.map(\.text))
   }
 }
 
-/// Finds the declarations in tokens by the shape of the code.
+/// This scanner finds declarations in a list of tokens by pattern matching, without fully parsing
+/// Swift.
 struct DeclarationFinder {
   private static let starters: Set<String> = [
     "func", "var", "let", "init", "deinit", "subscript", "case", "struct", "class", "enum", "actor",
@@ -42,9 +45,13 @@ struct DeclarationFinder {
 
   private let tokens: [Token]
   private var found: [Declaration] = []
-  /// The declaration whose body a brace opens, by the token of the brace.
+  /// This maps the token index of an opening brace to the index of the declaration whose body the
+  /// brace opens.
   private var bodies: [Int: Int] = [:]
-  /// The declarations around a token; nil for a brace that is no body of one.
+  /// This stack has an entry for each open brace.
+  ///
+  /// An entry is the index of the enclosing declaration, or nil if the brace does not open a
+  /// declaration's body.
   private var around: [Int?] = []
 
   static func declarations(in tokens: [Token]) -> [Declaration] {
@@ -106,7 +113,8 @@ struct DeclarationFinder {
         token: index, owner: owner, body: (opener ?? 0)..<(opener ?? 0)))
   }
 
-  /// The brace that opens the body; nil when there is none.
+  /// Returns the token index of the brace that opens the declaration's body, or nil if there is no
+  /// body.
   private func opener(of keyword: Declaration.Keyword, from start: Int) -> Int? {
     guard keyword != .let, keyword != .typealias, keyword != .associatedtype else { return nil }
     var depth = 0
@@ -130,7 +138,7 @@ struct DeclarationFinder {
     return nil
   }
 
-  /// The names after `case` in an enum: `a, b(Int), c = "x"`.
+  /// Records each enum case in a list such as `a, b(Int), c = "x"`.
   private mutating func cases(from start: Int) {
     var index = start
     while index < tokens.count, tokens[index].kind == .word {

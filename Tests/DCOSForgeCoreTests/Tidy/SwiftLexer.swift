@@ -1,24 +1,29 @@
-/// One piece of Swift code; comments are none.
+/// A token is a word, a symbol or a string literal in Swift code.
+///
+/// Comments produce no tokens.
 struct Token: Hashable {
   enum Kind { case word, symbol, string }
 
   var kind: Kind
-  /// A word without backticks, one ASCII symbol, or the text of a string without interpolations.
+  /// The text is a word without backticks, one ASCII symbol, or a string's content without its
+  /// interpolations.
   var text: String
-  /// Counted from 1.
+  /// Line numbers start at 1.
   var line: Int
-  /// Whether white space or a comment stands before it.
+  /// This is true if whitespace or a comment precedes the token.
   var isSpaced = false
 
-  /// Whether it is the token of a pattern, also in the space before it when `spaced`.
+  /// Returns true if the token has the same kind and text as `pattern`.
+  ///
+  /// With `spaced`, the two must also agree on whether whitespace precedes them.
   func matches(_ pattern: Token, spaced: Bool) -> Bool {
     kind == pattern.kind && text == pattern.text && (!spaced || isSpaced == pattern.isSpaced)
   }
 }
 
-/// Splits Swift code into tokens; code in a string's interpolation counts as code.
+/// This lexer splits Swift code into tokens, including the code in string interpolations.
 ///
-/// It does not know regular expression literals, which the project does not use.
+/// It does not recognize regular expression literals.
 struct SwiftLexer {
   private static let symbols = (UInt8.min...127).map { String(Character(Unicode.Scalar($0))) }
 
@@ -26,7 +31,7 @@ struct SwiftLexer {
   private var position = 0
   private var line = 1
   private var tokens: [Token] = []
-  /// Where the latest token ends.
+  /// This is the byte offset at which the most recent token ends.
   private var end = 0
 
   private init(_ text: String) { bytes = Array(text.utf8) }
@@ -37,7 +42,7 @@ struct SwiftLexer {
     return lexer.tokens
   }
 
-  /// Whether the byte belongs to a name or a number.
+  /// Returns true if the byte can be part of an identifier or a number.
   private static func isWord(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -60,7 +65,7 @@ struct SwiftLexer {
     String(decoding: bytes[start..<min(position, bytes.count)], as: UTF8.self)
   }
 
-  /// Reads code to the end, or to the parenthesis that ends an interpolation.
+  /// Reads code up to the end of the input, or up to the parenthesis that closes an interpolation.
   private mutating func code(inInterpolation: Bool) {
     var depth = 0
     while position < bytes.count {
@@ -110,7 +115,8 @@ struct SwiftLexer {
     }
   }
 
-  /// How many hashes stand here before a string; 0 when no string follows them.
+  /// This is the number of `#` characters that open a raw string at the current position, or 0 if
+  /// no raw string starts here.
   private var rawStringHashes: Int {
     var count = 0
     while byte(count) == UInt8(ascii: "#") { count += 1 }

@@ -3,28 +3,28 @@ import Testing
 @Suite struct SwiftLexerTests {
   private func texts(_ code: String) -> [String] { SwiftLexer.tokens(of: code).map(\.text) }
 
-  @Test func commentsAreNoTokens() {
+  @Test func lexerSkipsCommentsButCountsTheirLines() {
     #expect(texts("a // b\n/* c /* d */ e */ f") == ["a", "f"])
     #expect(SwiftLexer.tokens(of: "/*\n\n*/\na").map(\.line) == [4])
   }
 
-  @Test func stringsAreOneToken() {
+  @Test func stringLiteralBecomesOneToken() {
     #expect(texts(#"f("a // \" b")"#) == ["f", "(", #"a // \" b"#, ")"])
     #expect(texts("\"\"\"\n  a \"b\"\n  \"\"\"\nc") == ["\n  a \"b\"\n  ", "c"])
     #expect(texts("#\"a\\(b)\" \"\"# c") == ["a\\(b)\" \"", "c"])
     #expect(SwiftLexer.tokens(of: "\"\"\"\n\n\"\"\"\na").map(\.line) == [1, 4])
   }
 
-  @Test func interpolationsAreCode() {
+  @Test func stringInterpolationIsTokenizedAsCode() {
     #expect(texts(#""a\(b("c\(d)"))e" f"#) == ["ae", "b", "(", "c", "d", ")", "f"])
     #expect(texts(##"#"a\#(b)c\(d)"# e"##) == [#"ac\(d)"#, "b", "e"])
   }
 
-  @Test func namesLoseTheirBackticks() {
+  @Test func lexerStripsBackticksFromIdentifiers() {
     #expect(texts("case `default`, a_1, $0") == ["case", "default", ",", "a_1", ",", "$0"])
   }
 
-  @Test func codeIsFoundWithItsSpaces() {
+  @Test func patternSearchRespectsWhitespaceAndIgnoresCommentsAndStrings() {
     let file = SourceFile(
       path: "A.swift", text: "try !a\ntry! b\nTask { }\nTask{ }\n// try!\n\"try!\"")
     #expect(file.matches(of: "try!").map { file.tokens[$0].line } == [2])
@@ -32,7 +32,7 @@ import Testing
     #expect(file.matches(of: ".init").isEmpty)
   }
 
-  @Test func declarationsAreFoundWithTheirBodies() {
+  @Test func finderReportsEachDeclarationWithItsBodyAndOwner() {
     let code = """
       struct A: Codable {
         static let table = [1, 2]

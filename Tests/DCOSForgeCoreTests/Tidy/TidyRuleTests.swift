@@ -1,6 +1,8 @@
 import Testing
 
-/// A small repository with a violation, what the rule says of it, and one without.
+/// A sample tests one rule.
+///
+/// The rule must report `found` for the `planted` files, and nothing for the `clean` files.
 struct TidySample: Sendable, CustomTestStringConvertible {
   let rule: String
   let planted: [String: String]
@@ -10,25 +12,25 @@ struct TidySample: Sendable, CustomTestStringConvertible {
   var testDescription: String { rule }
 }
 
-/// Each rule finds the violation that is planted for it, and nothing in a clean sample.
 @Suite struct TidyRuleTests {
-  /// What the rule finds in the files of the sample.
   private func findings(_ rule: String, _ texts: [String: String]) throws -> [String] {
     let rule = try #require(TidyRule.all.first { $0.name == rule })
     return rule.findings(Repository(texts)).filter { texts[$0.path] != nil }.map(\.description)
   }
 
-  @Test(arguments: TidySample.all) func aRuleFindsItsViolation(_ sample: TidySample) throws {
+  @Test(arguments: TidySample.all) func eachRuleReportsSampleViolationsAndAcceptsCleanFiles(
+    _ sample: TidySample
+  ) throws {
     #expect(try findings(sample.rule, sample.planted).sorted() == sample.found.sorted())
     #expect(try findings(sample.rule, sample.clean).isEmpty)
   }
 
-  @Test func everyRuleHasASample() {
+  @Test func everyRuleHasSampleWithViolation() {
     #expect(Set(TidyRule.all.map(\.name)) == Set(TidySample.all.map(\.rule)))
     #expect(TidySample.all.allSatisfy { !$0.found.isEmpty })
   }
 
-  @Test func anExceptionThatExcusesNothingIsFound() {
+  @Test func forbiddenCodeRuleReportsUnneededException() {
     let rule = ForbiddenCode(
       code: ["usleep", "Date()"], covers: { _ in true },
       exceptions: [.init("A.swift", "usleep", "Date()", because: "reason")])
@@ -37,7 +39,7 @@ struct TidySample: Sendable, CustomTestStringConvertible {
         == ["A.swift:1: no Date() to excuse: reason"])
   }
 
-  @Test func anExceptionForWhatIsUsedIsFound() {
+  @Test func unusedRuleReportsExceptionForDeclarationThatIsUsed() {
     let repository = Repository([
       "Sources/A.swift": "func suspend() {}\nlet validate = 1\nsuspend()\n_ = validate",
       "Tests/A.swift": "suspend()",

@@ -1,15 +1,16 @@
 import Testing
 
-/// The rules of the house that the compiler does not hold, read from the sources themselves.
+/// These tests check the repository against the source code conventions that the compiler does not
+/// enforce.
 @Suite struct TidyTests {
   @Test(arguments: TidyRule.all)
-  func theRepositoryKeeps(_ rule: TidyRule) throws {
+  func repositoryHasNoViolationsOfRule(_ rule: TidyRule) throws {
     let findings = rule.findings(try Repository.here.get())
     guard !findings.isEmpty else { return }
     Issue.record("\(findings.map(\.description).joined(separator: "\n"))")
   }
 
-  @Test func theFilesAreFound() throws {
+  @Test func repositoryScanFindsSourcesTestsAndDocs() throws {
     let repository = try Repository.here.get()
     #expect(repository.swift(under: "Sources").count > 200)
     #expect(repository.swift(under: "Tests").contains { $0.path.hasSuffix("TidyTests.swift") })
@@ -17,8 +18,9 @@ import Testing
     #expect(repository.files.contains { $0.path == "docs/architecture.md" })
   }
 
-  /// A directory that is moved or renamed would otherwise lose its guard unnoticed.
-  @Test func purityRuleCoversThePlanner() throws {
+  /// Without this test, moving or renaming the directory would silently exempt its files from the
+  /// rule.
+  @Test func purityRuleCoversPlanningDirectory() throws {
     let files = try Repository.here.get().swift(under: ForbiddenCode.pureDirectory)
     #expect(files.contains { $0.directory == "Planning" })
   }

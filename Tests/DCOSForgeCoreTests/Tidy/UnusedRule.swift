@@ -1,8 +1,9 @@
-/// Declarations that the code of `Sources` does not use.
+/// This rule finds declarations in `Sources` that no code in `Sources` uses.
 ///
-/// Names alone are compared, so that what it finds is unused, but not all that is unused is found.
+/// It compares only names, so everything that it reports is unused, but it can miss unused
+/// declarations.
 enum UnusedRule {
-  /// Names that only somebody else's code uses, and who.
+  /// This maps each name that only the compiler or a library uses to a description of that user.
   static let usedElsewhere = [
     "callAsFunction": "the compiler",
     "intValue": "Codable", "checkIsolated": "the concurrency runtime",
@@ -15,7 +16,7 @@ enum UnusedRule {
 
   private static let obsolete = "ArgumentParser, which accepts a released option"
 
-  /// Names that only tests use, and for what they stand in `Sources`.
+  /// This maps each name that only tests use to the reason why it is declared in `Sources`.
   static let usedByTests = [
     "loseDisks": "tests take a simulated node's disks away",
     "reinstallHypervisor": "tests take libvirt's definitions away",
@@ -42,7 +43,7 @@ enum UnusedRule {
     return found.sorted { $0.description < $1.description }
   }
 
-  /// The declarations that `Sources` do not use, by name.
+  /// Returns the findings for declarations that are unused in `Sources`, keyed by name.
   private static func unusedInSources(_ repository: Repository) -> [String: [TidyFinding]] {
     let files = repository.swift(under: "Sources")
     var found: [String: [TidyFinding]] = [:]
@@ -58,7 +59,9 @@ enum UnusedRule {
     return found.filter { !used.contains($0.key) }
   }
 
-  /// The names that the files use outside what they declare by that name.
+  /// Returns the subset of `names` that the files use.
+  ///
+  /// A use inside a declaration of the same name does not count.
   private static func used(_ names: some Collection<String>, in files: [SourceFile]) -> Set<String>
   {
     let names = Set(names)
@@ -77,8 +80,8 @@ enum UnusedRule {
     return used
   }
 
-  /// A label is no use, and neither is `self.name = name`: a property that is only written is
-  /// unused.
+  /// Returns false for an argument label and for both sides of `self.name = name`, so that a
+  /// property that is only written counts as unused.
   private static func isUse(_ place: Int, in tokens: [Token]) -> Bool {
     func text(_ distance: Int) -> String {
       tokens.indices.contains(place + distance) ? tokens[place + distance].text : ""
@@ -106,7 +109,8 @@ enum UnusedRule {
     }
   }
 
-  /// What makes the cases of an enum from text or numbers, or lists them all.
+  /// An enum with one of these raw types or protocols can produce its cases without any code naming
+  /// them.
   private static let casesFromElsewhere: Set<String> = [
     "String", "Int", "Int32", "UInt8", "UInt32", "CodingKey", "CaseIterable",
   ]

@@ -9,10 +9,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// What `init` writes, in a run without a network.
+/// These tests check the files that `init` writes, without network access.
 @Suite(.limited(.io)) struct ConfigurationCommandTests {
-  /// What is left to say is what only a person can bring.
-  @Test(.needs(.isolatedState, .curl)) func initLeavesAFolderThatWorks() async throws {
+  /// After `init`, `plan` may complain only about what the user must supply: a hypervisor, the
+  /// image and the installer.
+  @Test(.needs(.isolatedState, .curl))
+  func initWritesValidFilesAndPlanReportsOnlyMissingHypervisorAndDownloads() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
       let program = tool.directory.appending(path: "genconf/ip-detect").path(percentEncoded: false)

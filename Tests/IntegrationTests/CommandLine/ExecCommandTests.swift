@@ -10,9 +10,9 @@ import Testing
 @testable import ForgeTestSandboxes
 
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {
-  /// `exec` of the executable over a real sshd.
+  /// These tests run `dcosforge exec` against a real sshd.
   @Suite struct ExecCommandTests {
-    /// A cluster whose master is the server.
+    /// Returns a cluster file whose only master is the test's SSH server.
     private func file(_ network: NetworkNamespace, _ server: SSHServer) -> String {
       let net = network.address.description.split(separator: ".").dropLast().joined(separator: ".")
       return """
@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test(.needs(.virtualNetwork))
-    func bytesOfANodeBecomeTextOnATerminalOnly() async throws {
+    func execSanitizesNodeOutputOnTerminalButNotWhenRedirected() async throws {
       let network = try await NetworkNamespace()
       let server = try await SSHServer(
         prefix: network.prefix, address: network.address.description, port: 22_023)

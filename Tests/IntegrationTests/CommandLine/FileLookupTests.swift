@@ -8,18 +8,16 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// Which files the commands read, in a run without a network.
+/// These tests check which files the commands read, without network access.
 @Suite(.limited(.io)) struct FileLookupTests {
-  @Test(.needs(.namespaces)) func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws
-  {
+  @Test(.needs(.namespaces)) func execWithoutClusterFileSaysItUsesBuiltInCluster() async throws {
     try await Executable.inDirectory { tool in
       let result = try await tool.runAlone("exec", "--state-dir", "state", "--all", "--", "true")
       #expect(result.standardError.contains("using the built-in cluster dcos_gsi"))
     }
   }
 
-  @Test(.needs(.namespaces, .xorriso)) func aPoolPathOfAnotherPoolIsRefusedBeforehand() async throws
-  {
+  @Test(.needs(.namespaces, .xorriso)) func planRefusesPoolPathThatAnotherPoolUses() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try tool.writeArtifacts()

@@ -9,16 +9,21 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The executable among nodes of which one is hostile: that one costs its own line, the others are
-/// shown, and memory stays within a limit whatever comes.
+/// These tests run the executable against a cluster in which one node sends malformed or excessive
+/// output.
 ///
-/// `DCOSFORGE_TEST_LARGE` tries every answer with every command.
+/// Only that node's result may be affected, and memory use must stay within a limit. With
+/// `DCOSFORGE_TEST_LARGE`, the tests try every kind of response.
 @Suite(.limited(.io), .needs(.root, .namespaces, .ip, .sshd, .python))
 struct HostileNodeCommandTests {
-  /// The limit of the executable's memory, in KiB; 30 MiB of it are its libraries.
+  /// The executable may use this much memory, in KiB.
+  ///
+  /// Its libraries account for 30 MiB.
   private static let memoryLimit = 100 << 10
 
-  /// Silence would cost `logs` its whole timeout; `HostileJournalTests` has it on a virtual clock.
+  /// A silent node is excluded because `logs` would wait for its whole timeout.
+  ///
+  /// `HostileJournalTests` covers that case with a virtual clock.
   private static let journals = HostileAnswer.allCases.filter { $0 != .silence }
 
   private static let file = """
@@ -28,9 +33,11 @@ struct HostileNodeCommandTests {
 
     """
 
-  /// Begins sshd for two of the seven nodes, then runs the rest of its arguments.
+  /// This script starts sshd for two of the seven nodes, then runs dcosforge with the remaining
+  /// arguments.
   ///
-  /// With `SHLVL` set, bash reads no `.bashrc`, which can block for longer than a command may take.
+  /// Setting `SHLVL` keeps bash from reading `.bashrc`, which can block for longer than a command's
+  /// timeout.
   private static let script = """
     exe=$1 hostile=$2 address=$3 measure=$4
     shift 4
@@ -56,7 +63,8 @@ struct HostileNodeCommandTests {
     exec python3 -c "$measure" "$exe" "$@"
     """
 
-  /// Writes the peak of a program's memory, in KiB, and ends with its exit status.
+  /// This Python script runs a program, writes its peak memory use in KiB to `peak`, and exits with
+  /// the program's status.
   private static let measure = """
     import resource, subprocess, sys
     status = subprocess.call(sys.argv[1:])
@@ -65,7 +73,7 @@ struct HostileNodeCommandTests {
     sys.exit(status)
     """
 
-  /// What the other node says: as the output of a command, and as a journal.
+  /// The healthy node prints this response, which is valid both as command output and as a journal.
   private static let well = """
     echo '{"record":"journal","now":1704067200}'
     echo '{"__CURSOR":"a","__REALTIME_TIMESTAMP":"1704067200123457","MESSAGE":"all is well"}'
@@ -99,7 +107,7 @@ struct HostileNodeCommandTests {
     return done
   }
 
-  @Test func execKeepsTheFirstMiBOfEachNode() async throws {
+  @Test func execKeepsOnlyFirstMiBOfEachNodesOutput() async throws {
     let words = ["exec", "--node", "lxb00[1-2]", "-o", "json", "--timeout", "30m"]
     let run = try await run(words + ["--", "x"], "head -c 67108864 /dev/zero; mark 0")
     #expect(run.result.succeeded, "\(run.result.standardError)")
@@ -109,7 +117,7 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? journals : [.endless])
-  func logsShowsTheOthers(_ answer: HostileAnswer) async throws {
+  func logsShowsHealthyNodeAndReportsHostileNode(_ answer: HostileAnswer) async throws {
     let run = try await run(["logs", "lxb00[1-2]"], answer.script)
     #expect(run.result.standardOutput.contains("all is well"), "\(run.result.standardError)")
     #expect(run.result.standardError.contains("lxb001"), "\(run.result.standardError)")
@@ -119,7 +127,7 @@ struct HostileNodeCommandTests {
   @Test(
     arguments: ["echo '100000 644'; yes"]
       + (TestSize.isLarge ? ["echo '0 644'; yes", "yes '100 x'"] : []))
-  func copyLeavesNothing(_ answer: String) async throws {
+  func cpLeavesNoFileWhenNodeSendsMoreThanAnnouncedSize(_ answer: String) async throws {
     let run = try await run(["cp", "lxb001:/x", "here"], answer)
     #expect(run.result.status == .exited(6), "\(run.result)")
     #expect(run.result.standardError.contains("lxb001"), "\(run.result.standardError)")
@@ -127,21 +135,21 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.manyRecords])
-  func statusCountsItUnknown(_ answer: HostileAnswer) async throws {
+  func statusStillReportsWhenNodeSendsHostileResponse(_ answer: HostileAnswer) async throws {
     let run = try await run(["status", "-o", "json"], answer.script)
     #expect(run.result.standardOutput.contains("lxb001"), "\(run.result)")
     #expect([.exited(11), .exited(12)].contains(run.result.status), "\(run.result.status)")
   }
 
-  /// What a slow node had printed when its time was up counts.
-  @Test func statusKnowsASlowNodeAsFarAsItAnswered() async throws {
+  @Test func statusUsesChecksThatSlowNodeCompletedBeforeTimeout() async throws {
     let records =
       NodeReport.line(
         HealthReport.installation, InstallationRecord(state: "installed", roles: "slave"))
       + NodeReport.line(
         HealthReport.Question.disk.rawValue,
         HealthReport.OutcomeRecord(text: "/ 1000 800 1000 900 xfs\n"))
-    // Here no machine is there, so that the text shows nothing but that.
+    // The test uses JSON because this cluster has no VMs, and the text output would report only
+    // that.
     let run = try await run(
       ["status", "-o", "json"], "cat <<'END'\n\(records)END\nexec sleep 600")
     #expect(
@@ -150,14 +158,14 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? journals : [.manyRecords])
-  func theArchiveIsMade(_ answer: HostileAnswer) async throws {
+  func logsBundleIsCreatedDespiteHostileNode(_ answer: HostileAnswer) async throws {
     let run = try await run(["logs", "--bundle", "e.tar.gz"], answer.script)
     #expect(run.result.succeeded, "\(run.result.standardError)")
     #expect(run.files.contains("e.tar.gz"))
   }
 
-  /// The values of a long text take many times its length.
-  @Test func aListingOfMillionsIsRefused() async throws {
+  /// Decoding such a listing would need many times as much memory as its text.
+  @Test func nodesCommandRejectsOversizedListingFromMaster() async throws {
     let answer = """
       for name in summary hosts master; do
         printf '{"record":"%s","status":0,"http":200,"url":"u","error":"","text":"' $name

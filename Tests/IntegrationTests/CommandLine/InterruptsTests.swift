@@ -11,9 +11,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// What the operator ends.
 @Suite(.limited(.io)) struct InterruptsTests {
-  /// A copy to a node that never answers; the last one is started as by `nohup`.
+  /// This script starts `cp` to a node that never responds, and sends it each signal.
+  ///
+  /// The last `cp` ignores SIGHUP, as it would under `nohup`.
   private static let line = """
     ip link add dcf0 type veth peer name dcf1
     ip address add 10.1.1.1/24 dev dcf0
@@ -39,7 +40,9 @@ import Testing
     kill -TERM $pid; wait $pid; echo $?
     """
 
-  @Test(.needs(.virtualNetwork)) func signalsEndWhatRuns() async throws {
+  @Test(.needs(.virtualNetwork)) func signalsInterruptCommandWithExitCode130UnlessIgnored()
+    async throws
+  {
     try await Executable.inDirectory { tool in
       try tool.write("x", to: "file")
       let run = try await LocalProgram.run(

@@ -8,12 +8,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// `logs` and its archive, in a run without a network.
+/// These tests run `logs` and create evidence archives without network access.
 @Suite(.limited(.io)) struct LogsCommandTests {
   @Test(.needs(.isolatedState))
-  func nodesThatCannotBeReadAreReported() async throws {
+  func logsReportsUnreachableNodesAndExitsWith5() async throws {
     try await Executable.withUnreachableCluster { tool in
-      // This makes the keys.
+      // Running `destroy` creates the cluster's keys as a side effect.
       _ = try await tool.run(
         "destroy", "--state-dir", "s", "-c", "-",
         input: "{version: 1, cluster: north, hypervisor: {uri: 'test:///default'}}")
@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test(.needs(.isolatedState))
-  func anArchiveIsMadeWhateverAnswers() async throws {
+  func bundleIsCreatedAndRedactedEvenIfNothingIsReachable() async throws {
     try await Executable.withUnreachableCluster { tool in
       try tool.write(
         SampleFiles.unreachableCluster + "# password: hunter2\n# http://h/i?sig=hunter3\n",
@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(.needs(.namespaces))
-  func aTemporaryFolderThatIsNoneIsReported() async throws {
+  func bundleFailsCleanlyWhenTMPDIRIsNotADirectory() async throws {
     try await Executable.withUnreachableCluster { tool in
       let words = ["/usr/bin/env", "TMPDIR=\(tool.directory.path)/dcosforge.yaml", Executable.path]
       let result = try await LocalProgram.run(
@@ -59,9 +59,8 @@ import Testing
     }
   }
 
-  /// A run that fails on the cluster's side leaves evidence, and ends with its own exit code.
   @Test(.needs(.isolatedState))
-  func aFailedRunLeavesEvidence() async throws {
+  func upSavesEvidenceAfterHypervisorErrorButNotAfterInputError() async throws {
     try await Executable.withUnreachableCluster { tool in
       try FileManager.default.createDirectory(
         at: tool.directory.appending(path: "g"), withIntermediateDirectories: true)

@@ -6,9 +6,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// The pages that `packaging/man` writes match the commands.
+/// These tests check the man pages that `packaging/man` generates.
 @Suite(.limited(.io)) struct CommandPageTests {
-  @Test(.needs(.python)) func everyCommandHasAManPageWithItsOptions() async throws {
+  @Test(.needs(.python)) func everyCommandHasManPageThatListsItsOptions() async throws {
     let commands = try await HelpDump.commands()
     try await Executable.inDirectory { tool in
       let directory = tool.directory.path(percentEncoded: false)

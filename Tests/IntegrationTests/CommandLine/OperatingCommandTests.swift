@@ -6,9 +6,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// The commands that operate a cluster, in a run without a network.
+/// These tests run the commands that operate a cluster, without network access.
 @Suite(.limited(.io)) struct OperatingCommandTests {
-  @Test(.needs(.namespaces)) func whatOnlyReadsMakesNoStateDirectory() async throws {
+  @Test(.needs(.namespaces)) func readOnlyCommandsDoNotCreateStateDirectory() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let status = try await tool.runAlone("status", "--node-timeout", "1s", "--state-dir", "state")
@@ -23,7 +23,9 @@ import Testing
     }
   }
 
-  @Test(.needs(.namespaces)) func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
+  @Test(.needs(.namespaces)) func clusterFileWarningsAreShownByPlanAndDoctorButNotBySSH()
+    async throws
+  {
     try await Executable.inDirectory { tool in
       try tool.write(
         "version: 1\nsizes: {default: {vcpus: 1}}\nssh: {user: default}\n", to: "dcosforge.yaml")
@@ -37,7 +39,7 @@ import Testing
     }
   }
 
-  @Test(.needs(.namespaces)) func repairOnlyWarnsOfMissingFiles() async throws {
+  @Test(.needs(.namespaces)) func repairWarnsButSucceedsWhenImageIsMissing() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let result = try await tool.runAlone("repair", "--state-dir", "state")
@@ -46,7 +48,7 @@ import Testing
   }
 
   @Test(.needs(.root, .namespaces))
-  func aFullStateDirectoryDoesNotBlockFreeingSpace() async throws {
+  func destroyAndDisksDeleteWorkWhenStateFileSystemIsFull() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let script = """

@@ -11,11 +11,14 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The executable where `/proc` is missing.
+/// These tests run the executable without `/proc` mounted.
 @Suite(.limited(.io)) struct OutputTests {
-  @Test(.needs(.root, .namespaces)) func withoutArgumentsOfTheProcessNothingRuns() async throws {
+  @Test(.needs(.root, .namespaces)) func executableFailsWithAdviceWhenProcIsNotMounted()
+    async throws
+  {
     try await Executable.inDirectory { program in
-      // A worker thread that starts before the check crashes about one run in twenty.
+      // The test repeats because a worker thread that started before the `/proc` check would crash
+      // only about one run in twenty.
       for _ in 0..<40 {
         let result = try await program.runWithoutProc("status")
         try #require(result.status == .exited(1))

@@ -10,7 +10,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Commands with an empty state directory, on libvirt's test driver with a running cluster.
+/// These tests run commands with an empty state directory against a cluster that is running on
+/// libvirt's test driver.
 @Suite(.limited(.io), .needs(.isolatedState)) struct OwnershipCommandTests {
   private func run(_ line: String, subnet: String) async throws -> (text: String, exit: String) {
     let blueprint = Blueprint(Samples.wanted())
@@ -46,7 +47,7 @@ import Testing
     "destroy --yes", "wipe --all --force --yes", "up --yes", "stop --force --yes",
     "repair --auto --yes", "snapshot restore one --yes", "adopt", "console lxb001", "plan",
   ])
-  func anotherClusterIsRefused(_ line: String) async throws {
+  func commandsRefuseDifferentClusterWithSameName(_ line: String) async throws {
     let (text, exit) = try await run(line, subnet: "10.2.0")
     #expect(exit == "8" && text.contains("choose another name"), "\(text)")
   }
@@ -58,7 +59,7 @@ import Testing
     ("snapshot create one --yes", 8),
     ("snapshot restore one --yes", 8), ("snapshot delete one --yes", 8),
   ])
-  func aDryRunPrintsAPlanAndWritesNothing(_ line: String, _ status: Int) async throws {
+  func dryRunPrintsPlanAndWritesNoState(_ line: String, _ status: Int) async throws {
     let (text, exit) = try await run(
       "\(line) --dry-run -o json || status=$?; test ! -e state", subnet: "10.1.1")
     #expect(exit == "\(status)" && text.contains(#""refusals" : ["#), "\(text)")
@@ -71,7 +72,9 @@ import Testing
     ("wait --timeout 1s", 7), ("ssh --config", 0),
     ("destroy --yes", 0),
   ])
-  func missingKeysAreNamedAndNoneIsMade(_ line: String, _ status: Int) async throws {
+  func commandsReportMissingSSHKeysWithoutGeneratingNewOnes(_ line: String, _ status: Int)
+    async throws
+  {
     let (text, exit) = try await run(line, subnet: "10.1.1")
     #expect(exit == "\(status)" && text.contains("does not have the cluster's SSH keys"), "\(text)")
   }

@@ -8,10 +8,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// `plan` on a valid configuration, in a run without a network.
+/// These tests run `plan` on a valid configuration without network access.
 @Suite(.limited(.io)) struct ValidateCommandTests {
-  /// What it needs is not known and not counted; the exit code says so.
-  @Test(.needs(.namespaces)) func planNamesTheNodesThatDidNotAnswer() async throws {
+  /// The plan cannot include the steps that an unreachable node needs, so the exit code must show
+  /// that the plan is incomplete.
+  @Test(.needs(.namespaces)) func planListsUnreachableNodesAndExitsWith5() async throws {
     try await Executable.withGenconf(SampleFiles.shortConfig) { tool in
       try tool.writeArtifacts()
       let key = HostKey.line(of: try KeyPair.generate(comment: "").publicKey)

@@ -13,7 +13,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The scripts that read a master, against answers past their limit.
+/// These tests give the scripts that query a master responses that exceed the size limit.
 @Suite(.limited(.io), .needs(.sandbox)) struct ReadScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test(.enabled(if: TestSize.isLarge, "64 MB of input: make test-long"))
-  func definitionsPastTheLimitCostOnlyTheirKind() async throws {
+  func exceedingSizeLimitWithJobsStillExportsApps() async throws {
     let result = try await sandbox.readWorkloads(
       apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
       jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))

@@ -7,11 +7,11 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// The time grows as the text does, whatever it says: it may come from anybody.
+/// Redaction must take linear time on any input, because logs can contain untrusted text.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"), arguments: RedactionShapes.all.indices)
-  func theTimeGrowsAsTheText(_ index: Int) throws {
+  func redactionTimeIsLinearForWorstCaseInput(_ index: Int) throws {
     let shape = RedactionShapes.all[index]
     let key = try KeyPair.generate(comment: "c").privateKeyFile
     let times = Self.times(Redaction(privateKeys: [key])) { bytes in
@@ -20,9 +20,10 @@ import Testing
     #expect(times.eightfold <= Self.limit * times.once, "\(shape.name): \(times)")
   }
 
-  /// Each line is the end of a key of another program, whose beginning never came.
+  /// Each line comes from a different process and ends a private key whose BEGIN line never
+  /// appeared.
   @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"))
-  func theTimeGrowsAsTheNumberOfPrograms() {
+  func redactionTimeIsLinearInNumberOfLoggingProcesses() {
     let times = Self.times(Redaction()) { bytes in
       (0..<(bytes / 80)).map {
         "2024-01-01T00:00:00+0000 lxzk01 app[\($0)]: -----END PRIVATE KEY-----\n"
@@ -31,7 +32,7 @@ import Testing
     #expect(times.eightfold <= Self.limit * times.once, "\(times)")
   }
 
-  /// What a node's journal says in an hour of work and of failure, with a secret now and then.
+  /// These lines are typical of a node's journal, and one of them contains a secret.
   private static let journal = """
     2024-05-01T12:30:00+0000 lxzk01 mesos-master[2114]: I0501 12:30:00.123456  2131 http.cpp:1115] \
     HTTP GET for /master/state from 10.1.1.49:41234 with User-Agent='Go-http-client/1.1'
@@ -49,8 +50,8 @@ import Testing
 
     """
 
-  /// A large archive does not keep its operator waiting.
-  @Test(.enabled(if: TestSize.isLarge, "slow: make test-long")) func aHundredMebibytesTakeSeconds()
+  @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"))
+  func redacting100MiBOfJournalTakesUnderFiveSeconds()
     throws
   {
     let key = try KeyPair.generate(comment: "c").privateKeyFile
@@ -60,12 +61,13 @@ import Testing
     #expect(seconds < 5)
   }
 
-  /// What eight times the text may take: at most 2.5 times as much for each doubling.
+  /// Eight times as much text may take this many times as long, which is 2.5 per doubling.
   ///
-  /// Larger texts leave the processor's caches. Time that grew with the square would be 64.
+  /// The margin allows for larger texts not fitting in the CPU caches. Quadratic growth would give
+  /// a factor of 64.
   private static let limit = 2.5 * 2.5 * 2.5
 
-  /// The least seconds that a text takes, and one of eight times its length.
+  /// Returns the best CPU times, in seconds, for redacting 64 KiB of text and eight times as much.
   private static func times(
     _ redaction: Redaction, _ text: (_ bytes: Int) -> String
   ) -> (once: Double, eightfold: Double) {
@@ -73,7 +75,8 @@ import Testing
     let once = text(size)
     let eightfold = text(8 * size)
     var best = (once: Double.infinity, eightfold: Double.infinity)
-    // Other programs take the processor's caches: when that shows, it is measured more often.
+    // Other programs compete for the CPU caches, so the measurement is repeated while it exceeds
+    // the limit.
     for round in 0..<12 where round < 2 || best.eightfold > limit * best.once {
       best.once = min(best.once, processorSeconds { _ = redaction.text(once) })
       best.eightfold = min(best.eightfold, processorSeconds { _ = redaction.text(eightfold) })

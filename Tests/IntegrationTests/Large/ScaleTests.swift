@@ -12,20 +12,20 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The time for a plan grows with its nodes, not with their square.
+/// Planning time must grow linearly with the number of nodes.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
-  /// The CPU seconds of the fastest of three runs.
+  /// Returns the CPU time, in seconds, of the fastest of three runs.
   private func seconds(of work: () -> Int) -> Double {
     var best = Double.infinity
     for _ in 0..<3 { best = min(best, processorSeconds { _ = work() }) }
     return best
   }
 
-  /// Ten times as many nodes cost ten times as much, with a margin for noise.
+  /// Ten times as many nodes may take up to twenty times as long, which leaves a margin for noise.
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"),
     arguments: [(false, 1), (true, 1), (false, 50)])
-  func aPlanCostsTheSameForEachNode(isThere: Bool, hosts: Int) {
+  func planningTimeIsLinearInNumberOfNodes(isThere: Bool, hosts: Int) {
     let few = seconds(of: planningWork(500, isThere: isThere, on: hosts))
     let many = seconds(of: planningWork(5000, isThere: isThere, on: hosts))
     print("a plan of 500 nodes on \(hosts) hosts: \(few) s, of 5000: \(many) s")

@@ -19,16 +19,14 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Reading the health of a large cluster, on the simulation.
+/// These tests read the health of a large simulated cluster.
 @Suite(.limited(.cpu)) struct StatusTests {
-  /// Reads, evaluates and prints the health of thousands of nodes.
-  ///
-  /// Machines only: what a node without DC/OS says is as much, and making them is quicker. Runs
-  /// when `DCOSFORGE_TEST_LARGE` is set.
+  /// The test creates only the VMs, because that is faster and a node without DC/OS returns as much
+  /// data.
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"),
     arguments: [1000, 5000])
-  func thousandsOfNodesAreReadAndShown(count: Int) throws {
+  func statusOfThousandsOfNodesTakesUnderTenSeconds(count: Int) throws {
     var spec = Samples.spec
     spec.network.cidr = Samples.must(IPv4Network("10.1.0.0/16"))
     for index in 1...(count - spec.nodes.count) {
@@ -57,7 +55,7 @@ import Testing
     #expect(took < .seconds(10))
   }
 
-  /// The most memory that this process has held, in KiB.
+  /// Returns the peak resident memory of this process, in KiB.
   private static func peakMemory() -> Int {
     let status = (try? String(contentsOfFile: "/proc/self/status", encoding: .utf8)) ?? ""
     let line = status.split(separator: "\n").first { $0.hasPrefix("VmHWM:") }

@@ -35,7 +35,7 @@ import Testing
     return try NodeReport(result, of: "", on: "").record(AttributeRecord.kind, of: "", on: "")
   }
 
-  @Test func theAgentShutsDownAndLosesOnlyItsID() async throws {
+  @Test func replacingAttributesShutsDownAgentAndRemovesOnlyItsID() async throws {
     let domain = "etc/systemd/system/dcos-mesos-slave.service.d/fault-domain.conf"
     try node.write(domain, #"{"region":{"name":"a"},"zone":{"name":"a"}}"#)
     try node.write("data/meta/resources/resources.info", "volumes")
@@ -53,21 +53,21 @@ import Testing
     #expect(node.read("data/meta/resources/resources.info") == "volumes")
   }
 
-  @Test func noValueChangesBeforeTheIDIsGoneFromTheDisk() async throws {
+  @Test func attributesStayUnchangedIfRemovalOfAgentIDCannotBeSynced() async throws {
     try node.program("usr/local/sbin/sync", "exit 1")
     #expect(try await !run(.replace, "rack:r2"))
     #expect(node.read(latest) == nil && node.read(file) == old)
     #expect(try node.takeCalls() == ["stop", "start"])
   }
 
-  @Test func anAdditionKeepsTheIDAndGoesIntoTheFileThatCounts() async throws {
+  @Test func addingAttributeKeepsAgentIDAndEditsEffectiveEnvironmentFile() async throws {
     try node.write("etc/mesosphere/mesos/agent.env", "MESOS_ATTRIBUTES=x:1\n")
     #expect(try await run(.extend, "x:1;y:$(reboot)"))
     #expect(try await record().configured == "x:1;y:$(reboot)")
     #expect(node.read(latest) == "S0" && node.read(file) == old)
   }
 
-  @Test func aPublicAgentHasItsOwnEnvironmentFile() async throws {
+  @Test func publicAgentAttributesAreWrittenToItsOwnEnvironmentFile() async throws {
     let own = "etc/mesosphere/mesos/agent-public.env"
     try node.write("etc/mesosphere/roles/slave_public", "")
     try node.write("etc/mesosphere/mesos/agent.env", old)
@@ -79,7 +79,7 @@ import Testing
     #expect(node.read("public/meta/slaves/latest") == nil && node.read(latest) == "S0")
   }
 
-  @Test func noExecutorStartsTheAgentThroughItsSocket() async throws {
+  @Test func replacingAttributesStopsSocketUnitTogetherWithAgent() async throws {
     try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
     try node.program("usr/local/sbin/systemctl", "[ $1 = show ] || echo $* >>/var/stub/calls")
     #expect(try await run(.extend, "rack:r1;x:1"))
@@ -89,7 +89,7 @@ import Testing
     #expect(try node.takeCalls() == ["stop \(units)", "start --no-block \(units)"])
   }
 
-  @Test func aChangeIsPendingUntilItEnds() async throws {
+  @Test func attributeChangeIsReportedAsPendingBetweenBeginAndEnd() async throws {
     var expected = AttributeRecord()
     expected.configured = "rack:r1"
     expected.pending = "rack"
@@ -101,7 +101,7 @@ import Testing
     #expect(try await record() == expected)
   }
 
-  @Test func aValueThatCannotBeReadIsNotRewritten() async throws {
+  @Test func scriptFailsWithoutStoppingAgentIfCurrentValueIsUnparsable() async throws {
     try node.write(file, "MESOS_ATTRIBUTES=a:b;\\\nc:d\n")
     #expect(try await !run(.replace, "rack:r2"))
     #expect(try node.takeCalls().isEmpty)

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The script that lets a key log in, run for real on a throw-away root folder.
+/// These tests run the script that adds a key to `authorized_keys` in a temporary root directory.
 @Suite(.limited(.io), .needs(.sandbox)) struct AuthorizeScriptTests {
   private static let key = Samples.publicLine(7)
   private static let file = "root/.ssh/authorized_keys"
@@ -44,7 +44,7 @@ import Testing
     )
   }
 
-  @Test func aKeyIsAddedOnceBehindTheOthers() async throws {
+  @Test func keyIsAppendedOnceAfterExistingKeys() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "# theirs\nssh-rsa AAAA other\n")
     #expect(try await authorize(sandbox) == "added")
@@ -52,42 +52,41 @@ import Testing
     #expect(sandbox.read(Self.file) == text)
     #expect(try mode(sandbox, Self.file).mode == 0o600)
     #expect(try await authorize(sandbox) == "present")
-    // The comment says nothing about a key.
+    // A key with a different comment is still the same key.
     let again = Self.key.replacingOccurrences(of: " sample", with: " other words")
     #expect(try await authorize(sandbox, again) == "present")
     #expect(sandbox.read(Self.file) == text)
   }
 
-  @Test func aMachineIsInOneCluster() async throws {
+  @Test func machineThatBelongsToAnotherClusterIsReportedAsClaimed() async throws {
     let sandbox = try sandbox()
     let claim = "one metal1 10.1.1.49"
     #expect(try await authorize(sandbox, claim: claim) == "added")
     #expect(sandbox.read("var/lib/dcosforge/claim") == claim + "\n")
     #expect(try await authorize(sandbox, claim: claim) == "present")
     #expect(try await authorize(sandbox, claim: "two metal1 10.1.1.49") == "claimed")
-    // DC/OS without a claim is somebody's.
+    // A machine that has DC/OS but no claim file belongs to some other cluster.
     let other = try self.sandbox()
     try other.makeDirectory("opt/mesosphere/active/dcos-config")
     #expect(try await authorize(other, claim: claim) == "claimed")
     #expect(other.read(Self.file) == nil)
   }
 
-  @Test func aLastLineThatIsNotEndedStaysALineOfItsOwn() async throws {
+  @Test func keyStartsNewLineWhenFileLacksFinalNewline() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "ssh-rsa AAAA other")
     #expect(try await authorize(sandbox) == "added")
     #expect(sandbox.read(Self.file) == "ssh-rsa AAAA other\n\(Self.key)\n")
   }
 
-  /// A comment, or a line with restrictions, is not the key itself.
-  @Test func aKeyThatStandsThereOtherwiseIsAdded() async throws {
+  @Test func keyIsAddedIfPresentOnlyCommentedOutOrWithRestrictions() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "#\(Self.key)\ncommand=\"false\" \(Self.key)\n")
     #expect(try await authorize(sandbox) == "added")
     #expect(sandbox.read(Self.file)?.hasSuffix("\n\(Self.key)\n") == true)
   }
 
-  @Test func whereNothingIsEverythingIsMade() async throws {
+  @Test func missingSSHDirectoryAndFileAreCreatedWithPrivateModes() async throws {
     let sandbox = try sandbox()
     #expect(try await authorize(sandbox) == "added")
     #expect(sandbox.read(Self.file) == Self.key + "\n")
@@ -95,8 +94,8 @@ import Testing
     #expect(try mode(sandbox, Self.file).mode == 0o600)
   }
 
-  /// sshd's StrictModes: folder and file belong to the account.
-  @Test(.needs(.root)) func whatIsMadeBelongsToTheAccount() async throws {
+  /// sshd's `StrictModes` checks the owner of the directory and of the file.
+  @Test(.needs(.root)) func createdDirectoryAndFileAreOwnedByTargetAccount() async throws {
     let sandbox = try sandbox()
     #expect(try await authorize(sandbox, account: "forge") == "added")
     for path in ["home/forge/.ssh", "home/forge/.ssh/authorized_keys"] {
@@ -105,7 +104,7 @@ import Testing
     #expect(sandbox.read(Self.file) == nil)
   }
 
-  @Test func anAccountThatIsNotThereIsReported() async throws {
+  @Test func scriptFailsForUnknownAccount() async throws {
     let sandbox = try sandbox()
     let error = try await #require(throws: ForgeError.self) {
       _ = try await authorize(sandbox, account: "nobody-here")
@@ -113,8 +112,7 @@ import Testing
     #expect(error.observed.contains("user nobody-here does not exist"))
   }
 
-  /// Until the rename the old file stands; what a killed run left half-written is written again.
-  @Test func aFileThatCannotBeReplacedStays() async throws {
+  @Test func failedRenameKeepsOldFileAndRetryOverwritesPartialTemporaryFile() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "ssh-rsa AAAA other\n")
     try sandbox.write(Self.file + ".dcosforge", "ssh-ed255")
@@ -127,8 +125,8 @@ import Testing
     #expect(sandbox.read(Self.file + ".dcosforge") == nil)
   }
 
-  /// Where SELinux rules, sshd may read only what is labelled for it.
-  @Test func labelsArePutRight() async throws {
+  /// Under SELinux, sshd can read only files that have the correct label.
+  @Test func scriptRestoresSELinuxLabelsOfKeyFiles() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/restorecon", "echo \"restorecon $*\" >>/var/stub/calls\n")
     #expect(try await authorize(sandbox) == "added")

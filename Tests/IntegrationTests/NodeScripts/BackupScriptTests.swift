@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The script of `backup`, and the verification of its archive.
+/// These tests cover the node script of `backup` and the verification of its archive.
 @Suite(.limited(.io), .needs(.sandbox)) struct BackupScriptTests {
   private let box: BackupSandbox
   private var node: NodeSandbox { box.node }
@@ -19,7 +19,7 @@ import Testing
   init() async throws { box = try await BackupSandbox() }
 
   @Test(.needs(.openssl), arguments: [[], ["openssl"]])
-  func aBackupReadsBackAndTouchesNoService(tools: [String]) async throws {
+  func backupProducesValidArchiveWithoutTouchingServices(tools: [String]) async throws {
     try node.link(tools)
     try node.write(#"etc/mesosphere/a\b *c"#, "escaped by sha256sum")
     try node.write("etc/mesosphere/SHA256SUMS", "not the archive's own list")
@@ -37,7 +37,7 @@ import Testing
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))
   }
 
-  @Test func onlyTheScriptsOwnLeftoversAreRemoved() async throws {
+  @Test func cleanupRemovesOnlyFilesThatBackupScriptCreated() async throws {
     for name in ["backup/a", "backup-scratch.Ab3dE9/a", "backup.before/a", "backup.tar.xz"] {
       try node.write("var/lib/dcosforge/\(name)", "data")
     }
@@ -52,11 +52,13 @@ import Testing
       "truncate -s 999 $s/snapshot.200000012; : >$l/log.200000020",
       "log.100000013 log.200000001 log.200000014 snapshot.10000001a"
     ),
-    // The first election may be followed by a second before anything is written.
+    // A second leader election may follow the first before anything is written.
     ("rm $s/snapshot.* $l/log.1*", "log.200000001 log.200000014"),
     ("rm $s/snapshot.*", "log.100000001 log.100000013 log.200000001 log.200000014"),
   ])
-  func onlyTheFilesThatZooKeeperLoadsAreTaken(change: String, files: String) async throws {
+  func backupContainsOnlySnapshotAndLogsThatZooKeeperWouldLoad(change: String, files: String)
+    async throws
+  {
     try await box.shell(change)
     let path = try await box.archive()
     #expect(try await BackupArchive.read(path).unverified.isEmpty)
@@ -65,8 +67,8 @@ import Testing
     #expect(names.joined(separator: " ") == files)
   }
 
-  /// The copy has zeros where a write overtook it, and data again behind them.
-  @Test func aLogThatGrowsDuringItsCopyLoads() async throws {
+  /// If a write overtakes the copy, the copied log has a run of zeros followed by more data.
+  @Test func backupIsValidWhenTransactionLogGrowsDuringCopy() async throws {
     try node.program(
       "usr/local/sbin/dd",
       """
@@ -80,7 +82,9 @@ import Testing
     ("df", "printf 'head\\nfs 9 9 1024 9%% /\\n'", "256 MiB needed, 1 MiB free"),
     ("dd", #"head -c 100 >"${1#of=}"; echo Input/output error >&2; exit 1"#, "Input/output error"),
   ])
-  func aFailedCopyLeavesNoArchive(program: String, text: String, cause: String) async throws {
+  func backupLeavesNoArchiveAfterFullDiskOrIOError(program: String, text: String, cause: String)
+    async throws
+  {
     try node.program("usr/local/sbin/\(program)", text)
     let result = try await box.backUp()
     let error = #expect(throws: ForgeError.self) { try BackupReport(result, on: box.master.name) }
@@ -88,7 +92,7 @@ import Testing
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))
   }
 
-  @Test func aSkippedEtcdIsLeftOut() async throws {
+  @Test func backupOmitsEtcdWhenItsUnitConditionIsFalse() async throws {
     try node.write("var/stub/down", "10.1.1.49:2379")
     await #expect(throws: ForgeError.self) { try await box.archive() }
     try box.skipEtcd()
@@ -96,7 +100,7 @@ import Testing
     #expect(try await BackupArchive.read(path).stores == [.zooKeeper, .users])
   }
 
-  @Test func aDatabaseThatIsDownIsTakenElsewhereOrNamed() async throws {
+  @Test func backupTriesPeerForUnavailableDatabaseOrReportsDatabaseMissing() async throws {
     func report(down: String, isPartial: Bool = false) async throws -> BackupReport {
       try node.write("var/stub/down", down)
       let result = try await box.backUp {
@@ -114,7 +118,10 @@ import Testing
     #expect(try await BackupArchive.read(node.root.path + partial.path).stores == [.zooKeeper])
   }
 
-  /// `pack` lists the checksums anew, as a master does after a bad copy.
+  /// Damages a new archive with the given shell commands and returns the error from reading it.
+  ///
+  /// In the commands, `keep` repacks the archive with its old checksums. `pack` recomputes them
+  /// first, as a master would after a bad copy.
   private func refusal(after damage: String) async throws -> ForgeError? {
     let path = try await box.archive()
     try await box.shell(
@@ -155,7 +162,7 @@ import Testing
     ("truncate -s 300 $l/log.200000001; pack", "0x200000012 and 0x200000014 are missing"),
     ("printf 1 >$s/currentEpoch; pack", "currentEpoch is invalid, or older"),
   ])
-  func aDamagedArchiveIsRefused(damage: String, cause: String) async throws {
+  func readingDamagedArchiveFailsAndNamesCause(damage: String, cause: String) async throws {
     let error = try await refusal(after: "mkdir -p etc; " + damage)
     #expect(
       error?.code == .backupCorrupt && error?.observed.contains(cause) == true,
@@ -163,17 +170,17 @@ import Testing
   }
 
   @Test(arguments: ["truncate -s 17G big; keep -S", "seq 10001 | xargs touch; keep"])
-  func anArchivePastTheLimitsIsRefusedByItsHeaders(change: String) async throws {
+  func archiveWithTooLargeOrTooManyEntriesIsRejected(change: String) async throws {
     #expect(try await refusal(after: change)?.summary == "exceeds the limits of a backup")
   }
 
-  @Test func theIntactStoresOfADamagedArchiveAreUsable() async throws {
+  @Test func intactStoresOfDamagedArchiveCanStillBeRead() async throws {
     let path = try #require(try await refusal(after: "printf INSERT >>iam.sql; pack")).subject
     #expect(try await BackupArchive.read(path, only: [.zooKeeper]).unverified == [])
     await #expect(throws: ForgeError.self) { try await BackupArchive.read(path, only: [.users]) }
   }
 
-  @Test func aCorruptDownloadIsKeptUnderAnotherName() async throws {
+  @Test func corruptDownloadIsKeptWithCorruptSuffix() async throws {
     try await box.shell("flip $l/log.200000014 50")
     let path = try await box.archive()
     let error = await #expect(throws: ForgeError.self) {
@@ -184,7 +191,7 @@ import Testing
   }
 
   @Test(arguments: [30, 999])
-  func aSnapshotThatDoesNotLoadIsBackedUpWithTheOlderOnes(length: Int) async throws {
+  func backupIncludesOlderSnapshotsWhenNewestDoesNotLoad(length: Int) async throws {
     try await box.shell("f=$s/snapshot.200000012; truncate -s \(length) $f; seal $f")
     let archive = try await NodeBackup.verified(
       BackupRequest(of: "dcos", includesData: true),
@@ -197,7 +204,7 @@ import Testing
     #expect(try box.names(in: "var/lib/dcosforge") == ["backup.tar.gz"])
   }
 
-  @Test func aTransactionMustHaveTheFieldsOfItsType() {
+  @Test func zooKeeperTransactionIsValidOnlyIfFieldsMatchItsType() {
     func loads(_ words: UInt8...) -> Bool {
       let fields: [UInt8] = words.flatMap { [0, 0, 0, $0] }
       return JuteReader.isTransaction(ArraySlice(repeating: 0, count: 28) + fields)
@@ -207,7 +214,7 @@ import Testing
     #expect(loads(14, 1, 13, 8, 0, 1) && !loads(13, 0, 1))
   }
 
-  @Test func aDirectoryWithTwoBackupsIsRefused() async throws {
+  @Test func readingDirectoryWithTwoBackupsFails() async throws {
     let path = try await box.archive()
     try await box.shell("mkdir b; cp \(path) b/january.tar.gz; cp \(path) b/december.tar.gz")
     let error = await #expect(throws: ForgeError.self) {

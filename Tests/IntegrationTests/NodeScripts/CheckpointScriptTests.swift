@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// `lab/run previous-release` runs these scripts beside real Mesos.
+/// `lab/run previous-release` also runs these scripts against real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct CheckpointScriptTests {
   private static let work = "var/lib/mesos/slave"
   private static let carried = [
@@ -31,7 +31,7 @@ import Testing
     try await node.run(command + "\n" + NodeTask.repairMesos(part).script)
   }
 
-  @Test func theCheckpointMovesToANewSystemDisk() async throws {
+  @Test func savedAgentCheckpointIsRestoredOnNewSystemDisk() async throws {
     try node.write("var/lib/dcos/mesos-slave-common", "MESOS_ATTRIBUTES='rack:a'\nOWN=1\n")
     let link = "ln -sfn /\(Self.work)/meta/slaves/{S1,latest}"
     for _ in 1...2 { #expect(try await run(.saveAgent(.agent), after: link).succeeded) }
@@ -52,7 +52,7 @@ import Testing
     #expect(node.read(Self.carried[1]) == "newer")
   }
 
-  @Test func aSavedAgentIsResumed() async throws {
+  @Test func resumeRestartsAgentThatWasStoppedForSaving() async throws {
     #expect(try await run(.saveAgent(.agent)).succeeded)
     #expect(try await run(.resumeAgent(.agent)).succeeded)
     #expect(node.read("etc/systemd/system/dcos-mesos-slave.service.d/reimage.conf") == nil)
@@ -60,7 +60,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func onlyVolumesOutsideDataDisksAreListed(isMounted: Bool) async throws {
+  func listVolumesOmitsPersistentVolumesOnDataDisks(isMounted: Bool) async throws {
     let mount =
       "mount -t tmpfs none /var/lib/mesos && mkdir -p /\(Self.work)/{meta,volumes/roles/db/b}"
     let result = try await run(
@@ -69,14 +69,14 @@ import Testing
     #expect(volumes.ids == (isMounted ? [] : ["a b#1"]))
   }
 
-  @Test func aLinkedWorkDirectoryIsRefused() async throws {
+  @Test func listVolumesRejectsSymlinkedWorkDirectory() async throws {
     let link =
       "mount -t tmpfs none /dcos && mv /var/lib/mesos /dcos/ && ln -s /dcos/mesos /var/lib/mesos"
     let result = try await run(.listVolumes(mounts: ["/dcos"]), after: link)
     #expect(!result.succeeded && result.standardError.contains("set MESOS_WORK_DIR"))
   }
 
-  @Test func theSocketStopsBeforeTheAgent() async throws {
+  @Test func saveStopsSocketUnitBeforeAgent() async throws {
     try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
     try node.program("usr/local/sbin/systemctl", "[ $1 != stop ] || echo $2 >>/var/stub/calls")
     #expect(try await run(.saveAgent(.agent)).succeeded)
@@ -84,7 +84,7 @@ import Testing
   }
 
   @Test(arguments: [(NodeRole.agent, "agent.env"), (.publicAgent, "agent-public.env")])
-  func theAgentFindsAWorkDirectoryThatWasMoved(role: NodeRole, name: String) async throws {
+  func restoreKeepsCustomMesosWorkDirectory(role: NodeRole, name: String) async throws {
     let file = "etc/mesosphere/mesos/\(name)"
     if role == .publicAgent { try node.write("etc/mesosphere/roles/slave_public", "") }
     try node.write(file, "MESOS_WORK_DIR=/data\n MESOS_ATTRIBUTES=rack:a\n")

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Waiting for cloud-init, and what its end means for a node.
+/// These tests cover the script that waits for cloud-init, and how its result is interpreted.
 @Suite(.limited(.io), .needs(.sandbox)) struct CloudInitScriptTests {
   private let sandbox: NodeSandbox
 
@@ -23,7 +23,7 @@ import Testing
       "usr/local/sbin/df", "echo head; echo /dev/vda1 \(gibibytes << 20) 1 1 1% /")
   }
 
-  /// The sandbox's host name is that of node 1.
+  /// The default node is the one whose name matches the sandbox's hostname.
   private func wait(
     on node: NodeSpec = Samples.spec.nodes[1], limit: Int = 600, before: String = ""
   ) async throws -> CloudInitReport {
@@ -39,11 +39,11 @@ import Testing
     try sandbox.write("run/cloud-init/result.json", String(decoding: data, as: UTF8.self))
   }
 
-  /// A module that fails leaves its stage's unit failed, and the later stages still run.
-  @Test func aLateEndIsWaitedForEvenAfterAFailedStage() async throws {
+  /// A failed module marks its stage's systemd unit as failed, but the later stages still run.
+  @Test func scriptKeepsWaitingForResultAfterEarlierStageFails() async throws {
     try sandbox.unit("cloud-config", active: "failed")
     let result = #"{"v1": {"errors": []}}"#
-    // cloud-init ends when the script has looked for its result twice.
+    // The result file appears only after the script has checked for it twice.
     let report = try await wait(
       before: """
         sleep() {
@@ -55,7 +55,7 @@ import Testing
     #expect(report.warnings == [])
   }
 
-  @Test func aModuleThatNoNodeNeedsIsAWarning() async throws {
+  @Test func failureOfNonessentialModuleIsOnlyAWarning() async throws {
     try end(
       with: "('locale', ProcessExecutionError('exit code: 1\\nStdout: -'))",
       "(u'scripts-user', RuntimeError('Runparts: 1 failures'))", "no module at all")
@@ -67,7 +67,7 @@ import Testing
       ])
   }
 
-  @Test func recoverableErrorsAreWarnings() async throws {
+  @Test func recoverableErrorsAreReportedAsWarnings() async throws {
     try end()
     try sandbox.write(
       "run/cloud-init/status.json",
@@ -80,7 +80,7 @@ import Testing
       try await wait().warnings == ["cloud-init: recoverable error: Running module ntp failed"])
   }
 
-  @Test func aWrongNameOrASmallDiskIsAFailureOfItsModule() async throws {
+  @Test func hostnameOrGrowpartErrorIsFatalOnlyIfNameOrDiskSizeIsWrong() async throws {
     try end(with: "('set-hostname', OSError())", "('growpart', OSError())")
     #expect(try await wait().warnings.count == 2)
     let name = await #expect(throws: ForgeError.self) { try await wait(on: Samples.spec.nodes[2]) }
@@ -96,7 +96,7 @@ import Testing
     #expect(try await wait().warnings.first?.hasSuffix("does the image have growpart?") == true)
   }
 
-  @Test func theWaitEndsWithItsLimitOrTheLastStage() async throws {
+  @Test func waitFailsOnTimeoutOrWhenFinalStageFails() async throws {
     let late = await #expect(throws: ForgeError.self) { try await wait(limit: 1) }
     #expect(late?.observed.contains("did not finish within") == true)
     try sandbox.unit("cloud-final", active: "failed")
@@ -105,7 +105,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func cloudInitThatIsOffOrAbsentIsNotWaitedFor(isAbsent: Bool) async throws {
+  func scriptDoesNotWaitWhenCloudInitIsDisabledOrAbsent(isAbsent: Bool) async throws {
     if isAbsent {
       try sandbox.remove("usr/local/sbin/cloud-init")
     } else {

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Running ip-detect for real, above all the shipped one.
+/// These tests run `ip-detect` scripts in a sandbox, mainly the script that dcosforge ships.
 @Suite(.limited(.io)) struct DetectIPTests {
   private let planned = Samples.address("10.1.1.49")
 
@@ -24,13 +24,16 @@ import Testing
     try String(contentsOfFile: ProjectTree.root + "/genconf/ip-detect", encoding: .utf8)
   }
 
-  /// An interface with an address, as a node has it, with a peer end in the same namespace.
+  /// Returns shell commands that create a veth interface with the given address.
+  ///
+  /// The peer end stays in the same namespace.
   private static func interface(_ name: String, _ address: String) -> String {
     "ip link add \(name) type veth peer name \(name)p; ip link set \(name)p up; "
       + "ip link set \(name) up; ip address add \(address) dev \(name)\n"
   }
 
-  /// Networks in which the shipped script must find 10.1.1.14, the second agent's address.
+  /// In each of these network setups, the shipped script must print 10.1.1.14, the second agent's
+  /// address.
   static let networks: [(what: String, before: String)] = [
     ("one interface, nobody else there", interface("eth0", "10.1.1.14/24")),
     (
@@ -60,42 +63,41 @@ import Testing
     ),
   ]
 
-  /// The looked-up route sends nothing, so no peer has to be up.
+  /// The script only looks up a route and sends no packets, so no other host has to be up.
   @Test(.needs(.sandbox), arguments: networks.indices)
-  func theShippedScriptFindsTheAddressInOddNetworks(_ index: Int) async throws {
+  func shippedScriptFindsAddressInUnusualNetworkSetups(_ index: Int) async throws {
     let (what, before) = Self.networks[index]
-    // The first master's own address is the sandbox's; an agent has another.
+    // The sandbox starts with the first master's address, which an agent would not have.
     let runs = try await run(shipped(), before: "ip address del 10.1.1.49/32 dev lo\n" + before)
     let findings = DetectIPReport(runs: runs).findings(planned: Samples.address("10.1.1.14"))
     #expect(findings == [], "\(what): \(runs)")
   }
 
-  /// Without any way towards the masters it fails and prints no address.
   @Test(
     .needs(.sandbox),
     arguments: [
       "", interface("eth0", "192.168.7.2/24"),
       interface("eth0", "10.1.1.14/24") + "ip link set eth0 down\n",
     ])
-  func withoutARouteTheShippedScriptFails(_ before: String) async throws {
+  func shippedScriptFailsAndPrintsNothingWithoutRouteToMasters(_ before: String) async throws {
     let runs = try await run(shipped(), before: "ip address del 10.1.1.49/32 dev lo\n" + before)
     #expect(runs.last?.status != 0 && runs.last?.output == [], "\(runs)")
   }
 
   @Test(.needs(.sandbox))
-  func theShippedScriptFindsTheNodesAddress() async throws {
+  func shippedScriptPrintsNodeAddressOnEveryRun() async throws {
     let text = try shipped()
     #expect(IPDetectScript.findings(Array(text.utf8)) == [])
     let runs = try await run(text)
     #expect(DetectIPReport(runs: runs).findings(planned: planned) == [], "\(runs)")
     #expect(runs.count >= 2, "one answer does not show that it stays the same")
-    // Without a route it must fail, not print something.
+    // Without a route, the script must fail instead of printing an address.
     let lost = try await run(text.replacing("peer=10.1.1.49", with: "peer=192.0.2.1"))
     #expect(lost.last?.status != 0 && lost.last?.output == [])
   }
 
   @Test(.needs(.sandbox))
-  func aScriptRunsUnderAnEmptyEnvironmentAndItsBytesAreKept() async throws {
+  func ipDetectRunsInEmptyEnvironmentAndOutputIsCapturedByteForByte() async throws {
     let environment = try await run("#!/usr/bin/bash\nenv | sort\n")
     let text = String(decoding: try #require(environment.first).output, as: UTF8.self)
     let names = text.split(separator: "\n").map { $0.prefix { $0 != "=" } }
@@ -107,7 +109,7 @@ import Testing
   }
 
   @Test(.needs(.sandbox))
-  func lineEndsOfWindowsCannotBeRun() async throws {
+  func scriptWithWindowsLineEndingsIsReportedAsUnableToStart() async throws {
     let runs = try await run("#!/usr/bin/bash\r\necho 10.1.1.49\r\n")
     #expect(
       DetectIPReport(runs: runs).findings(planned: planned).contains {

@@ -9,16 +9,17 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Node scripts on the programs and files of CentOS 7 and Rocky Linux 8.
+/// These tests run node scripts against imitations of the programs and files of CentOS 7 and Rocky
+/// Linux 8.
 @Suite(.limited(.io), .needs(.sandbox)) struct EnterpriseLinuxTests {
-  @Test func anEmptyArrayIsUnboundAsInBash42() async throws {
+  @Test func sandboxTreatsEmptyArrayAsUnboundLikeBash42() async throws {
     let sandbox = try NodeSandbox()
     #expect(try await !sandbox.run(#"set -u; a=(); echo "${a[@]}""#).succeeded)
     #expect(try await sandbox.run(#"set -u; a=(); echo ${a[@]+"${a[@]}"} ${#a[@]}"#).succeeded)
   }
 
   @Test(arguments: [#"\0"#, #"\377"#])
-  func aLogIsReadPastABinaryByte(_ byte: String) async throws {
+  func captureReadsLogPastNULOrInvalidByte(_ byte: String) async throws {
     let sandbox = try InstallSandbox()
     let result = try await sandbox.node.run(
       NodeScript(files: [PackageResources.capture_sh]).text
@@ -29,7 +30,8 @@ import Testing
 
   // MARK: journalctl
 
-  /// Before 245, `-n N -r` goes N entries back and reads backwards from there (systemd issue 1596).
+  /// This stub imitates journalctl before systemd 245, in which `-n N -r` skips N entries back and
+  /// then reads backward from there (systemd issue 1596).
   private static let journalctl = #"""
     last=$(cat /var/stub/entries)
     while (($#)); do
@@ -42,7 +44,7 @@ import Testing
     """#
 
   @Test(arguments: [(300, 200), (300, 300), (10, 200), (20_000, 5)])
-  func theNewestLinesAreRead(_ entries: Int, _ lines: Int) async throws {
+  func logScriptReturnsNewestLinesWithOldJournalctl(_ entries: Int, _ lines: Int) async throws {
     let sandbox = try NodeSandbox()
     try sandbox.program("usr/local/sbin/journalctl", Self.journalctl)
     try sandbox.write("var/stub/entries", "\(entries)\n")
@@ -55,7 +57,8 @@ import Testing
 
   // MARK: curl
 
-  /// Before 7.66 the error follows the line of `-w` (src/tool_operate.c).
+  /// This stub imitates curl before 7.66, which prints an error after the `-w` line rather than
+  /// before it (src/tool_operate.c).
   private static let oldCurl = #"""
     /host/usr/bin/curl "$@" | while IFS= read -r line; do
       case $line in
@@ -71,7 +74,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func eachErrorBelongsToItsURL(isOld: Bool) async throws {
+  func curlErrorsAreAttributedToCorrectURLWithOldAndNewCurl(isOld: Bool) async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
     if isOld { try sandbox.node.program("usr/local/sbin/curl", Self.oldCurl) }
@@ -105,7 +108,7 @@ import Testing
     return sandbox
   }
 
-  @Test func theLockOfYum3IsWaitedFor() async throws {
+  @Test func prepareWaitsWhileYum3IsLocked() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/yum-faults", "lock3\nlock3\n")
     #expect(try await Preparing.prepare(sandbox)["docker"]?.state == .fixed)
@@ -116,7 +119,9 @@ import Testing
     ("17.06.2", "17.06.2.ce-3.el7"), ("18.06.1", "18.06.1.ce-3.el7"),
     ("18.06.1.ce", "18.06.1.ce-3.el7"), ("3:20.10.24-3.el7", "20.10.24-3.el7"),
   ])
-  func aPinnedDockerIsInstalledOnce(_ pin: String, _ installed: String) async throws {
+  func prepareInstallsPinnedDockerVersionWithOneYumCall(_ pin: String, _ installed: String)
+    async throws
+  {
     let sandbox = try Preparing.sandbox()
     let preparation = try Self.preparation("packages: {docker: {version: '\(pin)'}}")
     #expect(try await Preparing.prepare(sandbox, preparation)["docker"]?.state == .fixed)
@@ -136,7 +141,7 @@ import Testing
   private static let mirror = "https://archive.kernel.org/centos-vault/7.9.2009/os/$basearch/"
   private static let dockerKey = "etc/pki/rpm-gpg/RPM-GPG-KEY-dcosforge-docker"
 
-  /// As dcosforge 0.2.0 leaves them.
+  /// dcosforge 0.2.0 writes these repository files, which list only one server each.
   private static let singleSources = [
     "CentOS-Base.repo.before-dcosforge": base,
     "CentOS-Base.repo": "[base]\n\(vault)\ngpgcheck=1\n",
@@ -151,7 +156,7 @@ import Testing
     """,
   ]
 
-  @Test func centOS7GetsOnlyTheVaultWhileThatWorks() async throws {
+  @Test func prepareListsNoFallbackMirrorsOnCentOS7WhileVaultWorks() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let own = "[site]\nbaseurl=http://mirror.example.com/centos/7/\n"
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
@@ -170,7 +175,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func theSecondServersAreListedOnceYumHasFailed(isPrepared: Bool) async throws {
+  func yumFailureAddsFallbackMirrorsUnlessNodeIsAlreadyPrepared(isPrepared: Bool) async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let preparation = try Self.preparation("")
     if isPrepared { _ = try await Preparing.prepare(sandbox, preparation) }
@@ -186,7 +191,7 @@ import Testing
     #expect(sandbox.read("etc/yum.repos.d/CentOS-Base.repo.before-dcosforge") == Self.base)
   }
 
-  @Test func aRepositoryWithoutSignatureChecksGetsNoMirror() async throws {
+  @Test func repositoryWithoutSignatureChecksGetsNoFallbackMirror() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", "[base]\n\(Self.vault)\ngpgcheck=0\n")
     try sandbox.write("var/stub/yum-faults", "mirror\n")
@@ -195,8 +200,8 @@ import Testing
     #expect(base.contains("mddownloadpolicy=xml") && !base.contains(Self.mirror))
   }
 
-  /// gpg reports Docker's published fingerprint for the file with this checksum.
-  @Test func dockersSigningKeyIsBuiltIn() async throws {
+  /// For the key file with this checksum, gpg reports Docker's published fingerprint.
+  @Test func prepareInstallsBuiltInDockerSigningKey() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.link(["sha256sum"])
     _ = try await Preparing.prepare(sandbox, Self.preparation(""))
@@ -206,7 +211,7 @@ import Testing
     #expect(sum.hasPrefix("e6c650e0700b1bf4868b693b30761b926844befc8a0acb7ac0dd9b1faf1b7423"))
   }
 
-  @Test func yumIsRetriedWithXMLMetadata() async throws {
+  @Test func failedYumInstallIsRetriedWithXMLMetadata() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("var/stub/yum-faults", "mirror\n")
     _ = try await Preparing.prepare(sandbox)
@@ -214,7 +219,7 @@ import Testing
     #expect(installs.map { $0.contains("mddownloadpolicy=xml") } == [false, true])
   }
 
-  @Test func theAdvisedPackagesBlockWorksWhenPasted() async throws {
+  @Test func packagesSectionSuggestedAfterYumFailureWorksInClusterFile() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
     let detail = "yum failed: [Errno 14] HTTPS Error 403 - Forbidden"
@@ -239,7 +244,7 @@ import Testing
     #expect(sandbox.read(Self.dockerKey) != nil)
   }
 
-  @Test func aNodeThatNeedsNoPackageKeepsItsRepositories() async throws {
+  @Test func repositoriesNeedNoFixWhenAllPackagesAreInstalled() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     _ = try await Preparing.prepare(sandbox, Self.preparation(""))
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
@@ -247,14 +252,16 @@ import Testing
     #expect(facts.prerequisites.filter(\.isToDo) == [])
   }
 
-  /// DC/OS 1.11.2 refuses Docker 19.03, and el8's repository has no older one.
+  /// DC/OS 1.11.2 rejects Docker 19.03, and Docker's el8 repository has no older version.
   @Test(arguments: [
     ("dcos: {version: 2.2.1}", "/centos/8/", "19.03.15"),
     ("dcos: {version: 1.11.2}", "/centos/7/", "18.09.9"),
     ("dcos: {version: 2.2.1}\npackages: {docker: {version: 18.09.9}}", "/centos/7/", "18.09.9"),
     ("dcos: {version: 2.2.1}\npackages: {docker: {version: 20.10.24}}", "/centos/8/", "20.10.24"),
   ])
-  func rocky8GetsADockerThatItsRepositoryHas(_ file: String, _ path: String, _ version: String)
+  func rocky8UsesDockerRepositoryThatContainsRequiredVersion(
+    _ file: String, _ path: String, _ version: String
+  )
     async throws
   {
     let sandbox = try Self.sandbox("rocky", "8.10")
@@ -264,14 +271,14 @@ import Testing
     #expect(sandbox.read("var/stub/rpm/docker-ce")?.hasPrefix(version) == true)
   }
 
-  @Test func rocky8KeepsTheDefaultDockerThatItHas() async throws {
+  @Test func rocky8AcceptsInstalledDocker1809WhenNoVersionIsPinned() async throws {
     let sandbox = try Self.sandbox("rocky", "8.10")
     for name in ["docker-ce", "docker-ce-cli"] { try sandbox.package(name, "18.09.9-3.el7") }
     let facts = try await Preparing.facts(sandbox, Self.preparation("dcos: {version: 2.2.1}"))
     #expect(facts.prerequisites.first { $0.item == "docker" }?.state == .satisfied)
   }
 
-  @Test func theOperatorsDockerRepositoryStays() async throws {
+  @Test func prepareKeepsExistingDockerRepositoryFile() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let own = "[docker-ce-stable]\nbaseurl=http://mirror.example.com/docker/\n"
     try sandbox.write("etc/yum.repos.d/docker-ce.repo", own)
@@ -279,12 +286,12 @@ import Testing
     #expect(sandbox.read("etc/yum.repos.d/docker-ce.repo") == own)
   }
 
-  /// cloud-init 19.4 writes it again at each first boot.
-  @Test func bothSpellingsOfTheLocaleAreRight() async throws {
+  /// cloud-init 19.4 rewrites the locale setting on every first boot.
+  @Test func localeCheckAcceptsBothSpellingsOfUTF8() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("etc/locale.conf", "LANG=en_US.UTF-8\n")
     try sandbox.write("etc/environment", "LANG=\"en_US.UTF-8\"\nLC_ALL=en_US.utf8\n")
-    // The sandbox need not have the locale itself.
+    // The check that the locale works is disabled because the sandbox may not have that locale.
     let request = FactsRequest(
       role: .master, preparation: Preparing.preparation(), time: TimeSettings(servers: []))
     let script = NodeTask.facts(request).script.replacing("! locale_works", with: "false")

@@ -7,9 +7,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// What the script `facts` says of a node, run for real in a sandbox.
+/// These tests run the `facts` script in a sandbox and check what it reports about a node.
 @Suite(.limited(.cpu), .needs(.sandbox)) struct FactsScriptTests {
-  @Test func aKernelWithoutModulesIsNotedByName() async throws {
+  @Test func factsNameMissingKernelModules() async throws {
     let sandbox = try Preparing.sandbox()
     let release = String(
       decoding: try Data(contentsOf: URL(fileURLWithPath: "/proc/sys/kernel/osrelease")),
@@ -26,7 +26,7 @@ import Testing
     #expect(report.detail.hasPrefix("this kernel has no ip_vs_wlc:"), "\(report)")
   }
 
-  @Test func fileSystemsThatDCOSCannotUseAreNamed() async throws {
+  @Test func prerequisiteChecksReportUnsuitableXFSNoexecMountAndLowDiskSpace() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.program("usr/local/sbin/xfs_info", "echo 'naming =version 2 ftype=0'\n")
     try sandbox.program(
@@ -48,14 +48,17 @@ import Testing
     #expect(reports["disk"]?.state == .noted)
   }
 
-  /// Under DC/OS, Docker's own client is asked only when the socket gives no whole answer.
+  /// On a node with DC/OS, the script runs the `docker` client only if the socket's response is
+  /// incomplete.
   @Test(arguments: [
     (
       #"{"Driver":"vfs","LoggingDriver":"x","ServerVersion":"18.09.1","LiveRestoreEnabled":true}"#,
       "storage driver vfs, live-restore on"
     ), (#"{"Driver":"vfs"}"#, "storage driver overlay2"),
   ])
-  func dockerIsAskedAtItsSocket(_ answer: String, _ detail: String) async throws {
+  func dockerSettingsAreReadFromSocketWithClientAsFallback(_ answer: String, _ detail: String)
+    async throws
+  {
     let sandbox = try Preparing.sandbox()
     try sandbox.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.unit("docker", active: "active")
@@ -77,7 +80,7 @@ import Testing
     #expect(facts.prerequisites.first { $0.item == "docker:settings" }?.detail == detail)
   }
 
-  @Test func theStatesOfDCOSAreDistinguished() async throws {
+  @Test func factsDistinguishAbsentInstallingBrokenAndInstalledDCOS() async throws {
     let sandbox = try Preparing.sandbox()
     func state() async throws -> DCOSState { try await Preparing.facts(sandbox).dcos }
     #expect(try await state() == .absent)
@@ -104,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func aMasterSaysSinceWhenItsServicesRun() async throws {
+  @Test func masterReportsItsVersionAndWhenItsServicesStarted() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.link(["stat"])
     try sandbox.write("etc/mesosphere/roles/master", "")
@@ -126,7 +129,7 @@ import Testing
     #expect(try await master(marathon: 0)?.electing == 0)
   }
 
-  @Test func whatAnEarlierInstallationLeftIsFound() async throws {
+  @Test func factsReportFilesLeftByEarlierInstallation() async throws {
     let sandbox = try Preparing.sandbox()
     func leftovers() async throws -> PrerequisiteRecord? {
       try await Preparing.facts(sandbox).prerequisites.first { $0.item == "leftovers" }
@@ -138,7 +141,7 @@ import Testing
     #expect(report.state == .missing && report.detail.contains("/var/lib/dcos"))
   }
 
-  @Test func servingIsProvedByWhatIsServed() async throws {
+  @Test func installerCountsAsServedOnlyIfContainerReturnsGeneratedFile() async throws {
     let sandbox = try Preparing.sandbox()
     let serving = Serving(
       directory: "/srv/dcos", image: "nginx", archive: nil, address: Samples.address("10.1.1.8"),
@@ -160,7 +163,8 @@ import Testing
     try sandbox.write("var/stub/served", "echo new\n")
     #expect(try await facts().generated == "abc123")
     #expect(try await facts().served == nil, "there is no container")
-    // A container whose root is the sandbox's own and whose folder is the served one.
+    // This stub describes a container that shares the sandbox's root and mounts the serve
+    // directory.
     try sandbox.program(
       "usr/local/sbin/docker",
       """

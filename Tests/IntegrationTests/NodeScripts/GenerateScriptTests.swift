@@ -6,9 +6,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// `dcos_generate_config.sh` as a detached unit.
+/// These tests cover the script that runs `dcos_generate_config.sh` in a detached systemd unit.
 @Suite(.limited(.io), .needs(.sandbox)) struct GenerateScriptTests {
-  /// Stands for DC/OS's script: notes the run, then does what the test says.
+  /// This stand-in for DC/OS's installer records each run, then runs the commands that the test
+  /// supplies.
   private static let installer = """
     #!/bin/bash
     echo "run $*" >>/var/stub/runs
@@ -47,7 +48,7 @@ import Testing
 
   private var recorded: String? { sandbox.node.read("var/lib/dcosforge/generated") }
 
-  @Test func generatesOnceForTheSameInputs() async throws {
+  @Test func installerRunsOnlyOnceForSameInputs() async throws {
     let first = try await run()
     #expect(first.record.state == "generated" && first.record.status == 0)
     #expect(first.result.standardError.contains("Generating configuration files..."))
@@ -56,7 +57,7 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  @Test func anInstallerGeneratesOnlyAfterItsProof() async throws {
+  @Test func installerMustReproduceExpectedConfigurationIDBeforeGenerating() async throws {
     _ = try await run()
     try sandbox.behave(
       Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
@@ -76,11 +77,11 @@ import Testing
     #expect(try await prove(one, giving: one).failedProof == nil)
     #expect(recorded == one + "\n" && sandbox.runs.count == 4)
     #expect(sandbox.node.read("root/dcos/proof/\(one)/genconf/config.yaml") == nil)
-    // Once is enough.
+    // An installer that has been verified once is not verified again.
     #expect(try await prove(two, giving: one).failedProof == nil && sandbox.runs.count == 5)
   }
 
-  @Test func aCheckProgramThatLeftTheFilesIsMovedAside() async throws {
+  @Test func checkProgramThatIsNoLongerAnInputIsMovedOutOfCheckBins() async throws {
     for name in ["a b", "a"] {
       try sandbox.node.write("root/dcos/genconf/check_bins/\(name)", name)
     }
@@ -89,7 +90,7 @@ import Testing
     #expect(sandbox.node.read("root/dcos/genconf/check_bins.a") == "a")
   }
 
-  @Test func otherInputsBeginFromScratch() async throws {
+  @Test func changedInputsRegenerateIntoEmptyServeDirectory() async throws {
     _ = try await run()
     try sandbox.node.write("root/dcos/genconf/serve/stale", "of the first run")
     #expect(try await run("two").record.state == "generated")
@@ -97,9 +98,11 @@ import Testing
     #expect(recorded == "two\n" && sandbox.runs.count == 2)
   }
 
-  /// What nodes run stays served beside what they will run; the script's place is read from the
-  /// output, and its checksum from the file.
-  @Test func upgradesAreMadeBesideWhatIsServed() async throws {
+  /// The packages that nodes currently run must stay available next to the new ones.
+  ///
+  /// The upgrade script's path comes from the installer's output, and its checksum comes from the
+  /// file.
+  @Test func generatingUpgradeScriptsKeepsExistingPackages() async throws {
     _ = try await run()
     try sandbox.node.write("root/dcos/genconf/serve/packages/old", "of the first run")
     try sandbox.behave(
@@ -125,15 +128,15 @@ import Testing
     #expect(sandbox.runs.dropFirst().count == 2)
   }
 
-  /// The record alone is not believed: what it speaks of must be there.
-  @Test func aServeFolderThatIsGoneIsMadeAgain() async throws {
+  /// The record of an earlier generation is trusted only if the generated files still exist.
+  @Test func installerRunsAgainWhenGeneratedFileIsMissing() async throws {
     _ = try await run()
     try sandbox.node.remove("root/dcos/genconf/serve/dcos_install.sh")
     #expect(try await run().record.state == "generated")
     #expect(sandbox.runs.count == 2)
   }
 
-  @Test func aRefusalLeavesNoRecord() async throws {
+  @Test func rejectedConfigurationIsReportedAndNotRecordedAsGenerated() async throws {
     _ = try await run()
     try sandbox.behave("printf '\\033[31mmaster_list: Must be IPv4\\033[0m\\n' >&2; exit 1")
     let (record, result) = try await run("two")
@@ -141,12 +144,12 @@ import Testing
     #expect(recorded == nil)
     let report = try GenerateReport(result, on: Samples.name("lxcm02"))
     #expect(report.findings == [GenerationFinding(parameter: "master_list", "Must be IPv4")])
-    // And nothing is taken for current afterwards.
+    // The next run must not treat the failed generation as current.
     try sandbox.behave(Self.good)
     #expect(try await run("two").record.state == "generated")
   }
 
-  @Test func aGoodStatusWithoutFilesIsAFailure() async throws {
+  @Test func generationFailsIfInstallerExitsZeroWithoutWritingFiles() async throws {
     try sandbox.behave("exit 0")
     let (record, result) = try await run()
     #expect(record.state == "failed" && record.status == 0)
@@ -154,7 +157,7 @@ import Testing
     #expect(try !GenerateReport(result, on: Samples.name("lxcm02")).findings.isEmpty)
   }
 
-  @Test func anInstallerThatIsNotThePlannedOneIsNotRun() async throws {
+  @Test func installerWithWrongChecksumIsNotRun() async throws {
     let result = try await sandbox.node.run(script(sum: Samples.sum))
     let error = try #require(throws: ForgeError.self) {
       try GenerateReport(result, on: Samples.name("lxcm02"))
@@ -162,7 +165,7 @@ import Testing
     #expect(error.summary.contains("failed verification") && sandbox.runs.isEmpty)
   }
 
-  @Test func aLostConnectionDoesNotTearIt() async throws {
+  @Test func generationSurvivesLostConnectionAndNextRunJoinsIt() async throws {
     try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
     let before = try sandbox.lostConnection(script(), unit: "dcosforge-generate")
     let (record, result) = try await run(before: before)
@@ -171,14 +174,14 @@ import Testing
     #expect(sandbox.runs.count == 1 && recorded == "one\n")
   }
 
-  @Test func aRunForOtherInputsIsAwaitedNotJoined() async throws {
+  @Test func runningGenerationWithOtherInputsIsAwaitedThenRepeated() async throws {
     try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
     let before = try sandbox.lostConnection(script("old"), unit: "dcosforge-generate")
     #expect(try await run(before: before).record.state == "generated")
     #expect(sandbox.runs.count == 2 && recorded == "one\n")
   }
 
-  @Test func aUnitThatIsKilledIsTorn() async throws {
+  @Test func killedGenerationUnitIsReportedAsInterrupted() async throws {
     try sandbox.behave("kill -9 $PPID; sleep 0.5; exit 0")
     let (record, result) = try await run()
     #expect(record.state == "torn" && record.status == nil)
@@ -186,7 +189,7 @@ import Testing
     #expect(recorded == nil)
   }
 
-  @Test func withoutItsFolderItSaysSo() async throws {
+  @Test func scriptFailsWhenInstallerDirectoryIsMissing() async throws {
     try sandbox.node.remove("root/dcos")
     let result = try await sandbox.node.run(script())
     #expect(result.status == .exited(1))

@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The health script and its evaluation, against what the programs of real DC/OS answer.
+/// These tests run the health script against stubs that imitate the programs of real DC/OS, and
+/// evaluate its output.
 @Suite(.limited(.io), .needs(.sandbox)) struct HealthScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
@@ -21,7 +22,9 @@ import Testing
     try systemd(wants: ["dcos-net.service": "active running"])
   }
 
-  /// Installs units with their active state and substate; all others are unknown to systemd.
+  /// Creates the units of `dcos.target`, each with the given active state and substate.
+  ///
+  /// The stub `systemctl` knows no other units.
   private func systemd(wants units: [String: String], release: String = "1.11.2") throws {
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
     for name in units.keys {
@@ -57,7 +60,8 @@ import Testing
   }
 
   @Test(arguments: [("Started |exit|Started ", HealthState.fail), ("exit|Started |Started ", .ok)])
-  func runningChecksHaveTheirPreviousResult(journal: String, state: HealthState) async throws {
+  func runningNodeChecksReportResultOfPreviousRun(journal: String, state: HealthState) async throws
+  {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])
     let lines = journal.replacing("exit", with: "x: main process exited, code=exited, status=2/X")
       .replacing("Started ", with: "Started DC/OS Poststart Checks.").replacing("|", with: "\n")
@@ -67,12 +71,14 @@ import Testing
     #expect(try await health()[.nodeChecks]?.state == state)
   }
 
-  @Test func checksThatTheirTimerHasJustQueuedAreNoAlarm() async throws {
+  @Test func nodeChecksJustQueuedByTimerCountAsHealthy() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "inactive dead start"])
     #expect(try await health()[.nodeChecks]?.state == .ok)
   }
 
-  @Test(arguments: [false, true]) func pathsAreProbedHarmlessly(onCoreOS: Bool) async throws {
+  @Test(arguments: [false, true]) func portProbesReportBlockedPortsAndSkipLeadersQuorumPort(
+    onCoreOS: Bool
+  ) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     try sandbox.node.write("etc/mesosphere/roles/master", "")
     var request = HealthRequest(role: .master, address: master.address, seconds: 60)
@@ -94,7 +100,7 @@ import Testing
       ip route add 10.1.3.1 dev v0; ip neighbour add 10.1.3.1 lladdr 02:00:00:00:00:01 dev v0
 
       """
-    // The leader's 2888 would have failed too, had it been probed.
+    // Port 2888 of the leader is blocked too, so its absence here shows that it was not probed.
     let expected = [
       "10.1.1.51:2888 1 Permission denied", "10.1.2.1:5051 1 Invalid argument",
       "10.1.3.1:5051 124 ",
@@ -111,11 +117,13 @@ import Testing
     #expect(knocks == expected)
   }
 
-  /// A slow server delays small requests too; the rules drop large requests or large responses.
+  /// A slow server also delays small requests, which distinguishes it from packet loss.
+  ///
+  /// The iptables rules drop either large requests or large responses.
   @Test(
     .needs(.virtualNetwork),
     arguments: [("", "0"), ("", "1.5"), ("--dport", "0"), ("--sport", "0")])
-  func lostLargePacketsAreFoundInBothDirectionsButNotOnASlowServer(direction: String, delay: String)
+  func largePacketLossIsDetectedInBothDirectionsButNotOnSlowServer(direction: String, delay: String)
     async throws
   {
     try systemd(wants: ["dcos-net.service": "active running"])
@@ -140,7 +148,9 @@ import Testing
     #expect(sizes == expected)
   }
 
-  @Test(arguments: [0, 1]) func onlyTheLeaderListsFrameworks(elected: Int) async throws {
+  @Test(arguments: [0, 1]) func stateSummaryIsQueriedOnlyOnLeadingMesosMaster(elected: Int)
+    async throws
+  {
     try sandbox.answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master\/elected":\#(elected).0}"#)
     try sandbox.answer("10.1.1.49:5050", "/master/state-summary", "{}")
     let request = HealthRequest(role: .master, address: master.address, seconds: 60)
@@ -151,22 +161,25 @@ import Testing
         == (elected == 1 ? "{}" : nil))
   }
 
-  @Test func cosmosIsAskedForItsMediaType() async throws {
+  @Test func cosmosProbeSendsRequiredMediaType() async throws {
     let part = try await health(before: try cosmos())[.otherUnits]
     #expect(part?.state == .ok, "\(String(describing: part))")
   }
 
   @Test(arguments: [(1, HealthState.ok), (9, .fail)])
-  func etcdIsUnhealthyOnlyIfItSaysSoAgain(failures: Int, state: HealthState) async throws {
+  func etcdIsUnhealthyOnlyAfterRepeatedFailedProbes(failures: Int, state: HealthState) async throws
+  {
     try systemd(wants: ["dcos-etcd.service": "active running"], release: "2.2.1")
     try sandbox.answer("10.1.1.49:2379", "/health", "unavailable \(failures)")
     let servers = try cosmos() + sandbox.start("http", "10.1.1.49:2379")
     #expect(try await health(before: servers)[.otherUnits]?.state == state)
   }
 
-  /// Skipped, stopped, and never started.
+  /// The cases are a skipped unit, a stopped unit and a unit that never started.
   @Test(arguments: [("no", 9, HealthState.ok), ("yes", 9, .fail), ("no", 0, .fail)])
-  func onlyAFalseConditionMakesAUnitAbsent(result: String, time: Int, state: HealthState)
+  func inactiveUnitIsIgnoredOnlyIfItsConditionWasFalse(
+    result: String, time: Int, state: HealthState
+  )
     async throws
   {
     let etcd = "inactive dead 0 ConditionResult=\(result) ConditionTimestampMonotonic=\(time)"
@@ -178,8 +191,8 @@ import Testing
     #expect(node.replicas?.databaseProblem == problem)
   }
 
-  /// 1.12.4 has no dcos-diagnostics-mesos-state, and a site may add units of its own.
-  @Test func theUnitsAreThoseThatTheTargetWants() async throws {
+  /// DC/OS 1.12.4 has no dcos-diagnostics-mesos-state unit, and a site may add its own units.
+  @Test func healthChecksExactlyTheUnitsThatDCOSTargetWants() async throws {
     try systemd(wants: ["dcos-cosmos.service": "active running"], release: "1.12.4")
     try sandbox.node.remove("etc/systemd/system/dcos.target.wants/dcos-net.service")
     #expect(try await health(before: try cosmos())[.otherUnits]?.state == .ok)
@@ -189,7 +202,7 @@ import Testing
   }
 
   @Test(arguments: ["dcos-diagnostics", "dcos-log-master", "dcos-telegraf", "dcos-calico-felix"])
-  func aCrashLoopOfADaemonIsAFailure(_ name: String) async throws {
+  func daemonInCrashLoopIsReportedAsFailure(_ name: String) async throws {
     try systemd(
       wants: [
         "dcos-net.service": "active running", "\(name).service": "activating auto-restart 1",
@@ -200,7 +213,7 @@ import Testing
   }
 
   @Test(arguments: ["dcos-log-master.socket", "dcos-docker-gc.timer"])
-  func aFailedSocketOrTimerHidesNoOtherUnit(_ name: String) async throws {
+  func failedSocketOrTimerDoesNotHideStateOfOtherUnits(_ name: String) async throws {
     try systemd(wants: [name: "failed failed", "dcos-net.service": "failed failed 3"])
     let node = try await health(before: try cosmos())
     #expect(node[.firewall]?.state == .ok)
@@ -209,7 +222,9 @@ import Testing
   }
 
   @Test(arguments: [("Input/output error", HealthState.fail), ("No such file or directory", .ok)])
-  func aFileSystemThatHasShutDownIsAFailure(_ error: String, _ state: HealthState) async throws {
+  func diskCheckFailsOnIOErrorButNotOnMissingPath(_ error: String, _ state: HealthState)
+    async throws
+  {
     try sandbox.node.program(
       "usr/local/sbin/stat",
       """
@@ -224,7 +239,8 @@ import Testing
     ("stat", .disk), ("ip", .address), ("iptables", .firewall), ("getent", .dnsForwarder),
     ("perl python3 python2 python timedatectl", .clock),
   ])
-  func aBrokenProgramShowsItsError(_ names: String, _ check: HealthComponent) async throws {
+  func checkShowsErrorOutputOfBrokenProgram(_ names: String, _ check: HealthComponent) async throws
+  {
     try sandbox.node.program("opt/mesosphere/bin/detect_ip", "echo 10.1.1.49")
     try sandbox.node.program("var/stub/broken", "echo no libc >&2; exit 127")
     let before = "for name in \(names); do ln -sf /var/stub/broken /usr/local/sbin/$name; done"
@@ -233,9 +249,9 @@ import Testing
     #expect(part.state == state && part.evidence.hasSuffix(": no libc"), "\(part)")
   }
 
-  @Test func aProbeThatTimesOutIsAskedAgainAlone() async throws {
+  @Test func probeThatTimesOutInBatchIsRetriedSeparately() async throws {
     try sandbox.answer("10.1.1.49:8080", "/v2/leader", #"{"leader":"y"}"#)
-    // Only the shared curl runs under stdbuf.
+    // Only the curl process that sends the whole batch runs under `stdbuf`.
     try sandbox.node.program(
       "usr/local/sbin/stdbuf",
       #"for url; do [[ $url != *://* ]] || printf 'curl: (28)\n000 2 %s\n' $url; done"#)
@@ -243,8 +259,8 @@ import Testing
     #expect(node[.marathon]?.state == .ok)
   }
 
-  /// The shared curl gives each URL a third of the limit, here 20 s.
-  @Test func aBusyMesosLeaderGetsALongerTimeout() async throws {
+  /// The batched curl process gives each URL a third of the timeout, which is 20 seconds here.
+  @Test func slowMesosLeaderIsRetriedWithLongerTimeout() async throws {
     try sandbox.answer(
       "10.1.1.49:5050", "/metrics/snapshot",
       #"{"master/elected":1.0,"registrar/log/recovered":1.0,"registrar/state_fetch_ms":12.2}"#)
@@ -258,13 +274,13 @@ import Testing
     #expect(part?.evidence == "leader, replicated log recovered")
   }
 
-  /// The unit has no `Type=`, so it is active while the checks run.
-  @Test func checksThatAreRunningAreNoFault() async throws {
+  /// The unit has no `Type=`, so systemd reports it as active while the checks run.
+  @Test func nodeChecksThatAreStillRunningCountAsHealthy() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])
     #expect(try await health()[.nodeChecks]?.state == .ok)
   }
 
-  /// The runner's exit status and output, as dcos-check-runner 261cfa38 gives them.
+  /// The exit statuses and outputs match those of dcos-check-runner at commit 261cfa38.
   @Test(arguments: [
     (1, "", HealthState.unknown, "no config"),
     (3, #"{"checks":{"etcd":{"status":3,"output":"refused"}}}"#, .unknown, "etcd: refused"),
@@ -283,7 +299,7 @@ import Testing
       .unknown, "failed to execute. xz: no file"
     ),
   ])
-  func theCheckRunnersAnswerIsShown(
+  func checkRunnerOutputDeterminesStateAndEvidence(
     _ status: Int, _ output: String, _ state: HealthState, _ evidence: String
   ) async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "failed failed \(max(status, 1))"])
@@ -293,9 +309,11 @@ import Testing
     #expect(part.state == state && part.evidence.contains(evidence), "\(part)")
   }
 
-  /// A leader has 5.7 KB of metrics for each framework; Mesos 1.5 escapes the slashes.
+  /// A leader returns 5.7 KB of metrics for each framework.
+  ///
+  /// Mesos 1.5 escapes the slashes in their names.
   @Test(arguments: ["/", #"\/"#])
-  func aLeaderWithManyFrameworksIsRead(slash: String) async throws {
+  func metricsOfLeaderWithManyFrameworksAreParsed(slash: String) async throws {
     let frameworks = (0..<9000).map { #""master/frameworks/spark/F\#($0)/calls/accept":1.0"# }
     let metrics =
       [#""master/elected":1.0"#] + frameworks
@@ -307,18 +325,20 @@ import Testing
     #expect(part?.evidence == "leader, replicated log recovered")
   }
 
-  @Test func anAnswerBeyondTheLimitIsRefusedNotCut() async throws {
+  @Test func oversizedResponseFailsCheckInsteadOfBeingTruncated() async throws {
     let padding = String(repeating: " ", count: 300_000)
     try sandbox.answer("10.1.1.49:8080", "/v2/leader", "x" + padding + #"{"leader":"y"}"#)
     let part = try await health(before: sandbox.start("http", "10.1.1.49:8080"))[.marathon]
     #expect(part?.state == .fail && part?.evidence.contains("larger than 262144 bytes") == true)
   }
 
-  /// Calico writes thousands of rules behind those of INPUT; etcd came with 2.1.
+  /// Calico adds thousands of rules after those of the INPUT chain.
+  ///
+  /// Port 2380 belongs to etcd, which DC/OS has included since 2.1.
   @Test(arguments: [
     ("2.1.2", 2380, HealthState.fail), ("1.11.2", 2380, .ok), ("1.11.2", 80, .fail),
   ])
-  func theFirewallCheckKnowsThePortsOfTheRelease(
+  func firewallCheckFailsOnlyForPortsThatInstalledVersionUses(
     _ release: String, _ port: Int, _ state: HealthState
   ) async throws {
     try systemd(wants: ["dcos-net.service": "active running"], release: release)

@@ -7,9 +7,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// What a master that was installed by hand says about itself.
+/// These tests cover the scripts that `import` runs on a master that dcosforge did not install.
 @Suite(.limited(.io), .needs(.sandbox)) struct ImportScriptTests {
-  /// As `user_arguments_to_yaml` in gen/__init__.py writes it.
+  /// This sample follows the format that `user_arguments_to_yaml` in DC/OS's gen/__init__.py
+  /// writes.
   private static let config = """
     "cluster_name": |-
       Zürich 1
@@ -49,7 +50,7 @@ import Testing
     return try await node.run(task.script, before: link + "\n" + before)
   }
 
-  @Test func theConfigurationComesBackAsTheInstallerWouldReadIt() async throws {
+  @Test func configurationIsRecoveredInFormatThatInstallerAccepts() async throws {
     let own = try NodeDescription(try await run(.describe), on: "")
     #expect(own.dcos == .installed(.master) && own.address == Samples.address("10.1.1.49"))
     #expect(
@@ -75,7 +76,7 @@ import Testing
     try AuthorizeReport(try await run(.claim(adoption)), on: name)
   }
 
-  @Test func aLeaseIsWrittenOnlyAfterAdoptionAndNeverOverAnother() async throws {
+  @Test func leaseIsWrittenOnlyAfterAdoptionAndNeverOverwritesAnotherLease() async throws {
     try node.link(["flock"])
     func lease(_ uuid: String) -> Lease {
       let holder = LockHolder(user: "ops", host: "desk", pid: 7, command: "up", since: 5)
@@ -95,7 +96,7 @@ import Testing
     #expect(try await send(.remove(uuid: "one")) == nil)
   }
 
-  @Test func onlyWhatWasInspectedIsReplaced() async throws {
+  @Test func claimIsReplacedOnlyWhenRequestNamesExistingClaim() async throws {
     #expect(try await claim(Adoption(claim: "a", inputs: "x 1")).isNew)
     #expect(try await !claim(Adoption(claim: "a", inputs: "x 2")).isNew)
     var other = Adoption(claim: "b", inputs: "x 3")
@@ -113,7 +114,7 @@ import Testing
   @Test(arguments: [
     ("2.3.0-dev", "ab", false), ("2.3.0-dev", "cd", true), ("2.2.1", "ab", true),
   ])
-  func aNodePrintsItsConfigurationUnlessTheRecordHolds(
+  func healthScriptPrintsConfigurationOnlyIfItDiffersFromRecord(
     release: String, id: String, isPrinted: Bool
   ) async throws {
     var adoption = Adoption(claim: "a", inputs: "version \(release)\nx 1")
@@ -125,7 +126,7 @@ import Testing
     #expect(active?.files["config"] == (isPrinted ? Array(Self.config.utf8) : nil))
   }
 
-  @Test func anEditedScriptIsPrintedWithItsOriginal() async throws {
+  @Test func editedIPDetectIsRecoveredTogetherWithItsOriginal() async throws {
     try node.write(
       "opt/mesosphere/etc/expanded.config.json",
       #"{"ip_detect_contents":"'#!/bin/sh\n\n  echo \"a\"\n\n  '\n","provider":"onprem"}"#)
@@ -141,9 +142,9 @@ import Testing
     #expect(genconf.scripts["ip-detect"] == active.files["detect_ip"])
   }
 
-  /// As `json_prettyprint` in pkgpanda/util.py writes it.
+  /// The sample follows the format that `json_prettyprint` in DC/OS's pkgpanda/util.py writes.
   @Test(arguments: [("", "onprem"), ("ee", "onprem"), ("", "aws")])
-  func editionAndProviderComeFromTheExpandedConfiguration(variant: String, provider: String)
+  func editionAndProviderAreReadFromExpandedConfiguration(variant: String, provider: String)
     async throws
   {
     try node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.11.12"}"#)
@@ -164,7 +165,7 @@ import Testing
     #expect(own.address == Samples.address("10.1.1.7"))
   }
 
-  @Test func checkProgramsComeWithoutThePackagesOwnFile() async throws {
+  @Test func customCheckProgramsAreListedWithoutPkginfoFile() async throws {
     let none = try NodeDescription(try await run(.describe), on: "").active
     #expect(!none.hasCheckDirectory)
     try node.write("opt/mesosphere/active/custom-check-bins/pkginfo.json", "{}")
@@ -175,7 +176,7 @@ import Testing
     #expect(own.active.checkPrograms == ["disk": SHA256Sum(hashing: Array("x".utf8))])
   }
 
-  @Test func thePasswordOfTheBootstrapURLIsInNoArgumentOrMessage() async throws {
+  @Test func bootstrapURLPasswordAppearsInNoArgumentOrErrorMessage() async throws {
     try node.program("usr/local/bin/curl", #"echo "$*" >>/var/arguments; exit 7"#)
     let url = "http://jo:s3cret@10.1.1.8:8080"
     let result = try await run(.inspectServed(url: url))
@@ -187,7 +188,9 @@ import Testing
   }
 
   @Test(arguments: [("ab", true), ("cd", false)])
-  func onlyTheRunningConfigurationIsInstalled(served: String, isAccepted: Bool) async throws {
+  func servedInstallerIsAcceptedOnlyIfItMatchesActiveConfiguration(served: String, isAccepted: Bool)
+    async throws
+  {
     try node.write("var/stub/served/dcos_install.sh", "list=1f")
     try node.write("var/stub/served/cluster-package-list.latest", "1f")
     try node.write(

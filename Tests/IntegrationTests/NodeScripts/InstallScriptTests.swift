@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Preflight and installation of a node.
+/// These tests cover the scripts that run DC/OS's preflight checks and install DC/OS on a node.
 @Suite(.limited(.io), .needs(.sandbox)) struct InstallScriptTests {
   private static let installer = """
     #!/bin/bash
@@ -19,7 +19,7 @@ import Testing
     mkdir -p /opt/mesosphere/active/dcos-config
     : >/etc/mesosphere/roles/master
     """
-  /// As far as dcos-setup being enabled, then the download fails.
+  /// This installer gets as far as enabling dcos-setup, and then its download fails.
   private static let failing = """
     : >/etc/mesosphere/roles/master
     : >/etc/systemd/system/multi-user.target.wants/dcos-setup.service
@@ -54,7 +54,7 @@ import Testing
     try InstallReport(result, for: installation, on: Samples.name("lxzk01"))
   }
 
-  @Test func installsOnce() async throws {
+  @Test func installerRunsOnceAndSecondRunChangesNothing() async throws {
     let first = try await install()
     #expect(first.state == "installed")
     #expect(try read(first.result).changed)
@@ -66,8 +66,9 @@ import Testing
     #expect(sandbox.runs == ["run --disable-preflight master"])
   }
 
-  /// A machine that was off while DC/OS changed on the others is not taken for one of them.
-  @Test func anEarlierInstallationIsNoticed() async throws {
+  /// A node that was powered off while DC/OS changed on the other nodes must not count as up to
+  /// date.
+  @Test func installationFromOtherInputsIsReportedAsOutdated() async throws {
     _ = try await install()
     var other = installation
     other.inputs = "version 2"
@@ -78,7 +79,7 @@ import Testing
     #expect(sandbox.runs == ["run --disable-preflight master"])
   }
 
-  @Test func aFailedInstallationGoesOnWhereItStopped() async throws {
+  @Test func failedInstallationIsReportedAndSucceedsOnRetry() async throws {
     try sandbox.behave(Self.failing)
     let (state, result) = try await install()
     #expect(state == "failed")
@@ -91,10 +92,10 @@ import Testing
     #expect(sandbox.runs.count == 2)
   }
 
-  /// The bootstrap archive holds `active/` and the marker in any order, and dcos-download is
-  /// skipped once `active/` exists.
+  /// The bootstrap archive contains `active/` and the `bootstrap` marker file in any order, and
+  /// systemd skips dcos-download once `active/` exists.
   @Test(arguments: [false, true])
-  func aPartlyUnpackedArchiveIsUnpackedAgain(hasMarker: Bool) async throws {
+  func partiallyUnpackedBootstrapArchiveIsUnpackedAgain(hasMarker: Bool) async throws {
     try sandbox.behave(Self.failing)
     _ = try await install()
     try sandbox.node.write("opt/mesosphere/active/pkgpanda", "")
@@ -104,8 +105,8 @@ import Testing
     #expect(sandbox.runs.count == 2)
   }
 
-  /// Services may run from the packages once set-up has activated them.
-  @Test func activatedPackagesAreKept() async throws {
+  /// Once setup has activated the packages, services may be running from them.
+  @Test func retryKeepsPackagesThatSetupAlreadyActivated() async throws {
     try sandbox.behave(Self.failing)
     _ = try await install()
     try sandbox.node.write("opt/mesosphere/active/dcos-config/kept", "x")
@@ -115,7 +116,7 @@ import Testing
     #expect(sandbox.node.read("opt/mesosphere/active/dcos-config/kept") == "x")
   }
 
-  @Test func exitStatusZeroIsNotTheEndOfSetUp() async throws {
+  @Test func installFailsIfInstallerExitsZeroBeforeSetupFinishes() async throws {
     try sandbox.behave(Self.good + "\n: >/opt/mesosphere/bootstrap")
     let (state, result) = try await install()
     #expect(state == "failed")
@@ -123,7 +124,7 @@ import Testing
     #expect(error.summary.contains("succeeded, but setup has not finished"))
   }
 
-  @Test func aLostConnectionDoesNotTearIt() async throws {
+  @Test func installationSurvivesLostConnectionAndNextRunJoinsIt() async throws {
     try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
     let lost = try sandbox.lostConnection(
       NodeTask.install(installation).script, unit: "dcosforge-install")
@@ -134,7 +135,7 @@ import Testing
   }
 
   @Test(arguments: ["dcos-setup", "dcos-download"])
-  func afterARebootSetUpGoesOnByItself(running unit: String) async throws {
+  func installWaitsForSetupThatResumedAfterReboot(running unit: String) async throws {
     try sandbox.node.write("etc/systemd/system/multi-user.target.wants/dcos-setup.service", "")
     try sandbox.node.write("etc/mesosphere/roles/master", "")
     try sandbox.node.write("var/stub/units/\(unit).state", "activating\n")
@@ -146,7 +147,7 @@ import Testing
     #expect(try sandbox.node.takeCalls().contains("systemctl start dcos-setup.service"))
   }
 
-  @Test func theOtherRoleAndOtherTracesAreRefused() async throws {
+  @Test func installRefusesNodeWithLeftoversOrDifferentRole() async throws {
     try sandbox.node.makeDirectory("opt/mesosphere/packages")
     let broken = try await install()
     #expect(broken.state == "broken")
@@ -158,14 +159,14 @@ import Testing
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func aUnitThatIsKilledIsTorn() async throws {
+  @Test func killedInstallUnitIsReportedAsInterrupted() async throws {
     try sandbox.behave("kill -9 $PPID; sleep 0.5")
     let (state, result) = try await install()
     #expect(state == "torn")
     #expect(throws: ForgeError.self) { try read(result) }
   }
 
-  @Test func withoutAServerNothingRuns() async throws {
+  @Test func installFailsWithAdviceWhenBootstrapServerIsDown() async throws {
     let result = try await sandbox.node.run(NodeTask.install(installation).script)
     let error = try #require(throws: ForgeError.self) { try read(result) }
     #expect(error.observed.contains("connection refused") && error.disposition == .retry)
@@ -173,9 +174,9 @@ import Testing
     #expect(sandbox.node.read("var/lib/dcosforge/installed") == nil)
   }
 
-  // MARK: another installer
+  // MARK: installer with the wrong checksum
 
-  /// Whoever answers for the bootstrap node: what it sends does not run, and does not stay.
+  /// Expects that a download with the wrong checksum was neither run nor kept on the node.
   private func expectRefusal(_ error: ForgeError?) throws {
     let error = try #require(error)
     #expect(error.category == .step && error.disposition == .afterFix)
@@ -186,7 +187,7 @@ import Testing
   }
 
   @Test(arguments: [installer + "\n", "echo other >>/var/stub/runs\n", ""])
-  func anotherInstallerIsNotInstalled(_ text: String) async throws {
+  func installRejectsInstallerWithWrongChecksum(_ text: String) async throws {
     try sandbox.node.write("var/stub/served/dcos_install.sh", text)
     let result = try await sandbox.node.run(
       NodeTask.install(installation).script, before: InstallSandbox.serve("/var/stub/served"))
@@ -195,7 +196,7 @@ import Testing
     #expect(try !sandbox.node.takeCalls().contains { $0.hasPrefix("systemd-run") })
   }
 
-  @Test func anotherInstallerDoesNotGoOn() async throws {
+  @Test func resumedInstallRejectsInstallerWithWrongChecksum() async throws {
     try sandbox.node.write("etc/systemd/system/multi-user.target.wants/dcos-setup.service", "")
     try sandbox.node.write("var/stub/served/dcos_install.sh", "echo other >>/var/stub/runs\n")
     let result = try await sandbox.node.run(
@@ -203,7 +204,7 @@ import Testing
     try expectRefusal(#expect(throws: ForgeError.self) { try read(result) })
   }
 
-  @Test func anotherInstallerMakesNoPreflight() async throws {
+  @Test func preflightRejectsInstallerWithWrongChecksum() async throws {
     try sandbox.node.write("var/stub/served/dcos_install.sh", Self.installer + "\n")
     let result = try await sandbox.node.run(
       NodeTask.preflight(installation).script, before: InstallSandbox.serve("/var/stub/served"))
@@ -213,8 +214,8 @@ import Testing
       })
   }
 
-  /// The folder that anybody can make beforehand is not used; ours is root's alone.
-  @Test func theInstallerLiesInAFolderOfRoot() async throws {
+  /// The script avoids `/tmp/dcos`, which any user could create beforehand.
+  @Test func installerIsDownloadedToDirectoryThatOnlyRootCanAccess() async throws {
     try sandbox.node.write("tmp/dcos/dcos_install.sh", "echo other >>/var/stub/runs\n")
     try sandbox.node.makeDirectory("var/lib/dcosforge/installer")
     #expect(try await install().state == "installed")
@@ -225,7 +226,7 @@ import Testing
     #expect(sandbox.node.read("tmp/dcos/dcos_install.sh") == "echo other >>/var/stub/runs\n")
   }
 
-  @Test func mesosLearnsWhereTheNodeIs() async throws {
+  @Test func installWritesMesosAttributesAndFaultDomain() async throws {
     var placed = installation
     placed.attributes = ["host:hv1"]
     placed.region = "dc1"
@@ -258,7 +259,7 @@ import Testing
     try sandbox.behave("[ ! -t 1 ] || exit 3; cat /var/stub/text; exit \(status)")
   }
 
-  @Test func networkManagerStopsTheReleasesThatFailWithIt() async throws {
+  @Test func preflightFailsOnNetworkManagerOnlyForAffectedVersionAndKernel() async throws {
     try check(SampleOutput.preflight)
     func codes(_ version: DCOSVersion, on kernel: String = "4.18.0-553.el8_10.x86_64")
       async throws -> [FaultCode?]
@@ -279,7 +280,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func whatAScriptPreparesIsNoLeftover(hadLeftovers: Bool) async throws {
+  func filesWrittenByUserScriptDoNotCountAsLeftovers(hadLeftovers: Bool) async throws {
     func isSpoilt() async throws -> Bool {
       try check(SampleOutput.preflight)
       let facts = try await Preparing.facts(sandbox.node)
@@ -304,17 +305,17 @@ import Testing
     #expect(try await isSpoilt(), "after an installation, it may be that one's")
   }
 
-  @Test func aBareNodePasses() async throws {
+  @Test func preflightPassesOnCleanNode() async throws {
     try check(SampleOutput.preflight)
     let report = try await preflight()
     #expect(report.failures.isEmpty && !report.isInstalled)
     #expect(report.findings.count == 11)
     #expect(sandbox.runs == ["run --preflight-only master"])
-    // Nothing was changed.
+    // Preflight must not start an installation.
     #expect(sandbox.node.read("var/lib/dcosforge/dcosforge-install.log") == nil)
   }
 
-  @Test func busyPortsAreSeenWhetherOrNotTheInstallerSeesThem() async throws {
+  @Test func preflightReportsBusyPortsThatInstallerMisses() async throws {
     try check(SampleOutput.preflight)
     let listen = [3888, 5050].map { InstallSandbox.serve("/tmp", port: $0) }
     let report = try await preflight(before: listen.joined(separator: "\n"))
@@ -325,7 +326,7 @@ import Testing
     #expect(report.failures[0].detail.contains("python3"))
   }
 
-  @Test func failedChecksLeftoversAndSilenceAreFindings() async throws {
+  @Test func preflightReportsFailedChecksLeftoversAndEmptyOutput() async throws {
     try check(
       SampleOutput.preflight + "Checking if xz is installed and in PATH: FAIL \n", status: 1)
     try sandbox.node.write("var/lib/dcos/exhibitor/myid", "2\n")
@@ -336,7 +337,7 @@ import Testing
     #expect(try await preflight().failures.map(\.check) == ["preflight"])
   }
 
-  @Test func anInstalledNodeIsNotAsked() async throws {
+  @Test func preflightIsSkippedOnNodeInstalledWithSameRole() async throws {
     _ = try await install()
     #expect(try await preflight().isInstalled)
     #expect(sandbox.runs.count == 1)
@@ -345,7 +346,7 @@ import Testing
     #expect(try await !preflight(agent).isInstalled)
   }
 
-  @Test func withoutAnInstallerThereIsNoVerdict() async throws {
+  @Test func preflightThrowsWhenInstallerCannotBeDownloaded() async throws {
     try sandbox.node.remove("var/stub/served/dcos_install.sh")
     await #expect(throws: ForgeError.self) { try await preflight() }
   }

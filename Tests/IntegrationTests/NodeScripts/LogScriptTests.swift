@@ -6,8 +6,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The scripts that read journals and collect evidence, with stand-ins for the programs that they
-/// ask.
+/// These tests cover the scripts that read journals and collect evidence, with stubs for the
+/// programs that they call.
 @Suite(.limited(.io), .needs(.sandbox, .ps)) struct LogScriptTests {
   private let sandbox: NodeSandbox
   private let node = Samples.name("lxzk01")
@@ -17,7 +17,8 @@ import Testing
     try sandbox.link(["ps", "yes", "sha256sum", "find"])
   }
 
-  /// Prints its arguments to `/var/stub/calls`, then what `/var/stub/journal` does.
+  /// Installs a `journalctl` stub that appends its arguments to `/var/stub/calls` and then runs
+  /// `body`.
   private func journal(_ body: String) throws {
     try sandbox.program(
       "usr/local/sbin/journalctl",
@@ -33,7 +34,7 @@ import Testing
       in: result.standardOutput, of: node, container: request.container)
   }
 
-  @Test func theJournalIsAskedForWhatWasWanted() async throws {
+  @Test func logRequestOptionsBecomeJournalctlArguments() async throws {
     try journal(
       "cat <<'X'\n\(SampleOutput.entry(2, #""two""#))\(SampleOutput.entry(1, #""one""#))X\n")
     var request = LogRequest(units: ["a.service", "b.service"], lines: 7, start: .secondsAgo(600))
@@ -47,8 +48,7 @@ import Testing
       ])
   }
 
-  /// Whatever a value holds, it stays one argument.
-  @Test func nothingIsInjected() async throws {
+  @Test func shellMetacharactersInUnitAndCursorAreNotInterpreted() async throws {
     try journal("")
     let evil = "a'$(touch /evil)`touch /evil`\";touch /evil;\n& \u{7}é.service"
     var request = LogRequest(units: [evil])
@@ -58,10 +58,10 @@ import Testing
     #expect(try sandbox.takeCalls().joined(separator: "\n").contains("<-u><\(evil)>"))
   }
 
-  @Test func anEndlessJournalIsCutOff() async throws {
+  @Test func endlessJournalIsTruncatedAtByteLimit() async throws {
     let line = SampleOutput.entry(9, #""again""#).dropLast()
     try journal("yes \(NodeScript.quote(String(line)))\n")
-    // Without the script's timeout, which a busy machine would reach before the limit.
+    // The script's timeout is disabled because a busy machine would reach it before the byte limit.
     let (entries, reading) = try await read(
       LogRequest(units: ["a.service"]), before: #"timeout() { "${@:4}"; }"#)
     #expect(reading.isCut && reading.isWhole && reading.faults.isEmpty)
@@ -69,7 +69,7 @@ import Testing
     #expect((LogRequest.byteLimit - 1000...LogRequest.byteLimit).contains(size))
   }
 
-  @Test func whatCannotBeReadIsReported() async throws {
+  @Test func failingJournalctlAndMissingDockerAreReported() async throws {
     try journal("echo 'Failed to open journal' >&2; exit 1\n")
     let failed = try await read(LogRequest(units: ["a.service"], container: "web"))
     #expect(
@@ -81,7 +81,7 @@ import Testing
     #expect(failed.reading.isWhole)
   }
 
-  @Test func aContainersLogIsRead() async throws {
+  @Test func containerLogIncludesStandardOutputAndStandardError() async throws {
     try sandbox.program(
       "usr/local/sbin/docker",
       "echo \"docker $*\" >>/var/stub/calls\necho '2024-01-01T00:00:00.5Z out'\n"
@@ -93,9 +93,7 @@ import Testing
       try sandbox.takeCalls() == ["docker logs --timestamps --since 17 --tail 3 -- web"])
   }
 
-  /// Following goes on from the cursor, shows what comes at once, and ends when the limit is
-  /// reached.
-  @Test func followingIsBounded() async throws {
+  @Test func followResumesFromCursorAndStopsAtByteLimit() async throws {
     let line = SampleOutput.entry(9, #""again""#).dropLast()
     try journal("yes \(NodeScript.quote(String(line)))\n")
     var request = LogRequest(units: ["a.service"])
@@ -110,13 +108,14 @@ import Testing
       ])
   }
 
-  /// The lines of a journal that is quiet otherwise do not wait for a buffer to fill.
-  @Test func aSingleLineComesAtOnce() async throws {
+  /// A line from an otherwise quiet journal must not wait for a buffer to fill.
+  @Test func followDeliversSingleLineImmediately() async throws {
     try journal(
       "echo '\(SampleOutput.entry(1, #""one""#).dropLast())'; touch /said; exec sleep 600\n")
     var request = LogRequest(units: ["a.service"])
     request.follows = true
-    // The script runs in the background; its output is looked at while journalctl still sleeps.
+    // The script runs in the background, so that its output can be read while `journalctl` is still
+    // sleeping.
     try sandbox.write("var/stub/script", NodeTask.readLogs(request).script)
     let result = try await sandbox.run(
       """
@@ -144,7 +143,7 @@ import Testing
     return (parts, reading.isWhole)
   }
 
-  @Test func everythingThatIsThereIsRead() async throws {
+  @Test func evidenceCollectsAvailablePartsAndReportsMissingOnes() async throws {
     try sandbox.program(
       "usr/local/sbin/iptables-save", "printf '*nat\\n\\t\"quo\\\\ted\"\\r\\n é \\xff\\n'\n")
     try sandbox.write("var/lib/dcosforge/dcosforge-install.log", "Checking if disks: PASS\n")
@@ -162,14 +161,14 @@ import Testing
     #expect(parts["addresses"]?.text.contains("10.1.1.49/32") == true)
     #expect(parts["units"]?.text.contains("LoadState") == true)
     #expect(parts["units"]?.fault == nil && parts["dcos"]?.fault == nil)
-    // What is not there is said, and stops nothing.
+    // A missing program or service is reported, and does not stop the collection.
     #expect(parts["docker-info"]?.fault == "command not found")
     #expect(parts["zookeeper-srvr"]?.fault?.hasPrefix("exit status 1: zookeeper srvr: ") == true)
     #expect(parts["zookeeper-srvr"]?.text.contains("Connection refused") == true)
     #expect(parts.keys.count { $0.hasPrefix("zookeeper-") } == 4)
   }
 
-  @Test(arguments: [NodeRole.bootstrap, .agent]) func otherRolesHaveOtherParts(
+  @Test(arguments: [NodeRole.bootstrap, .agent]) func collectedEvidenceDependsOnNodeRole(
     _ role: NodeRole
   ) async throws {
     let (parts, isWhole) = try await evidence(role)
@@ -179,8 +178,9 @@ import Testing
     #expect(parts.keys.contains("dcos") == (role == .agent))
   }
 
-  /// A command that hangs costs its own time, whatever signals it minds.
-  @Test(.timeLimit(.minutes(15))) func whatHangsIsLeftBehind() async throws {
+  @Test(.timeLimit(.minutes(15))) func evidenceTimesOutHangingCommandsEvenIfTheyIgnoreSignals()
+    async throws
+  {
     try sandbox.program(
       "usr/local/sbin/docker", "trap '' TERM HUP; sleep 1000 & wait; sleep 1000\n")
     try sandbox.program("usr/local/sbin/iptables-save", "echo begun; exec sleep 1000\n")
@@ -191,8 +191,7 @@ import Testing
       parts["firewall"] == .init(name: "firewall", text: "begun\n", fault: "timed out"))
   }
 
-  /// No part is longer than its limit, and its end is kept.
-  @Test func aFloodIsCutOff() async throws {
+  @Test func oversizedEvidenceIsTruncatedToItsLastBytes() async throws {
     try sandbox.program(
       "usr/local/sbin/iptables-save", "yes flood | head -c 3000000; echo the end\n")
     let (parts, _) = try await evidence(.agent)
@@ -201,8 +200,8 @@ import Testing
     #expect((EvidenceRequest.byteLimit - 20...EvidenceRequest.byteLimit).contains(text.utf8.count))
   }
 
-  /// With all disks full nothing is missing: no temporary file is needed.
-  @Test func aFullDiskIsNoHindrance() async throws {
+  /// The scripts must not need a temporary file.
+  @Test func logsAndEvidenceAreCompleteWhenTmpIsFull() async throws {
     try journal("cat <<<'\(SampleOutput.entry(1, #""one""#).dropLast())'\n")
     let before = "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/full 2>/dev/null"
     try journal("echo '\(SampleOutput.entry(1, #""one""#).dropLast())'\n")

@@ -7,7 +7,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The scripts that set up disks and reset ZooKeeper; `lab/run day-two advice` has real disks.
+/// These tests cover the scripts that set up data disks and reset ZooKeeper.
+///
+/// `lab/run day-two advice` tests them with real disks.
 @Suite(.limited(.io), .needs(.sandbox)) struct MaintenanceScriptTests {
   private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
   private let node: NodeSandbox
@@ -36,7 +38,7 @@ import Testing
     return try await node.run(NodeTask.setUpDisks(DiskSetup([Self.disk], role: .agent)).script)
   }
 
-  @Test func aBlankDiskIsFormattedAndMountedBeforeDocker() async throws {
+  @Test func blankDataDiskIsFormattedAndMountedBeforeDocker() async throws {
     let result = try await setUp(blkid: "exit 2")
     #expect(result.succeeded, "\(result.standardError)")
     #expect(calls.contains("mkfs.xfs -q -n ftype=1 /dev/vdc\n"))
@@ -51,7 +53,9 @@ import Testing
     ("echo TYPE=ext4", true, true), ("echo TYPE=xfs", true, true), ("echo TYPE=btrfs", true, false),
     ("echo PTTYPE=gpt", true, false), ("exit 8", true, false), ("exit 2", false, false),
   ])
-  func noOtherDiskIsFormatted(blkid: String, isReadable: Bool, isMounted: Bool) async throws {
+  func diskThatHasDataOrIsUnreadableIsNeverFormatted(
+    blkid: String, isReadable: Bool, isMounted: Bool
+  ) async throws {
     let result = try await setUp(blkid: blkid, isReadable: isReadable)
     #expect(result.succeeded == isMounted, "\(result.standardError)")
     #expect(isMounted || result.standardError.contains("refusing to format"))
@@ -60,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func aKeptDiskIsNeitherFormattedNorOverwritten(isBlank: Bool) async throws {
+  func keptDiskIsNeitherFormattedNorOverwritten(isBlank: Bool) async throws {
     try node.program("usr/local/sbin/blkid", isBlank ? "exit 2" : "echo TYPE=xfs")
     try node.program("usr/local/sbin/head", "true")
     try node.write("run/dcosforge-disk/file", "kept")
@@ -74,9 +78,11 @@ import Testing
     #expect(node.read("run/dcosforge-disk/new") == (isBlank ? nil : "image"))
   }
 
-  /// The sandbox's file system has more than 1 MiB free, and less than 2^40 MiB.
+  /// The cases assume that the sandbox's file system has more than 1 MiB and less than 2^40 MiB
+  /// free.
   @Test(arguments: [(root: 1, isReserved: false), (root: 1 << 40, isReserved: true)])
-  func anAgentsDiskResourcesNeverShrink(root: Int, isReserved: Bool) async throws {
+  func agentDiskResourcesGrowUnlessReservedAndNeverShrink(root: Int, isReserved: Bool) async throws
+  {
     let sizes = try await offer(root: root, volume: 1, isReserved: isReserved)
     try #require(sizes.count == 2)
     #expect(root == 1 ? sizes[0] > 1 : sizes[0] == root)
@@ -84,12 +90,13 @@ import Testing
     #expect(calls.contains("systemctl restart --no-block dcos-mesos-slave.service"))
   }
 
-  @Test func aNewVolumeIsOffered() async throws {
+  @Test func newDataDiskIsAddedToMesosResources() async throws {
     #expect(
       try await offer(root: 1, volume: nil, isReserved: false).map { $0 > 1 } == [true, true])
   }
 
-  /// The disk sizes in mesos-resources after the script, from a file as DC/OS writes it.
+  /// Writes `mesos-resources` in DC/OS's format, runs the disk setup script, and returns the disk
+  /// sizes that the file then contains.
   private func offer(root: Int, volume: Int?, isReserved: Bool) async throws -> [Int] {
     func disk(_ size: Int, _ more: String = "") -> String {
       #"{"name": "disk", "role": "*", "scalar": {"value": \#(size)}, "type": "SCALAR"\#(more)}"#
@@ -108,7 +115,7 @@ import Testing
     return text.matches(of: /"value": (\d+)/).compactMap { Int($0.1) }
   }
 
-  @Test func anEmptyDataDiskIsNoLeftoverOfAnInstallation() async throws {
+  @Test func emptyDataDiskMountDoesNotCountAsLeftoverOfInstallation() async throws {
     let mount = "var/lib/dcos/exhibitor/zookeeper/transactions"
     let script =
       NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_leftovers /var/lib/dcos"
@@ -120,7 +127,7 @@ import Testing
     #expect(try await node.run(script).succeeded)
   }
 
-  @Test func aResetKeepsZooKeepersFilesAndItsID() async throws {
+  @Test func zooKeeperResetMovesDataAsideAndKeepsMyID() async throws {
     let data = "var/lib/dcos/exhibitor/zookeeper"
     for file in ["snapshot/myid", "snapshot/version-2/snapshot.0", "transactions/version-2/log.1"] {
       try node.write("\(data)/\(file)", "x")
@@ -135,7 +142,9 @@ import Testing
     #expect(calls.hasSuffix("systemctl start --no-block dcos-exhibitor.service\n"))
   }
 
-  @Test(arguments: [false, true]) func onlyALostDiskIsFormattedAgain(isLost: Bool) async throws {
+  @Test(arguments: [false, true]) func knownDiskThatIsBlankIsReformattedOnlyWhenReplacingLostDisk(
+    isLost: Bool
+  ) async throws {
     _ = try await setUp(blkid: "exit 2")
     try node.write("var/calls", "")
     var setup = DiskSetup([Self.disk], role: .agent)
@@ -144,8 +153,8 @@ import Testing
     #expect(calls.contains("mkfs") == isLost)
   }
 
-  /// `lab/run drives` has the checkpoints of real Mesos.
-  @Test func aUsedDiskIsOfferedOnlyWithItsReservation() async throws {
+  /// `lab/run drives` tests this with checkpoints that real Mesos wrote.
+  @Test func diskWithDataIsOfferedToMesosOnlyIfItHasReservation() async throws {
     try node.write("dcos/volume0/data", "an app's")
     _ = try await offer(root: 1, volume: nil, isReserved: false)
     func startAgent(after command: String = "") async throws -> String {
@@ -160,7 +169,7 @@ import Testing
     }
     #expect(try await !startAgent().contains("/dcos/volume0"))
     #expect(try await startAgent(after: "rm /dcos/volume0/data").contains("/dcos/volume0"))
-    // A Resource of 2 MiB on that MOUNT disk.
+    // These bytes encode a Mesos `Resource` of 2 MiB on the MOUNT disk `/dcos/volume0`.
     let reserve = #"""
       printf '\46\0\0\0\n\4disk\32\t\t\0\0\0\0\0\0\0@:\23\32\21\32\17\n\r/dcos/volume0' \
         >/var/lib/mesos/slave/meta/resources/resources.info; echo >/dcos/volume0/data
@@ -173,7 +182,7 @@ import Testing
       (["", "7"], "\0\0\0\u{1}/", [nil, "7"]), (["7", "\0"], "\0\0\0\u{1}/", ["7", "7"]),
       (["", ""], "\0\0\0\u{1}/", [nil, nil]), (["", "7"], "torn", ["", "7"]),
     ] as [([String], String, [String?])])
-  func epochsAreRepairedOnlyBesideIntactData(
+  func zooKeeperEpochFilesAreRepairedOnlyIfSnapshotIsIntact(
     epochs: [String], snapshot: String, expected: [String?]
   ) async throws {
     let data = "var/lib/dcos/exhibitor/zookeeper/snapshot/version-2"
@@ -185,7 +194,7 @@ import Testing
     #expect(files.map(node.read) == expected && node.read("\(data)/snapshot.1") == snapshot)
   }
 
-  @Test func volumesAreLookedUpInZooKeepersFiles() async throws {
+  @Test func listUnknownReturnsVolumesNotFoundInZooKeeperData() async throws {
     try node.makeDirectory("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
     try node.write(
       "var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1", "\0{\"uuid\":\"u-1\"}")

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// The common base of the scripts, run by a real bash.
+/// These tests run the prelude that all node scripts share in a real bash.
 @Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 
@@ -18,7 +18,7 @@ import Testing
   ]
 
   @Test(.needs(.namespaces), arguments: hostile)
-  func anyValueSurvivesQuotingAndJSON(_ text: String) async throws {
+  func anyValueSurvivesShellQuotingAndJSONEncoding(_ text: String) async throws {
     let script = NodeScript(
       [("value", .text(text)), ("all", .list(["a b", text, ""]))],
       files: [
@@ -30,7 +30,7 @@ import Testing
     #expect(report.records("l") == ["a b", text, ""].map(Value.init))
   }
 
-  @Test(.needs(.namespaces)) func bytesThatAreNoUTF8BecomeReplacements() async throws {
+  @Test(.needs(.namespaces)) func invalidUTF8BytesBecomeReplacementCharacters() async throws {
     let hostile = #"$'a\xff\xc3z\xed\xa0\x80\xe2\x82\xac\xf5\xc0\xaf'"#
     let script = NodeScript(files: [Array("json v value \(hostile); finish".utf8)])
     let report = try NodeReport(await LocalScript.run(script.text), of: "echo")
@@ -40,7 +40,7 @@ import Testing
         == [Value(value: "a\(bad)\(bad)z\(bad)\(bad)\(bad)€\(bad)\(bad)\(bad)")])
   }
 
-  @Test(.needs(.root)) func aScriptThatIsNotRunByRootSaysSo() async throws {
+  @Test(.needs(.root)) func scriptFailsWhenNotRunAsRoot() async throws {
     let script = NodeScript(files: [Array("finish\n".utf8)]).text
     let result = try await LocalScript.run(script, prefix: ["/usr/bin/setpriv", "--reuid=65534"])
     #expect(result.status == .exited(1))

@@ -7,10 +7,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The masters' pings of each other, by a real ping.
+/// These tests use a real `ping` to check how masters measure packet loss between each other.
 @Suite(.limited(.io)) struct PacketLossTests {
   @Test(.needs(.sandbox), arguments: [true, false])
-  func aMasterPingsItsPeersWhenAsked(_ pings: Bool) async throws {
+  func masterPingsItsPeersOnlyWhenRequested(_ pings: Bool) async throws {
     let master = Samples.spec.nodes(.master)[0]
     let peer = Samples.address("10.1.1.50")
     let request = HealthRequest(

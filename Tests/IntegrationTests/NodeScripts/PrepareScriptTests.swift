@@ -7,10 +7,10 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
-/// The scripts `prepare` and `facts`, run for real in a sandbox with planted failures.
+/// These tests run the `prepare` and `facts` scripts in a sandbox with injected faults.
 @Suite(.limited(.io), .needs(.sandbox)) struct PrepareScriptTests {
   @Test(arguments: [NodeRole.master, .bootstrap])
-  func aBareNodeIsPutRightAndThenLeftAlone(_ role: NodeRole) async throws {
+  func prepareFixesNewNodeAndSecondRunChangesNothing(_ role: NodeRole) async throws {
     let sandbox = try Preparing.sandbox()
     let preparation = Preparing.preparation(role)
     let before = try await Preparing.facts(sandbox, preparation)
@@ -33,7 +33,7 @@ import Testing
     #expect(after.hostname == "lxzk01" && after.dcos == .absent)
   }
 
-  @Test func selinuxStaysPermissiveAndTheFileKeepsItsOtherLines() async throws {
+  @Test func prepareMakesSELinuxPermissiveAndKeepsOtherConfigLines() async throws {
     let sandbox = try Preparing.sandbox()
     _ = try await Preparing.prepare(sandbox)
     #expect(
@@ -41,7 +41,7 @@ import Testing
     #expect(sandbox.read("var/stub/enforce") == "Permissive\n")
   }
 
-  @Test func aKernelThatIsStartedEnforcingIsAFailure() async throws {
+  @Test func prepareFailsWhenKernelCommandLineEnforcesSELinux() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/cmdline", "root=/dev/vda enforcing=1\n")
     let reports = try await Preparing.prepare(sandbox)
@@ -49,9 +49,13 @@ import Testing
     #expect(reports["selinux"]?.detail.contains("enforcing=1") == true)
   }
 
-  /// As on Debian 12, where all of them are version 2's; then one that the kernel was to leave out.
+  /// In the first case, all controllers use cgroup v2, as on Debian 12.
+  ///
+  /// In the second, the kernel was booted without the memory controller.
   @Test(arguments: [([0, 0, 0, 0], "cpu cpuacct memory"), ([3, 4, 4, 0], "memory")])
-  func controlGroupsOfVersion2AreAFailure(_ hierarchies: [Int], _ absent: String) async throws {
+  func prepareFailsWhenCgroupV1ControllersAreMissing(_ hierarchies: [Int], _ absent: String)
+    async throws
+  {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/cgroups", NodeSandbox.cgroups(hierarchies: hierarchies))
     let reports = try await Preparing.prepare(sandbox)
@@ -62,7 +66,7 @@ import Testing
     #expect(KnownFaults.of(error)?.id == "cgroup-v2")
   }
 
-  @Test func mirrorsThatFailTwiceAreAskedAgain() async throws {
+  @Test func prepareRetriesYumAfterTwoMirrorFailures() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/yum-faults", "mirror\nok\nmirror\nok\n")
     let reports = try await Preparing.prepare(sandbox)
@@ -70,7 +74,7 @@ import Testing
     #expect(try sandbox.takeCalls().filter { $0.contains(" install ") }.count == 3)
   }
 
-  @Test func mirrorsThatNeverAnswerAreReportedWithTheirOwnWords() async throws {
+  @Test func prepareReportsYumOutputWhenMirrorsKeepFailing() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/yum-faults", String(repeating: "mirror\n", count: 20))
     let reports = try await Preparing.prepare(sandbox)
@@ -83,14 +87,14 @@ import Testing
     #expect(error.disposition == .retry && error.advice.contains("repositories"))
   }
 
-  @Test func aLockedYumIsWaitedForWithALimit() async throws {
+  @Test func prepareRetriesWhileYumIsLocked() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/yum-faults", "lock\nlock\n")
     #expect(try await Preparing.prepare(sandbox)["docker"]?.state == .fixed)
     #expect(try sandbox.takeCalls().filter { $0.contains(" install ") }.count == 3)
   }
 
-  @Test func anotherPreparationIsWaitedForWithALimit() async throws {
+  @Test func prepareWaitsForConcurrentPrepareUntilTimeout() async throws {
     let sandbox = try Preparing.sandbox()
     func held(for seconds: Int) -> String {
       """
@@ -106,7 +110,7 @@ import Testing
     #expect(try await Preparing.prepare(sandbox, before: held(for: 1)).count > 20)
   }
 
-  @Test func anOlderDockerIsReplacedAndANewerOnePutBack() async throws {
+  @Test func prepareUpgradesOrDowngradesDockerToRequiredVersion() async throws {
     for (version, verb) in [("18.06.1.ce-3.el7", "install"), ("19.03.5-3.el7", "downgrade")] {
       let sandbox = try Preparing.sandbox()
       try sandbox.package("docker-ce", version)
@@ -119,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func theWrongDockerUnderARunningDCOSIsReportedAndLeft() async throws {
+  @Test func wrongDockerVersionIsReportedButKeptWhenDCOSIsInstalled() async throws {
     let sandbox = try Preparing.sandbox()
     _ = try await Preparing.prepare(sandbox)
     try sandbox.package("docker-ce", "19.03.5-3.el7")
@@ -131,9 +135,11 @@ import Testing
     #expect(try sandbox.takeCalls().filter { $0.hasPrefix("yum") } == [])
   }
 
-  /// After a boot Docker may still be on its way: a start waits for it, and ends no container.
+  /// Docker may still be starting after a boot.
+  ///
+  /// `systemctl start` waits for it, whereas a restart would stop its containers.
   @Test(arguments: [false, true])
-  func aDockerThatIsDownIsStartedAndNotRestarted(underDCOS: Bool) async throws {
+  func inactiveDockerIsStartedAndNotRestarted(underDCOS: Bool) async throws {
     let sandbox = try Preparing.sandbox()
     _ = try await Preparing.prepare(sandbox)
     if underDCOS {
@@ -148,7 +154,7 @@ import Testing
     #expect(!calls.contains("systemctl restart docker.service"))
   }
 
-  @Test func theOperatorsDaemonSettingsStay() async throws {
+  @Test func prepareKeepsUnrelatedSettingsInDockerDaemonJSON() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write(
       "etc/docker/daemon.json",
@@ -160,7 +166,7 @@ import Testing
     #expect(sandbox.read("etc/docker/daemon.json.before-dcosforge")?.contains("vfs") == true)
   }
 
-  @Test func brokenDaemonSettingsAreReportedAndNotOverwritten() async throws {
+  @Test func invalidDockerDaemonJSONIsReportedAndNotOverwritten() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("etc/docker/daemon.json", #"{"data-root": "/srv/docker""#)
     let report = try #require(try await Preparing.prepare(sandbox)["docker:settings"])
@@ -168,14 +174,15 @@ import Testing
     #expect(sandbox.read("etc/docker/daemon.json") == #"{"data-root": "/srv/docker""#)
   }
 
-  @Test func aDockerThatDoesNotStartSaysWhatTheJournalSays() async throws {
+  @Test func dockerStartFailureIsReportedWithJournalOutput() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/broken-docker.service", "")
     let report = try #require(try await Preparing.prepare(sandbox)["docker:service"])
     #expect(report.state == .failed && report.detail.contains("last words of the journal"))
   }
 
-  /// Shell code that has a process of the unit listen on port 53.
+  /// Returns shell code that starts a process which listens on port 53 and appears to belong to
+  /// `unit`.
   private static func listener(unit: String) -> String {
     """
     python3 -c 'import os, socket, time
@@ -189,7 +196,7 @@ import Testing
     """
   }
 
-  @Test func somethingUnknownOnPort53IsNamedAndLeftRunning() async throws {
+  @Test func unknownServiceOnPort53IsReportedAndLeftRunning() async throws {
     let sandbox = try Preparing.sandbox()
     let listener = Self.listener(unit: "weird.service")
     let facts = try await Preparing.facts(sandbox, before: listener)
@@ -199,7 +206,7 @@ import Testing
     #expect(report.detail.contains("weird.service") && report.detail.contains("manually"))
   }
 
-  @Test func nameServersThatStartByThemselvesAreStopped() async throws {
+  @Test func prepareStopsAndDisablesDnsmasqOnPort53() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.unit("dnsmasq", active: "active", file: "enabled")
     let report = try #require(
@@ -209,13 +216,13 @@ import Testing
     #expect(sandbox.read("var/stub/units/dnsmasq.service") == "loaded inactive disabled\n")
   }
 
-  @Test func theStubOfSystemdResolvedIsSwitchedOffAndItsServersStay() async throws {
+  @Test func prepareDisablesResolvedStubListenerAndKeepsUpstreamServers() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.unit("systemd-resolved", active: "active", file: "enabled")
     try FileManager.default.createSymbolicLink(
       atPath: sandbox.root.path + "/etc/resolv.conf",
       withDestinationPath: "../run/systemd/resolve/stub-resolv.conf")
-    // Its restart gives the port free, as the stub's end does.
+    // Restarting the fake unit frees the port, as disabling the real stub listener would.
     let listener =
       Self.listener(unit: "systemd-resolved.service")
       + "\nsed -i 's/^  start | restart)/&\\n    kill $(cat \\/run\\/pid-$unit)/' "
@@ -230,14 +237,14 @@ import Testing
         atPath: sandbox.root.path + "/etc/resolv.conf") == "/run/systemd/resolve/resolv.conf")
   }
 
-  @Test func whatAFailingCommandSaysIsShown() async throws {
+  @Test func prepareReportIncludesOutputOfFailedCommand() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("var/stub/no-modules", "")
     let report = try #require(try await Preparing.prepare(sandbox)["module:overlay"])
     #expect(report.state == .failed && report.detail.contains("Module overlay not found"))
   }
 
-  @Test func tracesOfDCOSStopEverything() async throws {
+  @Test func prepareChangesNothingOnNodeWithDCOSLeftovers() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.write("opt/mesosphere/bootstrap", "")
     let reports = try await Preparing.prepare(sandbox)
@@ -248,14 +255,14 @@ import Testing
     #expect(error.disposition == .final && error.advice.contains("wipe"))
   }
 
-  @Test func anotherFirewallIsNotedOnly() async throws {
+  @Test func activeIptablesServiceIsNotedButIsNoFailure() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.unit("iptables", active: "active", file: "enabled")
     let report = try #require(try await Preparing.prepare(sandbox)["firewall"])
     #expect(report.state == .noted && report.detail.contains("iptables.service"))
   }
 
-  @Test func repositoriesAreWrittenAndTakenBack() async throws {
+  @Test func prepareWritesConfiguredRepositoriesAndRemovesObsoleteOnes() async throws {
     let sandbox = try Preparing.sandbox()
     _ = try await Preparing.prepare(sandbox)
     let text = try #require(sandbox.read("etc/yum.repos.d/dcosforge-lab.repo"))
@@ -267,7 +274,7 @@ import Testing
     #expect(sandbox.read("etc/yum.repos.d/dcosforge-mirror.repo") != nil)
   }
 
-  @Test func dockersOwnRepositoryIsAddedOnlyWhenNeeded() async throws {
+  @Test func dockerRepositoryIsAddedOnlyWhenDockerMustBeInstalled() async throws {
     let preparation = Preparation(
       role: .agent, version: DCOSVersion(1, 11, 2), packages: PackageSpec())
     let sandbox = try Preparing.sandbox()
@@ -281,7 +288,7 @@ import Testing
     #expect(prepared.read("etc/yum.repos.d/docker-ce.repo") == nil)
   }
 
-  @Test func imagesOwnRepositoriesAreSwitchedOffOnDemand() async throws {
+  @Test func yumUsesOnlyConfiguredRepositoriesWhenReplaceIsSet() async throws {
     var preparation = Preparing.preparation()
     preparation.packages.replacesRepositories = true
     let sandbox = try Preparing.sandbox()
@@ -291,7 +298,7 @@ import Testing
     #expect(!calls.isEmpty)
   }
 
-  @Test func replacedRepositoriesComeBackAndARunningNodeKeepsItsOwn() async throws {
+  @Test func unsettingReplaceRestoresRepositoriesWithoutOverwritingNewerFiles() async throws {
     var replacing = Preparing.preparation()
     replacing.packages.replacesRepositories = true
     let sandbox = try Preparing.sandbox()

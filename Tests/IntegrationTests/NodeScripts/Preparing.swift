@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Preparing and observing a sandboxed node.
+/// These helpers run the `prepare` and `facts` scripts on a sandboxed node.
 enum Preparing {
   static let node = Samples.name("lxzk01")
 
@@ -31,7 +31,7 @@ enum Preparing {
     _ sandbox: NodeSandbox, _ preparation: Preparation = preparation(), lockTimeout: Int = 300,
     before: String = ""
   ) async throws -> [String: PrerequisiteRecord] {
-    // Pauses between tries are not what is tested.
+    // The pauses between retries are removed to keep the tests fast.
     let script = NodeTask.prepare(preparation).script
       .replacing("lock_patience=300", with: "lock_patience=\(lockTimeout)")
       .replacing("yum_pauses=(5 15)", with: "yum_pauses=(0 0)").replacing(

@@ -6,12 +6,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Whether nodes reach each other, by a real ping.
+/// These tests use a real `ping` to check how nodes test that they can reach each other.
 @Suite(.limited(.io)) struct ReachReportTests {
   private let node = Samples.name("lxb001")
 
-  /// In a namespace of its own the loopback answers, and nothing else does.
-  @Test(.needs(.sandbox)) func aRealPingIsRead() async throws {
+  /// In the sandbox's network namespace, only the loopback address responds.
+  @Test(.needs(.sandbox)) func pingReportDistinguishesReachableFromUnreachablePeer() async throws {
     let peers = ["127.0.0.1", "192.0.2.7"].map(Samples.address)
     let sandbox = try NodeSandbox()
     let result = try await sandbox.run(

@@ -12,7 +12,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The scripts that read ZooKeeper, Exhibitor, Mesos and all components, against small servers.
+/// These tests run the scripts that query ZooKeeper, Exhibitor, Mesos and the other DC/OS
+/// components against stub servers.
 @Suite(.limited(.io), .needs(.sandbox)) struct ReadScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
@@ -23,12 +24,13 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func readsEveryServerAtOnce(onCoreOS: Bool) async throws {
+  func quorumScriptReportsStateOfEveryZooKeeperServer(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     let status =
       #"[{"code":3,"description":"serving","hostname":"10.1.1.49","isLeader":true}]"#
     try sandbox.answer("10.1.1.49:8181", "/exhibitor/v1/cluster/status", status)
-    // The sandbox plays all of them; the last one that it has counts as its own.
+    // The sandbox hosts all stub servers. The script takes the last listed address that the sandbox
+    // has as its own.
     let addresses = ["10.1.1.50", "10.1.1.51", "10.1.1.52", "10.1.1.49"].map(Samples.address)
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: addresses).script,
@@ -50,7 +52,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func aConnectionResetIsTheReason(onCoreOS: Bool) async throws {
+  func quorumScriptReportsConnectionResetAsUnreachable(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: [master.address]).script,
@@ -60,7 +62,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func evidenceHasZooKeepersResponse(onCoreOS: Bool) async throws {
+  func evidenceIncludesZooKeeperSrvrResponse(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     let request = EvidenceRequest(
       role: .master, version: DCOSVersion(1, 11, 2), address: master.address)
@@ -71,7 +73,7 @@ import Testing
     #expect(part?.text.hasPrefix("Mode: leader") == true)
   }
 
-  @Test func aBrokenPythonBlamesNoServer() async throws {
+  @Test func brokenPythonOnCoreOSIsNotReportedAsServerFailure() async throws {
     try sandbox.node.imitateCoreOS()
     try sandbox.node.program("opt/mesosphere/bin/python3", "echo ImportError >&2; exit 1")
     try sandbox.node.write("etc/resolv.conf", "nameserver 10.1.1.49\n")
@@ -83,7 +85,7 @@ import Testing
     #expect(error?.observed.contains("ImportError") == true)
   }
 
-  @Test func aNodeWithoutItsAddressSaysSo() async throws {
+  @Test func quorumScriptSkipsExhibitorOnNodeWithoutMasterAddress() async throws {
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: [Samples.address("10.1.1.4")]).script)
     let reading = try QuorumReport(result, on: master.name)
@@ -98,7 +100,7 @@ import Testing
     return try AgentsReport(result, at: master.address, on: master.name)
   }
 
-  @Test func followsTheLeader() async throws {
+  @Test func listAgentsFollowsRedirectToLeadingMaster() async throws {
     try sandbox.answer("10.1.1.49:5050", Self.getMaster, "redirect 10.1.1.50:5050")
     try sandbox.answer("10.1.1.50:5050", Self.getMaster, "{}")
     try sandbox.answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.50:5050")
@@ -106,14 +108,14 @@ import Testing
     let listing = try await list(
       before: sandbox.start("http", "10.1.1.49:5050") + sandbox.start("http", "10.1.1.50:5050"))
     #expect(listing.source == "10.1.1.50" && listing.agents?.count == 3)
-    // A master that sends us to itself for ever leads nowhere.
+    // A master that keeps redirecting to itself yields no list.
     try sandbox.answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.49:5050")
     #expect(try await list(before: sandbox.start("http", "10.1.1.49:5050")).agents == nil)
     #expect(try await list().source.contains("connection refused"))
   }
 
   @Test(arguments: [("a1-S0", 0), ("S0&x=[1-9]", 3), ("", 3)])
-  func onlyAPlainIDIsAskedFor(id: String, listed: Int) async throws {
+  func listAgentsFiltersByIDOnlyIfIDIsURLSafe(id: String, listed: Int) async throws {
     try sandbox.answer("10.1.1.49:5050", Self.getMaster, "{}")
     try sandbox.answer("10.1.1.49:5050", "/master/slaves", SampleOutput.slaves)
     try sandbox.answer("10.1.1.49:5050", "/master/slaves?slave_id=a1-S0", #"{"slaves":[]}"#)
@@ -121,8 +123,7 @@ import Testing
     #expect(listing.agents?.count == listed)
   }
 
-  /// Hundreds of agents, with everything that JSON must escape.
-  @Test func aLongListComesWhole() async throws {
+  @Test func listAgentsReturnsAll400AgentsWithEscapedAttributes() async throws {
     let agents = (0..<400).map { index in
       #"{"id":"S\#(index)","hostname":"10.2.\#(index / 250).\#(index % 250)","active":true,"#
         + #""attributes":{"rack":"a\\b \"c\" \u00e9 é"},"resources":{"cpus":2.5,"mem":512}}"#
@@ -144,8 +145,8 @@ import Testing
       NodeTask.ask(question, at: master.address).script, before: before)
   }
 
-  /// A master that does not lead sends GET and POST on to the one that does.
-  @Test func theClusterIsAskedThroughAnyMaster() async throws {
+  /// A Mesos master that is not the leader redirects both GET and POST requests to the leader.
+  @Test func clusterQueriesWorkThroughMasterThatIsNotLeader() async throws {
     let question = Self.getMaster
     for path in ["/master/state-summary", question] {
       try sandbox.answer("10.1.1.49:5050", path, "redirect 10.1.1.50:5050")
@@ -171,14 +172,14 @@ import Testing
     #expect(marathon.content.members.map(\.value) == [.null, .string("marathon")])
   }
 
-  @Test func definitionsArriveUnchanged() async throws {
+  @Test func appAndJobDefinitionsAreReadUnchanged() async throws {
     let result = try await sandbox.readWorkloads(
       apps: WorkloadSamples.apps, jobs: WorkloadSamples.jobs)
     #expect(try Workloads(result, on: master) == WorkloadSamples.workloads())
   }
 
-  /// More bytes and more values than any other response may have.
-  @Test func tenThousandAppsAreRead() async throws {
+  /// This response exceeds the limits on bytes and JSON values that apply to all other responses.
+  @Test func definitionsOfTenThousandAppsAreRead() async throws {
     let variables = (1...30).map { #""VARIABLE_\#($0)":"a value of usual length""# }
     let apps = (1...10_000).map {
       #"{"id":"/a\#($0)","env":{\#(variables.joined(separator: ","))}}"#
@@ -191,7 +192,9 @@ import Testing
   }
 
   @Test(arguments: ClusterQuestion.allCases)
-  func aMasterWithoutDCOSGivesNoAnswer(_ question: ClusterQuestion) async throws {
+  func clusterQueryOnMasterWithoutDCOSReportsConnectionRefused(_ question: ClusterQuestion)
+    async throws
+  {
     let result = try await ask(question)
     let error = #expect(throws: ForgeError.self) {
       switch question {
@@ -216,7 +219,8 @@ import Testing
     return try HealthReport(result, on: master.name)
   }
 
-  /// Repeats the request with more time while a busy machine leaves the report incomplete.
+  /// Repeats the request with a longer timeout for as long as a busy machine leaves the report
+  /// incomplete.
   private func readHealth(
     _ request: HealthRequest, before: String = "", until isComplete: (HealthReport) -> Bool
   ) async throws -> HealthReport {
@@ -234,7 +238,7 @@ import Testing
     for unit in units { try sandbox.node.write("etc/systemd/system/dcos.target.wants/\(unit)", "") }
   }
 
-  @Test func aNodeWithoutAnythingIsReadAsSuch() async throws {
+  @Test func healthOfNodeWithoutDCOSReportsEveryServiceDown() async throws {
     let reading = try await health()
     #expect(reading.installation.state == "absent")
     #expect(reading.probes.count == 9)
@@ -243,9 +247,10 @@ import Testing
     #expect(reading.dns?.status != 0 && reading.checks?.status == 127)
   }
 
-  /// A hung mount, systemd that does not answer, a full disk, no Docker, no curl: what can be
-  /// reported is reported, in time.
-  @Test(.timeLimit(.minutes(5))) func aSickNodeIsReadInTime() async throws {
+  /// The node has a hung mount, an unresponsive systemd, a full disk, no Docker and no curl.
+  @Test(.timeLimit(.minutes(5))) func healthScriptReturnsPartialReportFromBadlyBrokenNode()
+    async throws
+  {
     for hanging in ["stat", "systemctl"] {
       try sandbox.node.program(
         "usr/local/sbin/\(hanging)", "trap '' TERM; sleep 1000; sleep 1000\n")
@@ -272,9 +277,8 @@ import Testing
     #expect(health[.disk]?.evidence.contains("may be hung") == true)
   }
 
-  /// What takes a connection or a query, and then nothing comes; what can be read and not written.
   @Test(arguments: [false, true])
-  func aNodeOnWhichThingsHangIsReadInTime(onCoreOS: Bool) async throws {
+  func healthScriptReportsHangingServersAndReadOnlyMount(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     try sandbox.node.write(
       "etc/resolv.conf", "search x\nnameserver 198.51.100.1\nnameserver 198.51.100.2\n")
@@ -320,8 +324,9 @@ import Testing
       ])
   }
 
-  /// Here systemd and Metronome answer only when what others said has been printed.
-  @Test func eachPartIsPrintedAsSoonAsItHasEnded() async throws {
+  /// The systemd and Metronome stubs respond only after the results of other checks have been
+  /// printed.
+  @Test func healthScriptPrintsEachResultAsSoonAsItIsReady() async throws {
     try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
@@ -356,7 +361,7 @@ import Testing
   }
 
   @Test(arguments: ["HUP", "TERM"])
-  func aSignalDuringCleanupLeavesNoTemporaryDirectory(_ signal: String) async throws {
+  func signalDuringCleanupLeavesNoTemporaryDirectory(_ signal: String) async throws {
     try sandbox.node.program(
       "usr/local/sbin/rm", #"echo "$3" >/removed; kill -\#(signal) $$; exec /usr/bin/rm "$@""#)
     let task = NodeTask.readQuorum(masters: [master.address])
@@ -365,9 +370,9 @@ import Testing
     #expect(directory.hasPrefix("/run/") && sandbox.node.read("\(directory)/marker") == nil)
   }
 
-  /// An emulated node needs 20 ms for each process, a real one that is busy as well; a script's
-  /// text travels with each reading.
-  @Test func readingCostsANodeLittle() async throws {
+  /// An emulated or busy node needs 20 ms to start each process, and the script's text is sent with
+  /// every query.
+  @Test func readOnlyScriptsStayWithinProcessAndSizeBudgets() async throws {
     let request = HealthRequest(
       role: .master, address: master.address,
       peers: [Samples.address("10.1.1.50"), Samples.address("10.1.1.51")], runsChecks: false,
@@ -379,7 +384,7 @@ import Testing
       (.facts(blueprint.factsRequest(master)), 30, 52_000),
     ]
     for (task, processes, bytes) in costs {
-      // The last field is the number of the newest process.
+      // The last field of `/proc/loadavg` is the most recently assigned process ID.
       let result = try await sandbox.node.run(
         task.script + "\nread -r _ _ _ _ newest </proc/loadavg\necho $((newest - oldest))",
         before: "read -r _ _ _ _ oldest </proc/loadavg")
@@ -391,7 +396,7 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 2, 3])
-  func checksThatLastFoundAFaultAreRunAgain(_ status: Int) async throws {
+  func nodeChecksAreRerunOnlyIfTheirLastRunFailed(_ status: Int) async throws {
     try want(["dcos-checks-poststart.service"])
     try sandbox.node.program(
       "opt/mesosphere/bin/dcos-shell", #"echo '{"status":0,"checks":{"x":{"status":0}}}'"#)
@@ -410,15 +415,16 @@ import Testing
     #expect(reading.checks?.status == (status == 0 ? nil : 0))
   }
 
-  @Test func checksThatHangAreReported() async throws {
+  @Test func hangingNodeChecksAreReportedAsTimedOut() async throws {
     try sandbox.node.program("opt/mesosphere/bin/dcos-shell", "exec sleep 1000")
     let request = HealthRequest(role: .agent, address: master.address, runsChecks: true, seconds: 2)
     let reading = try await readHealth(request) { $0.checks?.status == 124 }
     #expect(reading.checks?.status == 124)
   }
 
-  /// systemd is asked closely about what does not run: what it lists so, and what it has forgotten.
-  @Test func onlyUnitsThatAreNotActiveAreLookedAtClosely() async throws {
+  /// The script runs `systemctl show` only for units that `list-units` reports as not active or
+  /// omits.
+  @Test func healthScriptQueriesDetailsOnlyForUnitsThatAreNotActive() async throws {
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
       """
@@ -445,7 +451,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func aNodeThatWorksIsReadAsSuch(onCoreOS: Bool) async throws {
+  func healthOfInstalledMasterReportsStateOfEachComponent(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     try sandbox.node.makeDirectory("opt/mesosphere/active")
     try want(DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name))

@@ -9,7 +9,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The script of `restore`; `lab/run drill` runs it beside real ZooKeeper and etcd.
+/// These tests cover the node script of `restore`.
+///
+/// `lab/run drill` runs the script against real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
   private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
   private static let later = BackupSandbox.logs + "/log.900000001"
@@ -18,7 +20,7 @@ import Testing
   private let box: BackupSandbox
   private var node: NodeSandbox { box.node }
 
-  /// A backup is uploaded, and every store has changed since.
+  /// Uploads a backup and then changes every data store, so that a restore has a visible effect.
   init() async throws {
     box = try await BackupSandbox()
     try await box.shell("mv \(try await box.archive()) .\(RestoreRequest.archivePath)")
@@ -31,7 +33,7 @@ import Testing
 
   private var stores: [String?] { [Self.later, "var/stub/users", "var/stub/keys"].map(node.read) }
 
-  @Test func aRestoreKeepsWhatItReplacesAndEachPartCanBeRepeated() async throws {
+  @Test func restoreKeepsReplacedDataAndEachPhaseIsIdempotent() async throws {
     try await box.restore(.stage, .stage)
     #expect(stores == ["new", "new", #""key" new"#])
     let calls = try node.takeCalls()
@@ -63,7 +65,7 @@ import Testing
     #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
   }
 
-  @Test func anUncompressedBackupIsRestored() async throws {
+  @Test func uncompressedBackupIsRestoredOnlyIfItHasChecksums() async throws {
     try await box.shell("a=.\(RestoreRequest.archivePath); mkdir b; zcat $a >b/m.tar; cp b/* $a")
     #expect(try await BackupArchive.read(node.root.path + "/b").unverified.isEmpty)
     try await box.restore(.stage, .replace)
@@ -79,7 +81,7 @@ import Testing
     for part in parts { try await box.restore(part) { $0.rebuilds = true } }
   }
 
-  @Test func aNewMasterIsFencedUntilItHasTheSurvivorsData() async throws {
+  @Test func rebuiltMasterCannotStartZooKeeperUntilItHasSurvivorsData() async throws {
     let logs = ["", "overlay_"].map { "var/lib/dcos/mesos/master/\($0)replicated_log/1.log" }
     for log in logs { try node.write(log, "replica") }
     try await box.shell("rm \(Self.later)")
@@ -101,11 +103,11 @@ import Testing
     try await box.shell(#"grep -aq 'cockroach/nodes.*"nodes": ..}' $l/log.*"#)
   }
 
-  /// Data of ZooKeeper 3.4.14 from other masters, without a manifest: three open sessions, and an
-  /// ephemeral node each in the snapshot and the log.
+  /// Uploads a ZooKeeper 3.4.14 backup that comes from different masters and has no manifest.
   ///
-  /// With `expected.log`, 3.4.14 and 3.8.0 served neither, and listed the sample's masters in
-  /// `/etcd/nodes`.
+  /// The data has three open sessions, one ephemeral node in the snapshot and another in the log.
+  /// With `expected.log` added, ZooKeeper 3.4.14 and 3.8.0 were verified to serve neither ephemeral
+  /// node and to list the sample cluster's masters in `/etcd/nodes`.
   private func uploadForeignData(after change: String) async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
     try await box.shell(
@@ -121,17 +123,19 @@ import Testing
     "head -c 999 $s/snapshot.100000013 >$s/snapshot.10000001f; seal $s/snapshot.10000001f",
     "head -c 40 $l/log.100000015 >$l/log.100000020",
   ])
-  func sessionsAreClosedAndMembersRewrittenBeforeZooKeeperStarts(change: String) async throws {
+  func restoreClosesSessionsAndRewritesEtcdMembersBeforeZooKeeperStarts(change: String) async throws
+  {
     try await uploadForeignData(after: change)
     try await box.restore(.stage, .stage, .replace) { $0.stores = [.zooKeeper] }
     try await box.shell("cmp foreign/expected.log $l/log.100000020")
-    // Only a backup's second attempt looks past a snapshot that seems complete.
+    // The damaged snapshot is removed because it looks complete, and only a backup's second attempt
+    // would include an older one.
     if change.contains("seal") { try await box.shell("rm $s/snapshot.10000001f") }
     let next = try await BackupArchive.read(try await box.archive())
     #expect(!next.unverified.contains(.zooKeeper))
   }
 
-  @Test func dataWhoseSessionsCannotBeReadAreNotStaged() async throws {
+  @Test func stagingFailsWhenZooKeeperLogIsCorrupt() async throws {
     try await uploadForeignData(after: "flip $l/log.100000015 40")
     await #expect(throws: ForgeError.self) {
       try await box.restore(.stage) { $0.stores = [.zooKeeper] }
@@ -148,26 +152,28 @@ import Testing
   }
 
   @Test(arguments: [("10.1.1", false), ("10.2.2", true)])
-  func calicoNodesAreDeletedOnlyOnOtherMasters(subnet: String, isEdited: Bool) async throws {
+  func calicoNodesAreDeletedOnlyWhenBackupComesFromOtherMasters(subnet: String, isEdited: Bool)
+    async throws
+  {
     try await stageCalicoNodes(ofMastersIn: subnet)
     let staged = node.read("var/lib/dcos/etcd/default.etcd.restore/db")
     #expect(staged == (isEdited ? "edited\n" : node.read("etcd.db")))
   }
 
-  @Test func calicoNodesThatCannotBeDeletedAreNotStaged() async throws {
+  @Test func stagingFailsCleanlyWhenCalicoNodesCannotBeDeleted() async throws {
     try node.write("var/stub/down", "the temporary etcd")
     await #expect(throws: ForgeError.self) { try await stageCalicoNodes(ofMastersIn: "10.2.2") }
     #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
   }
 
-  @Test func aSkippedEtcdIsNotRestored() async throws {
+  @Test func restoringEtcdFailsOnClusterWhereEtcdIsDisabled() async throws {
     try box.skipEtcd()
     let error = await #expect(throws: ForgeError.self) { try await box.restore(.space) }
     #expect(error?.description.contains("etcd is disabled") == true)
     try await box.restore(.space) { $0.stores = [.zooKeeper] }
   }
 
-  @Test func thereMustBeRoomForASecondRun() async throws {
+  @Test func spaceCheckReservesRoomForRetryUnlessAlreadyRetrying() async throws {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
     await #expect(throws: ForgeError.self) {
       try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
@@ -177,13 +183,13 @@ import Testing
   }
 
   @Test(arguments: [(Int64(5), "9"), (30_000_000, "30000000")])
-  func theEpochNeverGoesBack(least: Int64, expected: String) async throws {
+  func restoreNeverLowersZooKeeperAcceptedEpoch(least: Int64, expected: String) async throws {
     try await box.restore(.stage, .replace) { $0.epoch = least }
     #expect(node.read(Self.accepted) == expected)
   }
 
-  /// The other masters may not have their ZooKeeper data yet.
-  @Test func onePartLeavesTheOthersAndTheirFenceAlone() async throws {
+  /// ZooKeeper must stay blocked because the other masters may not have received their data yet.
+  @Test func restoringOnlyEtcdLeavesOtherStoresAndZooKeeperFenceUntouched() async throws {
     try node.write(Self.fence, "of an interrupted restore")
     try await box.restore(.stage, .replace, .resume, .keys, .users, .clients) {
       $0.stores = [.etcd]
@@ -192,7 +198,7 @@ import Testing
     #expect(try !node.takeCalls().contains { $0.contains("exhibitor") || $0.contains("bouncer") })
   }
 
-  @Test func usersThatCannotBeSavedAreReplacedOnlyByForce() async throws {
+  @Test func userDatabaseThatCannotBeSavedIsReplacedOnlyWithForce() async throws {
     try await box.restore(.stage)
     try node.remove("var/stub/users")
     await #expect(throws: ForgeError.self) { try await box.restore(.users) }
@@ -202,8 +208,10 @@ import Testing
     #expect(node.read("var/stub/users") == "CREATE old;")
   }
 
-  /// It has no v2 keys, and the second run finds only newer ones in the restored etcd.
-  @Test func aRecordedBackupOfFormat3IsRestoredWithTheCurrentKeys() async throws {
+  /// The backup has no etcd v2 keys, so the restore keeps the cluster's current ones.
+  ///
+  /// A second run must not replace those with keys that clients wrote to the restored etcd.
+  @Test func format3BackupIsRestoredWithClustersCurrentEtcdV2Keys() async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
     try await box.shell("cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
     try node.write("var/stub/down", "10.1.1.49:2379 10.1.1.50:2379 10.1.1.51:2379")
@@ -217,9 +225,10 @@ import Testing
     #expect(node.read("var/lib/dcos/etcd/default.etcd/db") == "etcd\n")
   }
 
-  /// As 52b4c04 wrote it: a directory with an archive for each node, without a manifest, and with
-  /// a link in the place of dcos-version.json.
-  @Test func aBackupOfAReleasedVersionIsRestored() async throws {
+  /// Release 52b4c04 writes a directory with one archive per node.
+  ///
+  /// The archives have no manifest, and their dcos-version.json is a symbolic link.
+  @Test func backupInOldPerNodeFormatIsRestored() async throws {
     try node.write(
       "answers/packages", "/opt/mesosphere/packages/mesos--1\n/p/dcos-config--setup_1\n")
     try node.remove(Self.later)
@@ -251,7 +260,7 @@ import Testing
   @Test(arguments: [
     ("", true, "saved"), ("newer", false, "newer"), ("of new masters", true, "saved"),
   ])
-  func theOverlayLogReturnsWhereItIsLost(current: String, isLost: Bool, expected: String)
+  func overlayLogIsRestoredOnlyWhereItWasLost(current: String, isLost: Bool, expected: String)
     async throws
   {
     let log = "var/lib/dcos/mesos/master/overlay_replicated_log/1.log"
@@ -265,7 +274,7 @@ import Testing
     #expect(node.read(log) == expected)
   }
 
-  @Test func aStoreOnItsOwnMountIsRebuilt() async throws {
+  @Test func rebuildMovesCockroachDataAsideEvenOnSeparateMount() async throws {
     try node.link(["mountpoint"])
     try node.write("var/lib/dcos/cockroach/store", "no quorum")
     try await rebuild(.fenceSource, .stage)

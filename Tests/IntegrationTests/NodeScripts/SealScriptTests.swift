@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
-/// The script that seals a disk, run for real in a sandbox.
+/// These tests run the script that seals a disk, which removes its VM-specific state, in a sandbox.
 @Suite(.limited(.io), .needs(.sandbox)) struct SealScriptTests {
   private func sandbox() throws -> NodeSandbox {
     let sandbox = try NodeSandbox()
@@ -22,12 +22,12 @@ import Testing
     return sandbox
   }
 
-  /// What stand-ins were called for, but to look.
+  /// Returns the recorded calls to stub programs, except for read-only queries.
   private func changes(_ sandbox: NodeSandbox) throws -> [String] {
     try sandbox.takeCalls().filter { !$0.hasPrefix("systemctl is-active") }
   }
 
-  /// What is the machine's own.
+  /// These files are specific to one VM, so sealing must remove them.
   private static let own = [
     "etc/ssh/ssh_host_ed25519_key", "etc/ssh/ssh_host_ed25519_key.pub",
     "var/lib/cloud/instances/c-n-1/user-data.txt", "var/lib/cloud/data/result.json",
@@ -43,7 +43,7 @@ import Testing
     "root/.ssh/authorized_keys", "etc/modules-load.d/dcosforge-overlay.conf",
   ]
 
-  @Test func whatIsTheMachinesOwnGoesAndNothingElse() async throws {
+  @Test func sealRemovesOnlyVMSpecificFilesAndPowersOff() async throws {
     let sandbox = try sandbox()
     for _ in 1...2 {
       let result = try await sandbox.run(NodeTask.seal.script)
@@ -58,8 +58,8 @@ import Testing
     }
   }
 
-  /// Freed blocks show through in every disk that is made over this one.
-  @Test func whatIsSecretIsOverwritten() async throws {
+  /// Freed blocks remain readable from every disk that uses this one as its backing file.
+  @Test func sealOverwritesSecretsBeforeDeletingThem() async throws {
     let sandbox = try sandbox()
     let secrets = [
       "etc/ssh/ssh_host_ed25519_key", "var/lib/cloud/instances/c-n-1/user-data.txt",
@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  @Test func aLinkToTheInstanceIsRemovedAsALink() async throws {
+  @Test func sealRemovesInstanceSymlinkWithoutFollowingIt() async throws {
     let sandbox = try sandbox()
     try FileManager.default.createSymbolicLink(
       atPath: sandbox.root.appendingPathComponent("var/lib/cloud/instance").path,
@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test(arguments: ["opt/mesosphere/active", "opt/mesosphere/x"])
-  func aNodeWithDCOSIsRefused(_ trace: String) async throws {
+  func sealRefusesNodeThatHasDCOSFiles(_ trace: String) async throws {
     let sandbox = try sandbox()
     try sandbox.write(trace, "x")
     let result = try await sandbox.run(NodeTask.seal.script)
@@ -98,7 +98,7 @@ import Testing
     #expect(try changes(sandbox) == [])
   }
 
-  @Test func aMachineThatCannotPowerOffIsReported() async throws {
+  @Test func sealFailsWhenPowerOffCannotBeScheduled() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/systemd-run", "exit 1\n")
     let result = try await sandbox.run(NodeTask.seal.script)

@@ -6,7 +6,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The container that serves, and what nodes fetch from it.
+/// These tests cover the container that serves DC/OS's files from the bootstrap node, and the
+/// script that fetches them.
 @Suite(.limited(.io), .needs(.sandbox)) struct ServeScriptTests {
   private let sandbox: InstallSandbox
 
@@ -30,13 +31,14 @@ import Testing
     try ServeReport(result, serving(), on: Samples.name("lxcm02"))
   }
 
-  /// A first run whose container is still there for the second.
+  /// Returns shell code that runs `script` first, so that its container still exists during the run
+  /// under test.
   private func first(_ script: String) throws -> String {
     try sandbox.node.write("var/stub/first", script)
     return "bash /var/stub/first </dev/null >/var/stub/first.out 2>&1 || exit 96\n"
   }
 
-  @Test func startsTheContainerFromTheArchive() async throws {
+  @Test func serveLoadsImageFromArchiveAndStartsContainer() async throws {
     let report = try read(await sandbox.node.run(script()))
     #expect(report.reason == "the container does not exist")
     #expect(report.installer == SHA256Sum(hashing: Array("echo install\n".utf8)))
@@ -44,8 +46,8 @@ import Testing
     #expect(calls.contains("docker load -i") && calls.contains("docker run -d"))
   }
 
-  /// The network that the bootstrap node routes to, and its other networks, get no answer.
-  @Test func thePortIsOpenAtTheOwnAddressOnly() async throws {
+  /// The files must not be reachable through the bootstrap node's other networks.
+  @Test func containerListensOnlyOnNodesClusterAddress() async throws {
     let result = try await sandbox.node.run(
       """
       for address in 10.1.1.49 127.0.0.1; do
@@ -55,7 +57,7 @@ import Testing
     #expect(result.standardOutput == "echo install\nstatus 7\n")
   }
 
-  @Test func aContainerThatServesIsLeftAlone() async throws {
+  @Test func serveLeavesWorkingContainerUnchanged() async throws {
     let result = try await sandbox.node.run(
       script(), before: first(script()) + ": >/var/stub/calls")
     #expect(try !read(result).changed)
@@ -85,17 +87,19 @@ import Testing
       "the container is not running"
     ),
   ])
-  func aContainerThatDiffersIsMadeAgain(_ change: String, _ reason: String) async throws {
+  func serveRecreatesStoppedOrMisconfiguredContainerAndReportsReason(
+    _ change: String, _ reason: String
+  ) async throws {
     let result = try await sandbox.node.run(script(), before: first(script()) + change)
     #expect(try read(result).reason == reason)
   }
 
-  @Test func anotherPortNeedsAnotherContainer() async throws {
+  @Test func serveRecreatesContainerWhenPortChanges() async throws {
     let result = try await sandbox.node.run(script(port: 8001), before: first(script()))
     #expect(try read(result).reason == "the container is published at 10.1.1.49:8000")
   }
 
-  @Test func faultsAreNamed() async throws {
+  @Test func serveReportsMissingImageBusyPortAndMissingFiles() async throws {
     func fault(_ script: String, before: String = "") async throws -> ForgeError {
       let result = try await sandbox.node.run(script, before: before)
       return try #require(throws: ForgeError.self) { try read(result) }
@@ -106,15 +110,15 @@ import Testing
       "var/stub/docker-fault", "Bind for 0.0.0.0:8000 failed: port is already allocated\n")
     let busy = try await fault(script(), before: InstallSandbox.serve("/tmp"))
     #expect(busy.summary == "port 8000 is already in use")
-    // Who holds it is seen as well.
+    // The error also names the process that is using the port.
     #expect(busy.observed.contains("python3"))
     try sandbox.node.remove("var/stub/docker-fault")
     try sandbox.node.remove("root/dcos/genconf/serve")
     #expect(try await fault(script()).summary == "no generated DC/OS files to serve")
   }
 
-  /// Something else answers on the port: a good status is not enough.
-  @Test func anotherFileThanOursIsNoAnswer() async throws {
+  /// Another server responds on the port, so a successful HTTP status is not enough.
+  @Test func serveFailsWhenPortReturnsDifferentInstallScript() async throws {
     try sandbox.node.write("tmp/other/dcos_install.sh", "echo other\n")
     let result = try await sandbox.node.run(
       script(),
@@ -141,14 +145,14 @@ import Testing
     try sandbox.node.write("var/stub/served/bootstrap/7120a.bootstrap.tar.xz", "archive")
   }
 
-  @Test func fetchesWhatNodesFetch() async throws {
+  @Test func fetchReportsBootstrapIDAndSizesOfServedFiles() async throws {
     try release()
     let report = try await fetch(before: InstallSandbox.serve("/var/stub/served"))
     #expect(report.bootstrapID == "7120a" && report.archiveBytes == 7)
     #expect(report.installerBytes == 60)
   }
 
-  @Test func fetchingSaysWhatIsWrong() async throws {
+  @Test func fetchExplainsWrongRootDownServerMissingArchiveAndWrongURL() async throws {
     try release()
     let wrong = try await #require(throws: ForgeError.self) {
       try await fetch(before: InstallSandbox.serve("/var/stub"))

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The scripts that change authorized keys and resolvers.
+/// These tests cover the scripts that change a node's authorized keys and DNS resolvers.
 @Suite(.limited(.io), .needs(.sandbox)) struct SettingsScriptTests {
   private let node = Samples.name("lxb001")
   private let file = "root/.ssh/authorized_keys"
@@ -32,7 +32,7 @@ import Testing
     return try KeysReport(try await sandbox.run(script, before: before), on: node)
   }
 
-  @Test func anEditKeepsOtherKeysTheLinkAndTheMode() async throws {
+  @Test func keyEditPreservesOtherKeysSymlinkAndFileMode() async throws {
     let sandbox = try sandbox()
     for before in ["mv /\(file) /etc/keys; chmod 640 /etc/keys; ln -s /etc/keys /\(file)", ""] {
       let report = try await edit(sandbox, before: before)
@@ -42,7 +42,7 @@ import Testing
     #expect(status.standardOutput == "/etc/keys\n640\n")
   }
 
-  @Test func threeHundredRSA4096KeysAreReadBack() async throws {
+  @Test func keyScriptReadsFileWith300RSA4096Keys() async throws {
     let sandbox = try sandbox()
     let line = "ssh-rsa \(String(repeating: "A", count: 716)) jo@example.org\n"
     try sandbox.write(file, String(repeating: line, count: 300))
@@ -50,21 +50,21 @@ import Testing
     #expect(try KeysReport(result, on: node).file.count == 300)
   }
 
-  @Test func aFullDiskStillRevokes() async throws {
+  @Test func keyIsRevokedInPlaceWhenDiskIsFull() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/cp", "echo 'No space left on device' >&2; exit 1\n")
     await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
     #expect(sandbox.read(file) == lines.joined(separator: "\n").replacing("no-pty", with: "#o-pty"))
   }
 
-  @Test func aFileThatSSHDoesNotReadIsAnError() async throws {
+  @Test func keyEditFailsWhenFileLacksClustersOwnKey() async throws {
     let sandbox = try sandbox()
     try sandbox.write(file, lines[1])
     await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
     #expect(sandbox.read(file) == lines[1])
   }
 
-  @Test func onlyPublicKeysAreReadFromTheUserData() async throws {
+  @Test func keyScriptPrintsOnlyPublicKeysFromUserData() async throws {
     let sandbox = try sandbox()
     var spec = Samples.spec
     spec.ssh.authorizedKeys = ["from=\"a\" " + new]
@@ -89,7 +89,9 @@ import Testing
     ),
     ("NetworkManager/system-connections/cloud-init-eth0", "dns=a;", "dns=9.9.9.9;1.1.1.1;"),
   ])
-  func resolversAreSetForLaterBoots(_ path: String, _ old: String, _ new: String) async throws {
+  func resolversAreWrittenToResolvConfAndPersistentNetworkConfig(
+    _ path: String, _ old: String, _ new: String
+  ) async throws {
     let sandbox = try sandbox()
     try sandbox.write("etc/\(path)", "first\n\(old)\nlast\n")
     try sandbox.write("etc/resolv.conf", "nameserver 10.1.1.1\nsearch x\n")
@@ -102,7 +104,7 @@ import Testing
     }
   }
 
-  @Test func theResolvConfOfDCOSStays() async throws {
+  @Test func resolvConfManagedByDCOSIsLeftUnchanged() async throws {
     let sandbox = try sandbox()
     try sandbox.write("etc/resolv.conf", "nameserver 198.51.100.1\n")
     #expect(try await sandbox.run(NodeTask.setResolvers(servers).script).succeeded)

@@ -7,13 +7,14 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Proxy, certificates and the operator's scripts on a sandboxed node.
+/// These tests cover the proxy, custom CA certificates and user-supplied scripts on a sandboxed
+/// node.
 @Suite(.limited(.io), .needs(.sandbox, .openssl)) struct SiteScriptTests {
   private static let proxy = "http://jo:p%40ss@proxy:3128"
   private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
   private static let anchor = "etc/pki/ca-trust/source/anchors/dcosforge.crt"
 
-  /// Makes a self-signed certificate, as `/root/NAME.pem`.
+  /// Creates a self-signed certificate at `/root/NAME.pem` and returns its text.
   private func certificate(_ name: String, subject: String = "ca", in sandbox: NodeSandbox)
     async throws -> String
   {
@@ -33,7 +34,7 @@ import Testing
     return (sandbox, preparation)
   }
 
-  @Test func proxyAndCertificatesComeBeforeYumAndGoWithTheirKeys() async throws {
+  @Test func proxyAndCertificatesAreSetBeforeYumAndRemovedWhenUnset() async throws {
     let (sandbox, preparation) = try await prepared()
     let items = try await Preparing.prepare(sandbox, preparation)
     #expect(items["proxy"]?.state == .fixed && items["certificates"]?.state == .fixed)
@@ -53,8 +54,11 @@ import Testing
     #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
   }
 
-  /// `a`, `b` and the operator's `own` share a subject, and so a hash.
-  @Test func mesosTrustsEachCertificateAndKeepsTheOperators() async throws {
+  /// The certificates `a`, `b` and `own` have the same subject, and therefore the same OpenSSL
+  /// hash.
+  ///
+  /// `own` is installed by hand.
+  @Test func mesosTrustsConfiguredCertificatesAndKeepsManuallyAddedOnes() async throws {
     let (sandbox, first) = try await prepared()
     var preparation = first
     let directory = "/var/lib/dcos/pki/tls/certs"
@@ -82,7 +86,7 @@ import Testing
     #expect(item?.state == .failed && item?.detail.contains("openssl failed") == true)
   }
 
-  @Test func dockerIsNotRestartedUnderDCOS() async throws {
+  @Test func proxyChangeDoesNotRestartDockerWhenDCOSIsInstalled() async throws {
     let (sandbox, preparation) = try await prepared()
     _ = try await Preparing.prepare(sandbox)
     try sandbox.write("opt/mesosphere/active/dcos-config", "")
@@ -101,7 +105,7 @@ import Testing
 
   private static let retired = "[base]\nbaseurl=http://mirror.centos.org/centos/7/\n"
 
-  @Test func aScriptFindsRepositoriesAndCertificates() async throws {
+  @Test func repositoriesAndCertificatesAreSetUpBeforeUserScriptRuns() async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.program("usr/local/sbin/update-ca-trust", "")
     try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
@@ -117,7 +121,7 @@ import Testing
       ])
   }
 
-  @Test func aScriptDoesNotRunWithoutItsCertificates() async throws {
+  @Test func userScriptDoesNotRunIfCertificatesCannotBeInstalled() async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.program("usr/local/sbin/update-ca-trust", "echo no room; exit 1")
     let error = await #expect(throws: ForgeError.self) {
@@ -126,7 +130,7 @@ import Testing
     #expect(error?.observed.contains("no room") == true && sandbox.runs.isEmpty)
   }
 
-  @Test func aRepositoryThatAScriptAddsIsNotReplaced() async throws {
+  @Test func repositoryAddedByUserScriptSurvivesReplaceOption() async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
     var spec = Samples.spec
@@ -139,7 +143,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func anImportedNodeKeepsItsRepositories(isImported: Bool) async throws {
+  func userScriptSetupLeavesRepositoriesOfImportedNodeUnchanged(isImported: Bool) async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
     try sandbox.node.write("opt/mesosphere/active/dcos-config", "")
@@ -150,7 +154,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func aScriptDisablesNoRepositoryOfARunningNode(isRunning: Bool) async throws {
+  func userScriptSetupDisablesNoRepositoryWhenDCOSIsInstalled(isRunning: Bool) async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.write("etc/yum.repos.d/own.repo", "[own]\n")
     if isRunning { try sandbox.node.write("opt/mesosphere/active/dcos-config", "") }
@@ -160,7 +164,7 @@ import Testing
     #expect((sandbox.node.read("etc/yum.repos.d/own.repo") != nil) == isRunning)
   }
 
-  @Test func aScriptRunsOnceForEachContent() async throws {
+  @Test func userScriptRunsAgainOnlyWhenItsContentChanges() async throws {
     let sandbox = try InstallSandbox()
     var spec = Samples.spec
     spec.site.proxy = ProxySpec(url: Self.proxy)
@@ -175,7 +179,7 @@ import Testing
     #expect(try await Preparing.facts(sandbox.node).scripts == [first.digest, second.digest])
   }
 
-  @Test func aScriptThatFailsShowsItsOutputAndRunsAgain() async throws {
+  @Test func failedUserScriptReportsItsOutputAndRunsAgainNextTime() async throws {
     let sandbox = try InstallSandbox()
     let script = Samples.script("echo ran >>/var/stub/runs; echo no licence >&2; exit 3\n")
     for _ in 1...2 {
@@ -187,7 +191,7 @@ import Testing
     #expect(sandbox.runs.count == 2)
   }
 
-  @Test func aLostConnectionDoesNotRunItTwice() async throws {
+  @Test func userScriptRunsOnlyOnceDespiteLostConnection() async throws {
     let sandbox = try InstallSandbox()
     let script = Samples.script("echo ran >>/var/stub/runs\n" + InstallSandbox.untilFollowed)
     let lost = try sandbox.lostConnection(

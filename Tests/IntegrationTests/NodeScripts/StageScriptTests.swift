@@ -7,7 +7,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Staging packages on a node, and installing from the stage.
+/// These tests cover unpacking DC/OS's packages on a node in advance (staging), and installing from
+/// the staged files.
 @Suite(.limited(.io), .needs(.sandbox)) struct StageScriptTests {
   private static let bootstrapID = id(of: "b")
   private static let listID = id(of: "c")
@@ -16,7 +17,7 @@ import Testing
   private static let packages = ["java--1", "mesos--2", "pkgpanda--3"]
   private static let configuration = ["custom-check-bins--4", "dcos-config--setup_5"]
 
-  /// With the lines of DC/OS's own that staging reads.
+  /// This stand-in contains the lines of the real `dcos_install.sh` that the staging script parses.
   private static let installer = """
     #!/bin/bash
     cat <<'EOF' > "/etc/mesosphere/setup-flags/cluster-package-list"
@@ -96,7 +97,7 @@ import Testing
     ).sorted()
   }
 
-  @Test func aStageHasEveryPackageButTheConfiguration() async throws {
+  @Test func stagingUnpacksAllPackagesExceptConfigurationPackages() async throws {
     #expect(try await stage() == StageReport(.staged, detail: "3 packages"))
     #expect(entries("\(Self.stage)/packages") == Self.packages)
     #expect(entries("opt") == [".dcosforge-stage"] && entries("etc/mesosphere/roles") == [])
@@ -105,7 +106,7 @@ import Testing
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func theInstallerFindsTheStagedPackages() async throws {
+  @Test func installerUsesStagedPackages() async throws {
     _ = try await stage()
     #expect(try await install().state == "installed")
     #expect(sandbox.runs == ["found java--1 mesos--2 pkgpanda--3 "])
@@ -117,7 +118,7 @@ import Testing
   enum Mismatch: CaseIterable { case noManifest, tornManifest, otherPackages, turnedOff, link }
 
   @Test(arguments: Mismatch.allCases)
-  func aStageThatDoesNotMatchIsDiscarded(_ mismatch: Mismatch) async throws {
+  func installDiscardsStagedPackagesThatAreIncompleteOrUnusable(_ mismatch: Mismatch) async throws {
     try #require(try await stage().state == .staged)
     switch mismatch {
     case .noManifest: try node.remove(Self.manifest)
@@ -131,7 +132,7 @@ import Testing
     #expect(entries("opt") == ["mesosphere"])
   }
 
-  @Test func aKillWhileStagingLeavesANodeThatIsStagedAgain() async throws {
+  @Test func interruptedStagingIsRedoneOnNextRun() async throws {
     await #expect(throws: ForgeError.self) { try await stage(before: "sync() { exit 137; }") }
     #expect(entries("\(Self.stage)/packages") == Self.packages && node.read(Self.manifest) == nil)
     #expect(try await Preparing.facts(node).dcos == .absent)
@@ -140,8 +141,9 @@ import Testing
     #expect(node.read("\(Self.stage)/packages/java--1/file") == "java--1\n")
   }
 
-  /// dcos-setup is not enabled yet, and /opt/mesosphere is not empty.
-  @Test func aKillAfterTheRenameCostsNoReimage() async throws {
+  /// At this point, `/opt/mesosphere` already contains the staged files, but dcos-setup is not
+  /// enabled yet.
+  @Test func installKilledAfterMovingStagedFilesResumesWithoutReimage() async throws {
     _ = try await stage()
     try sandbox.behave("kill -9 $PPID; sleep 0.5")
     let torn = try await install()
@@ -152,14 +154,14 @@ import Testing
     #expect(entries("opt/mesosphere") == ["active"])
   }
 
-  @Test func aSetUpThatFinishedByItselfLeavesNoManifest() async throws {
+  @Test func stagingManifestIsRemovedWhenSetupFinishesDespiteInstallerError() async throws {
     _ = try await stage()
     try sandbox.behave(Self.good + "\nexit 1")
     #expect(try await install().dcos == "installed")
     #expect(entries("opt/mesosphere") == ["active", "packages"])
   }
 
-  @Test func aTruncatedArchiveLeavesNoStage() async throws {
+  @Test func truncatedPackageArchiveFailsStagingAndLeavesNoFiles() async throws {
     let archive = "/var/stub/served/packages/mesos/mesos--2.tar.xz"
     let report = try await stage(before: "head -c -8 \(archive) >/tmp/cut; mv /tmp/cut \(archive)")
     #expect(report.state == .failed && report.detail.contains("mesos--2"), "\(report)")
@@ -174,7 +176,9 @@ import Testing
     ("echo '[\"../etc--1\"]' | tee /var/stub/served/package_lists/* >/dev/null", "unknown format"),
     ("rm /var/stub/served/bootstrap/*.json", "sizes of the archives"),
   ])
-  func stagingIsSkippedWhereItDoesNotFit(before: String, reason: String) async throws {
+  func stagingIsSkippedWithReasonWhenPreconditionIsNotMet(before: String, reason: String)
+    async throws
+  {
     let report = try await stage(before: before)
     #expect(report.state == .skipped && report.detail.contains(reason), "\(report)")
     #expect(entries(Self.stage) == nil)

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The scripts about the clock and about the end of cloud-init, run for real in a sandbox.
+/// These tests run the scripts that configure and read time synchronization in a sandbox.
 @Suite(.limited(.io), .needs(.sandbox)) struct TimeScriptTests {
   private static let node = Samples.name("lxzk01")
   private static let image = """
@@ -34,7 +34,7 @@ import Testing
     return try sandbox.takeCalls()
   }
 
-  @Test func serversReplaceTheImagesOwnAndComeBackWithoutThem() async throws {
+  @Test func configuredTimeServersReplaceImageDefaultsUntilUnset() async throws {
     let sandbox = try sandbox()
     let settings = TimeSettings(servers: ["10.1.1.8", "time.example.org"])
     #expect(try await configure(sandbox, settings) == ["systemctl restart chronyd.service"])
@@ -50,7 +50,7 @@ import Testing
     #expect(sandbox.read("etc/chrony.conf")?.hasPrefix(Self.image) == true)
   }
 
-  @Test func whetherTheClockIsSetAsWantedIsAFact() async throws {
+  @Test func factsReportWhetherTimeServersMatchSettings() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.unit("chronyd", active: "active", file: "enabled")
     let old = TimeSettings(servers: ["10.1.1.8"])
@@ -63,7 +63,7 @@ import Testing
     #expect(try await !Preparing.facts(sandbox, time: new).isTimeSet)
   }
 
-  @Test func theBootstrapNodeServesItsOwnClock() async throws {
+  @Test func bootstrapNodeServesLocalClockToClusterNetwork() async throws {
     let sandbox = try sandbox()
     let network = try #require(IPv4Network("10.1.1.0/24"))
     _ = try await configure(sandbox, TimeSettings(servers: [], servesTo: network))
@@ -72,7 +72,7 @@ import Testing
     #expect(text.contains("\nserver 0.centos.pool.ntp.org iburst\n"), "the image's own stay")
   }
 
-  @Test func aStoppedServiceIsStartedAndEnabled() async throws {
+  @Test func stoppedTimeServiceIsStartedAndEnabled() async throws {
     let sandbox = try sandbox()
     _ = try await configure(sandbox, TimeSettings(servers: ["10.1.1.8"]))
     try sandbox.unit("chronyd", active: "inactive")
@@ -81,7 +81,7 @@ import Testing
       calls == ["systemctl enable chronyd.service", "systemctl restart chronyd.service"])
   }
 
-  @Test func ntpIsConfiguredWhereThereIsNoChrony() async throws {
+  @Test func ntpdIsConfiguredWhenChronyIsAbsent() async throws {
     let sandbox = try NodeSandbox()
     try sandbox.write(
       "etc/ntp.conf", "driftfile /var/lib/ntp/drift\nserver 0.centos.pool.ntp.org\n")
@@ -94,7 +94,7 @@ import Testing
     #expect(text.contains("\nrestrict 10.1.1.0 mask 255.255.255.0 nomodify notrap\n"))
   }
 
-  @Test func chronyIsInstalledWhereThereIsNothingAndItsAbsenceReported() async throws {
+  @Test func scriptInstallsMissingChronyAndFailsIfPackageIsUnavailable() async throws {
     let sandbox = try NodeSandbox()
     #expect(
       try await configure(sandbox, TimeSettings(servers: ["10.1.1.8"])).contains(
@@ -108,7 +108,7 @@ import Testing
       error.observed.contains("neither chrony nor ntp") && error.observed.contains("find a match"))
   }
 
-  @Test func aServiceThatDoesNotStartSaysWhatTheJournalSays() async throws {
+  @Test func timeServiceStartFailureIsReportedWithJournalOutput() async throws {
     let sandbox = try sandbox()
     try sandbox.write("var/stub/broken-chronyd.service", "")
     let error = try await #require(throws: ForgeError.self) {
@@ -119,7 +119,10 @@ import Testing
 
   // MARK: reading
 
-  /// State, status bits, estimated error in microseconds; what chronyc says; what must come out.
+  /// Each case has the kernel's clock reading, the output of `chronyc` and the expected record.
+  ///
+  /// The kernel's reading consists of the state, the status bits and the estimated error in
+  /// microseconds.
   static let readings: [(kernel: String, chronyc: String, reading: ClockRecord)] = [
     (
       "0 8193 1523", "0A010108,10.1.1.8,11,1,0,0,0,0,0,0,0,0,0,Normal",
@@ -140,7 +143,8 @@ import Testing
       "5 64 16000000", "7F7F0101,,10,1,0,0,0,0,0,0,0,0,0,Normal",
       ClockRecord(isSynchronised: false, errorMilliseconds: 16000, source: ClockRecord.local)
     ),
-    // Without rtcsync chronyd follows a server, and the kernel does not know it.
+    // Without `rtcsync`, chronyd follows a server but does not mark the kernel's clock as
+    // synchronized.
     (
       "5 8257 500", "0A010108,10.1.1.8,11,1,0,0,0,0,0,0,0,0,0,Normal",
       ClockRecord(
@@ -149,7 +153,7 @@ import Testing
   ]
 
   @Test(arguments: 0..<readings.count)
-  func theKernelsWordCounts(_ index: Int) async throws {
+  func clockSynchronizationIsJudgedByKernelStatusNotChrony(_ index: Int) async throws {
     let (kernel, tracking, reading) = Self.readings[index]
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/perl", "echo \(kernel)\n")
@@ -158,7 +162,7 @@ import Testing
     #expect(reading.isGood == (kernel == "0 8193 1523"))
   }
 
-  @Test func perlAndPythonReadTheSameKernel() async throws {
+  @Test func pythonFallbackReadsSameKernelClockStatusAsPerl() async throws {
     let sandbox = try sandbox()
     let first = try ClockRecord(await sandbox.run(NodeTask.clock.script), on: Self.node)
     #expect(first.errorMilliseconds != nil)
@@ -167,7 +171,7 @@ import Testing
     #expect(second.isSynchronised == first.isSynchronised && second.errorMilliseconds != nil)
   }
 
-  @Test func withoutPerlAndPythonTimedatectlIsBelieved() async throws {
+  @Test func clockScriptFallsBackToTimedatectlWithoutPerlAndPython() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/perl", "exit 1\n")
     try sandbox.program("usr/local/sbin/python3", "exit 1\n")

@@ -46,7 +46,7 @@ import Testing
     return try TrialReport(result, on: Samples.name("lxzk01"))
   }
 
-  @Test func roundsCanBeRepeated() async throws {
+  @Test func launchingAndDeletingTrialAppsIsIdempotent() async throws {
     for _ in 1...2 {
       let report = try await run(.launch([id: "it's"], hasVolumes: false))
       #expect(report.apps?.map(\.id) == [id] && sandbox.node.read(program) != nil)
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func theMasterDeletesOnlyItsAppsAfterAReboot() async throws {
+  @Test func cleanupUnitDeletesOnlyThisRunsTrialAppsAfterReboot() async throws {
     let others = #"{"a": {"id": "/web"}, "b": {"id": "/dcosforge-trial-up-12-0"}}"#
     try sandbox.node.write("var/stub/apps", others)
     let report = try await run(.launch([id: "a"], hasVolumes: true))
@@ -74,7 +74,7 @@ import Testing
     "", "var/lib/dcosforge/rebuild", "var/lib/dcosforge/restore.tar.gz",
     "etc/systemd/system/dcos-etcd.service.d/dcosforge-restore.conf",
   ])
-  func aPendingRestoreRefusesTheLaunch(file: String) async throws {
+  func trialLaunchIsRefusedWhileRestoreIsPending(file: String) async throws {
     if !file.isEmpty { try sandbox.node.write(file, "x") }
     let report = try await run(.launch([id: "a"], hasVolumes: file.isEmpty))
     #expect(report.isRefused && report.reason.hasPrefix("a restore"))

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// DC/OS that is exchanged on a node, with a small package manager in the place of DC/OS's own.
+/// These tests cover the scripts that upgrade DC/OS on a node, with a stub in place of pkgpanda.
 @Suite(.limited(.io), .needs(.sandbox)) struct UpgradeScriptTests {
   private static let script = """
     #!/bin/bash
@@ -19,7 +19,8 @@ import Testing
     pkgpanda fetch --repository-url=\(InstallSandbox.url) dcos-metadata--2 mesos--2 >/dev/null
     pkgpanda activate --no-block dcos-metadata--2 mesos--2 >/dev/null
     """
-  /// Keeps the packages as folders and what is active as links, and exchanges the links at once.
+  /// This pkgpanda stub stores packages as directories and activates them by replacing symbolic
+  /// links.
   private static let packageManager = """
     cd /opt/mesosphere
     echo "pkgpanda $*" >>/var/stub/calls
@@ -85,7 +86,7 @@ import Testing
   }
 
   @Test(arguments: [("2.1.3", "2.2.1", true), ("2.1.1", "2.1.3", false), ("2.2.1", "2.2.1", false)])
-  func networkManagerStopsAnUpgradeToAReleaseThatFailsWithIt(
+  func upgradeToVersionIncompatibleWithNetworkManagerIsRefused(
     _ release: String, _ target: String, _ isRefused: Bool
   ) async throws {
     var upgrade = upgrade
@@ -105,7 +106,7 @@ import Testing
     #expect(try await !run(.upgrade(end), before: "").get().changed)
   }
 
-  @Test func packagesComeWhileTheOldOnesRun() async throws {
+  @Test func fetchDownloadsNewPackagesOnceWithoutActivatingThem() async throws {
     #expect(try await run(.fetchPackages(upgrade)).get().changed)
     #expect(try sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda fetch") })
     #expect(sandbox.node.read("opt/mesosphere/etc/dcos-version.json")?.contains("1.11.13") == true)
@@ -113,7 +114,7 @@ import Testing
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func packagesThatDoNotComeChangeNothing() async throws {
+  @Test func fetchReportsPackageDownloadFailure() async throws {
     try sandbox.node.write("var/stub/no-packages", "")
     let error = await #expect(throws: ForgeError.self) {
       try await run(.fetchPackages(upgrade)).get()
@@ -121,7 +122,7 @@ import Testing
     #expect(error?.observed.contains("Unable to fetch package") == true)
   }
 
-  @Test func anEditedScriptIsRevertedThoughItsPackageStays() async throws {
+  @Test func upgradeRevertsEditedDetectIPEvenIfItsPackageIsUnchanged() async throws {
     _ = try await run().get()
     let edit = """
       cd /opt/mesosphere; p=packages/dcos-config--1 s=/var/stub/served/packages/dcos-config
@@ -134,7 +135,7 @@ import Testing
     #expect(sandbox.node.read("var/lib/dcosforge/detect_ip.edited") == "edited\n")
   }
 
-  @Test func anUpgradeRunsOnce() async throws {
+  @Test func upgradeScriptRunsOnceAndSecondRunChangesNothing() async throws {
     let first = try await run().get()
     #expect(first.changed && first.summary.contains("1.12.5"))
     #expect(sandbox.runs == ["run --skip-checks --verbose"])
@@ -142,8 +143,8 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  /// Until a node has proved itself, it is like none that the file describes.
-  @Test func aNodeIsUnfinishedUntilItHasProvedItself() async throws {
+  /// Until the upgrade is verified, the node's installation record must not match any cluster file.
+  @Test func installationRecordSaysUnfinishedUntilUpgradeEnds() async throws {
     var begin = upgrade
     begin.part = .begin
     #expect(try await !run(.upgrade(begin)).get().changed)
@@ -154,8 +155,9 @@ import Testing
     #expect(noted == upgrade.inputs + "\n")
   }
 
-  /// What an agent ran before its first exchange counts until it is done, or reported.
-  @Test func anAgentKeepsWhatItRanAtFirst() async throws {
+  /// The tasks that an agent ran before the first upgrade attempt stay recorded until the upgrade
+  /// ends or they have been reported.
+  @Test func agentKeepsTaskListFromFirstUpgradeAttempt() async throws {
     var begin = upgrade
     begin.part = .begin
     begin.tasks = "S1\nweb.1\nweb.2"
@@ -172,7 +174,7 @@ import Testing
     #expect(sandbox.node.read(file) == nil)
   }
 
-  @Test func aFailedUpgradeIsRememberedAndGoesOn() async throws {
+  @Test func failedUpgradeStaysUnfinishedAndSucceedsOnRetry() async throws {
     try sandbox.behave("echo 'no space left' >&2; exit 1")
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
     #expect(error?.observed.contains("no space left") == true)
@@ -181,9 +183,10 @@ import Testing
     #expect(try await run(before: "").get().changed)
   }
 
-  /// The power went between two renames: `bin` and `environment.export` are gone, half of the
-  /// packages are the new ones.
-  @Test func anExchangeThatWasCutOffIsEnded() async throws {
+  /// The test simulates a power cut between two renames.
+  ///
+  /// `bin` and `environment.export` are missing, and half of the active packages are new.
+  @Test func interruptedPackageActivationIsCompleted() async throws {
     let cut = """
       cd /opt/mesosphere; mv bin bin.old; mv environment.export environment.export.old
       mv etc etc.old; mkdir packages/mesos--2; ln -sfn ../packages/mesos--2 active/mesos
@@ -201,15 +204,17 @@ import Testing
 
     """
 
-  /// The power went after the exchange: DC/OS's own script would refuse the new release.
-  @Test func whatWasExchangedIsOnlyStarted() async throws {
+  /// The test simulates a power cut after the new packages were activated.
+  ///
+  /// DC/OS's upgrade script would refuse to run on the new version.
+  @Test func alreadyActivatedUpgradeOnlyStartsServices() async throws {
     #expect(try await !run(before: Self.activeOld + Self.exchanged).get().changed)
     #expect(sandbox.runs.isEmpty)
     #expect(try sandbox.node.takeCalls().contains("systemctl start --no-block"))
   }
 
-  /// The power went before what was exchanged, or fetched, was on the disk.
-  @Test func whatAPowerCutMayHaveEmptiedIsDoneAgain() async throws {
+  /// The test simulates a power cut before the activated or fetched packages were flushed to disk.
+  @Test func activationAndFetchAreRepeatedIfPowerCutMayHaveLostData() async throws {
     let torn = "rm -f /var/lib/dcosforge/*.status; touch /var/lib/dcosforge/dcosforge-"
     let before = Self.activeOld + Self.exchanged + torn + "upgrade.key\n"
     #expect(try await run(before: before).get().changed)
@@ -226,14 +231,14 @@ import Testing
       try await run(.fetchPackages(other), before: torn + "fetch.key\n").get().changed)
   }
 
-  @Test func aScriptThatIsNotTheBootstrapNodesDoesNotRun() async throws {
+  @Test func upgradeScriptWithWrongChecksumIsNotRun() async throws {
     try sandbox.node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", "echo other")
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
     #expect(error?.summary.contains("checksum mismatch") == true)
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func aThirdReleaseIsLeftAlone() async throws {
+  @Test func upgradeFailsOnNodeWithUnexpectedVersion() async throws {
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.10.0"}"#)
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
     #expect(error?.observed == "1.10.0" && sandbox.runs.isEmpty)

@@ -11,14 +11,17 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Downloads by the real curl from a web server of this machine.
+/// These tests download files with the real curl from a local web server.
 @Suite(.limited(.io), .needs(.curl, .python), .timeLimit(.minutes(5))) struct ArtifactDownloadTests
 {
-  /// Serves one file: `/slow` rests in the middle and `/cut` ends there.
+  /// This web server serves one file, and the URL path selects its behavior.
   ///
-  /// `/held` is like `/slow`, but first waits in the middle until `releaseFile` exists.
-  /// `/ranges` knows byte ranges, and sends a third of the file at most. Each request's first byte
-  /// is noted in `requests`.
+  /// - `/slow` pauses in the middle of the file.
+  /// - `/held` also pauses there, but first waits until `releaseFile` exists.
+  /// - `/cut` ends the response in the middle.
+  /// - `/ranges` supports byte ranges, and sends at most a third of the file per request.
+  ///
+  /// `requests` lists the byte offset at which each response started.
   private final class Server: Sendable {
     private static let program = #"""
       import hashlib, http.server, os, re, sys, time
@@ -92,7 +95,7 @@ import Testing
     deinit { kill(pid, SIGKILL) }
   }
 
-  /// Passes for an image; longer than what curl and a socket hold back.
+  /// Returns a fake qcow2 image that is larger than the buffers of curl and of a socket.
   private static func image(_ filling: UInt8) -> [UInt8] {
     SampleFiles.qcow2 + [UInt8](repeating: filling, count: 3_000_000)
   }
@@ -122,7 +125,7 @@ import Testing
     }
   }
 
-  /// Leaves the first 1,000,000 bytes as a run that was killed does.
+  /// Leaves the first 1,000,000 bytes of a download in the cache, as a killed run would.
   private func leave(_ content: [UInt8], of url: String, tag: String?) throws {
     try PrivateFile.write(Data(content.prefix(1_000_000)), to: path(of: url) + ".partial")
     let headers =
@@ -132,7 +135,7 @@ import Testing
       .write(to: URL(filePath: path(of: url) + ".headers"))
   }
 
-  @Test func whatCurlCannotWriteIsNotBlamedOnTheURL() async throws {
+  @Test func localWriteErrorIsReportedAsSaveFailureNotURLFailure() async throws {
     let server = try await Server(serving: new)
     let url = server.url + "/wordy"
     try FileManager.default.createSymbolicLink(
@@ -144,7 +147,7 @@ import Testing
     #expect(download.unkept("", room: ByteCount(bytes: 0)).observed == "the local disk is full")
   }
 
-  @Test func aDownloadContinuesWhereItStopped() async throws {
+  @Test func interruptedDownloadResumesWithRangeRequests() async throws {
     let server = try await Server(serving: new)
     let url = server.url + "/ranges"
     try Data(new).write(to: URL(filePath: scratch.file("new")))
@@ -155,9 +158,10 @@ import Testing
     #expect(try parts().isEmpty)
   }
 
-  /// With ranges and without; with the tag of the earlier version and without any.
+  /// The cases cover servers with and without range support, and partial files with an outdated
+  /// ETag and with none.
   @Test(arguments: ["/ranges", "/plain"], ["old", nil])
-  func thePartOfAnotherVersionIsNotUsed(_ page: String, _ tag: String?) async throws {
+  func partialDownloadOfOlderFileVersionIsDiscarded(_ page: String, _ tag: String?) async throws {
     let server = try await Server(serving: new)
     try leave(Self.image(1), of: server.url + page, tag: tag)
     try Data([1]).write(to: URL(filePath: path(of: server.url + page) + ".released.part"))
@@ -165,7 +169,7 @@ import Testing
     #expect(try parts().isEmpty)
   }
 
-  @Test func progressIsShown() async throws {
+  @Test func downloadReportsProgressWithTotalSize() async throws {
     let server = try await Server(serving: new)
     let seen = Locked<[[Int64]]>([])
     let release = server.releaseFile
@@ -179,8 +183,8 @@ import Testing
     #expect(seen.withLock { $0.contains { $0[0] > 0 && $0[1] == Int64(new.count) } })
   }
 
-  /// Such as two plans, which take no lock.
-  @Test func twoRunsAtOnceBothGetTheAtomicFile() async throws {
+  /// This can happen with two `plan` commands, which take no lock.
+  @Test func concurrentDownloadsOfSameURLBothGetCompleteFile() async throws {
     let server = try await Server(serving: new)
     async let first = fetch(server.url + "/slow")
     async let second = fetch(server.url + "/slow")
@@ -190,8 +194,8 @@ import Testing
     #expect(kept == Data(new))
   }
 
-  /// The killed run's curl goes on, and the next run waits for it.
-  @Test func aKilledRunHarmsNoLaterOne() async throws {
+  /// The curl process of the killed run keeps going, and the next run waits for it.
+  @Test func runKilledDuringDownloadLeavesCacheUsableForNextRun() async throws {
     let server = try await Server(serving: new)
     try await Executable.inDirectory { tool in
       try tool.writeArtifacts()
@@ -223,12 +227,14 @@ import Testing
     }
   }
 
-  @Test(arguments: [false, true]) func anInstallerOutlivesTheCache(wasCached: Bool) async throws {
+  @Test(arguments: [false, true]) func downloadedInstallerSurvivesDeletionOfCache(wasCached: Bool)
+    async throws
+  {
     let content = Array(SampleFiles.installer.utf8)
     let server = try await Server(serving: wasCached ? new : content)
     let artifacts = Artifacts(cache: cache)
     let url = server.url + "/installer"
-    // That of an earlier version moves too.
+    // A cached installer of an earlier version is moved out of the cache too.
     let urls = wasCached ? [url, url + "-old"] : [url]
     for url in urls where wasCached { try PrivateFile.write(content, to: path(of: url)) }
     let found = try await artifacts.fetch(ArtifactSource(url), as: .installer)
@@ -237,7 +243,7 @@ import Testing
     #expect(urls.allSatisfy { artifacts.isAtHand(ArtifactSource($0)) })
   }
 
-  @Test func aFileThatIsCutOffIsNotKept() async throws {
+  @Test func truncatedDownloadFailsAndIsNotCached() async throws {
     let server = try await Server(serving: new)
     let url = server.url + "/cut"
     let error = await #expect(throws: ForgeError.self) { try await fetch(url + "?sig=S") }

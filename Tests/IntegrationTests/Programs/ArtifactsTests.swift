@@ -9,10 +9,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// What a download by the real curl reports.
+/// These tests check the errors of downloads that use the real curl.
 @Suite(.limited(.io)) struct ArtifactsTests {
-  /// The port refuses; the real curl says so.
-  @Test(.needs(.curl)) func aFailedDownloadShowsNoPassword() async throws {
+  @Test(.needs(.curl)) func downloadErrorDoesNotRevealPasswordInURL() async throws {
     let port = try SSHServer.closedPort()
     let scratch = try Scratch()
     let error = await #expect(throws: ForgeError.self) {

@@ -9,10 +9,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The schema of the cluster file, as somebody else's validator reads it.
+/// These tests check the cluster file's JSON Schema with an independent validator.
 @Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
   @Test(.needs(.pythonJSONSchema))
-  func aValidatorAgrees() async throws {
+  func pythonValidatorAcceptsValidAndRejectsInvalidClusterFiles() async throws {
     let schema = try ClusterFileSchema.value.prettyJSON()
     let everything = try #require(readClusterFile(SampleFiles.fullCluster).settings)
       .prettyJSON()

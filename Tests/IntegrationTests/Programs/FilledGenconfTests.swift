@@ -8,11 +8,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The filled `config.yaml`, as DC/OS would read it.
+/// These tests parse the `config.yaml` that dcosforge completes in the same way as DC/OS would.
 @Suite(.limited(.cpu)) struct FilledGenconfTests {
-  /// Another reader of YAML finds the same values.
   @Test(.needs(.pythonYAML))
-  func anotherReaderAgrees() async throws {
+  func pyYAMLReadsOriginalAndDerivedValuesFromCompletedConfig() async throws {
     let source =
       "resolvers: [10.1.1.1]\nmesos_max_completed_tasks_per_framework: 0o17\n"
       + "dns_search: 'a b'\ncustom: {x: [1, '1', null]}\n"
@@ -28,9 +27,9 @@ import Testing
   }
 }
 
-/// PyYAML, the reader that DC/OS uses, where the machine has it.
+/// This helper parses YAML with PyYAML, the parser that DC/OS uses.
 private enum PythonYAMLReader {
-  /// Each value as JSON, by key.
+  /// Returns each top-level value of the document, encoded as JSON.
   static func read(_ text: String) async throws -> [String: String] {
     let script = """
       import json, sys, yaml

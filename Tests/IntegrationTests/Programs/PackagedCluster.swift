@@ -13,19 +13,24 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Two agents in sandboxes, with packages laid out as DC/OS's; all other nodes are down.
+/// This fake cluster has two sandboxed agents whose packages are laid out as in DC/OS.
+///
+/// All other nodes are unreachable.
 final class PackagedCluster: RemoteShell {
-  /// Only one script at a time runs in each.
+  /// Unsynchronized access is safe because only one script at a time runs in each sandbox.
   nonisolated(unsafe) private let sandboxes: [NodeName: NodeSandbox]
   let scratch: Scratch
-  /// The packages that were archived, in order.
+  /// This lists the names of the packages that were copied from a node, in order.
   let copied = Locked<[String]>([])
-  /// The connection is lost in the middle of this package.
+  /// If a package name is set, the connection breaks while that package is being copied.
   let breaksAt = Locked<String?>(nil)
 
   static let secret = "planted-secret"
 
-  /// The generator prints what DC/OS's reads, and copies the artifacts as that does.
+  /// This script creates a fake DC/OS installation.
+  ///
+  /// Its generator prints the inputs that the real one reads, and copies the artifacts as the real
+  /// one does.
   private static let installation = #"""
     set -e; cd /opt; mkdir -p mesosphere/{packages,active,etc} /etc/mesosphere/roles
     : >/etc/mesosphere/roles/slave; cd mesosphere/packages
@@ -68,8 +73,10 @@ final class PackagedCluster: RemoteShell {
 
   var path: String { scratch.file("dcos_generate_config.sh") }
 
-  /// Runs commands in a node's directory of packages, in which `write FILE TEXT` counts as later
-  /// than the installation.
+  /// Runs shell commands in a node's package directory and returns their output.
+  ///
+  /// The commands can use `write FILE TEXT` to write a file with a timestamp later than the
+  /// installation.
   @discardableResult func on(_ node: String, _ commands: String) async throws -> String {
     let script = """
       set -e; cd /opt/mesosphere/packages
@@ -81,7 +88,7 @@ final class PackagedCluster: RemoteShell {
     return result.standardOutput
   }
 
-  /// Returns the warnings.
+  /// Recovers the installer and returns the warnings, one per line.
   @discardableResult func recover(
     from node: String? = nil, acceptingRisk: Bool = false
   ) async throws(ForgeError) -> String {
@@ -95,7 +102,9 @@ final class PackagedCluster: RemoteShell {
     return warnings.withLock { $0 }
   }
 
-  /// Runs commands next to the installer, whose packages `unpack` extracts to `all/NAME`.
+  /// Runs shell commands in the directory of the recovered installer.
+  ///
+  /// The commands can use `unpack` to extract each of its packages to `all/NAME`.
   func locally(_ commands: String) async throws -> CommandResult {
     let unpack = """
       unpack() {

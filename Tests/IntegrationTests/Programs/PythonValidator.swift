@@ -3,9 +3,9 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// A JSON Schema validator of somebody else's, where the machine has one.
+/// This helper validates documents with Python's `jsonschema` package.
 enum PythonValidator {
-  /// Whether each document is valid.
+  /// Returns one value per document, which is true if the document conforms to the schema.
   static func evaluate(_ documents: [String], by schema: String) async throws -> [Bool] {
     let script = """
       import json, sys, jsonschema

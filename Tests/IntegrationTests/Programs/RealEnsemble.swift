@@ -8,13 +8,14 @@ import SystemPackage
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Three masters on one network, each a network and mount namespace of its own, with a real
-/// ZooKeeper.
+/// This fixture runs a real ZooKeeper ensemble on three masters, each in its own network and mount
+/// namespace.
 ///
-/// Real: the ensemble (Debian's ZooKeeper on Java), its ports, the network between them, iptables.
-/// The Exhibitor over it is the lab's stand-in. Nothing of this machine is changed, and everything
-/// ends when the object goes, or when the tests' process does: the first process of the world waits
-/// for the end of its standard input, and all others end with it.
+/// ZooKeeper (Debian's package), the network and iptables are real, and Exhibitor is the lab's
+/// stand-in. Nothing outside the namespaces is changed.
+///
+/// All processes end when this object is deallocated or the test process exits. The first process
+/// of the PID namespace exits when its standard input closes, which kills all the others.
 final class RealEnsemble {
   private let scratch: Scratch
   private let world: pid_t
@@ -25,7 +26,7 @@ final class RealEnsemble {
 
   private static let release = ProjectTree.root + "/lab/release"
 
-  /// Whether this machine has what it takes: root, Java, ZooKeeper and iptables.
+  /// This is true if the tests run as root and ZooKeeper, iptables and nsenter are installed.
   static let isPossible: Bool = {
     let needed = [
       "/usr/share/java/zookeeper.jar", "/usr/sbin/iptables", "/usr/bin/nsenter",
@@ -71,7 +72,7 @@ final class RealEnsemble {
     kill(world, SIGKILL)
   }
 
-  /// Runs a script on a master as the product would.
+  /// Runs a script on a master in the same way as dcosforge does.
   func run(_ script: String, on master: NodeName) async throws -> CommandResult {
     try await LocalProgram.run(command(on: master), input: script)
   }
@@ -84,7 +85,7 @@ final class RealEnsemble {
     ]
   }
 
-  /// Reads all masters at once, as the gate does.
+  /// Queries all masters concurrently, as the quorum gate does.
   func round() async -> QuorumRound {
     let script = NodeTask.readQuorum(masters: masters.map(\.address)).script
     var readings: [NodeName: Result<QuorumReport, ForgeError>] = [:]

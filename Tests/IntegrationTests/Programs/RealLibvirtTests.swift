@@ -12,15 +12,16 @@ import Testing
 
 private let environment = ProcessInfo.processInfo.environment
 
-/// What only a real libvirtd and a real QEMU can show.
+/// These tests cover behavior that only a real libvirtd and QEMU show.
 ///
-/// Switched on by `DCOSFORGE_TEST_LIBVIRT_URI`; `DCOSFORGE_TEST_LIBVIRT_KERNEL` names a kernel on
-/// the hypervisor's host. Objects are made under names of the test's own and removed again.
+/// They run only if `DCOSFORGE_TEST_LIBVIRT_URI` is set. `DCOSFORGE_TEST_LIBVIRT_KERNEL` names a
+/// kernel on the hypervisor. Each test creates objects under its own names and removes them
+/// afterward.
 @Suite(.serialized, .enabled(if: environment["DCOSFORGE_TEST_LIBVIRT_URI"] != nil))
 struct RealLibvirtTests {
   private let backEnd = HypervisorBackEnd.real(environment["DCOSFORGE_TEST_LIBVIRT_URI"] ?? "")
 
-  /// A local file of 200 MB, sparse but for marks at its beginning and end.
+  /// Creates a sparse 200 MB file that starts with "begin" and ends with "end".
   private static func bigFile() throws -> (path: String, size: Int64) {
     let path = FileManager.default.temporaryDirectory.path + "/dcosforge-big-\(UUID())"
     let size: Int64 = 200_000_000
@@ -39,7 +40,7 @@ struct RealLibvirtTests {
   }
 
   @Test(.timeLimit(.minutes(5)))
-  func aLargeUploadArrivesWholeAndHoldsUpNothing() async throws {
+  func largeUploadCompletesWithoutBlockingVolumeListing() async throws {
     let (path, size) = try Self.bigFile()
     defer { try? FileManager.default.removeItem(atPath: path) }
     try await backEnd.inWorld { world in
@@ -54,7 +55,7 @@ struct RealLibvirtTests {
             from: .file(path: path, size: size, sum: sum)
           ) { bytes in sent.last.withLock { $0 = bytes } }
         }
-        // While it runs, lists answer, and do not show it.
+        // During the upload, listing the volumes must work and must omit the unfinished volume.
         var during = 0
         while sent.last.withLock(\.self) < size {
           let volumes = try await world.volumes()
@@ -85,7 +86,7 @@ struct RealLibvirtTests {
   }
 
   @Test(.timeLimit(.minutes(5)))
-  func anUploadThatIsCutOffInTheMiddleLeavesNothing() async throws {
+  func canceledUploadLeavesNoVolume() async throws {
     let (path, size) = try Self.bigFile()
     defer { try? FileManager.default.removeItem(atPath: path) }
     try await backEnd.inWorld { world in
@@ -112,9 +113,9 @@ struct RealLibvirtTests {
     }
   }
 
-  /// libvirt stops a pool whose scan fails, and forgets it when it is transient.
+  /// libvirt stops a pool whose refresh fails, and forgets the pool if it is transient.
   @Test(.timeLimit(.minutes(5)))
-  func aPoolOfOthersWhoseFolderIsGoneStaysAsItIs() async throws {
+  func unrelatedPoolWithMissingDirectoryStaysActive() async throws {
     try await backEnd.inWorld { world in
       let other = world.pool("other")
       try await world.hypervisor.ensurePool(other)
@@ -127,7 +128,7 @@ struct RealLibvirtTests {
   }
 
   @Test(.timeLimit(.minutes(5)))
-  func aPoolWhoseFolderIsGoneDoesNotRunAndIsMadeAgain() async throws {
+  func poolWithMissingDirectoryIsInactiveAndCanBeRecreated() async throws {
     try await backEnd.inWorld { world in
       let pool = world.pool()
       try await world.hypervisor.ensurePool(pool)
@@ -139,14 +140,14 @@ struct RealLibvirtTests {
       #expect(try await world.hypervisor.poolContents(uuid: pool.uuid)?.volumes == [])
       try FileManager.default.removeItem(atPath: pool.path)
       #expect(try await world.hypervisor.poolContents(uuid: pool.uuid) == nil)
-      // What cannot be looked into is not taken for empty.
+      // A directory that cannot be read must not be treated as empty.
       try FileManager.default.createSymbolicLink(atPath: pool.path, withDestinationPath: pool.path)
       await #expect(throws: ForgeError.self) {
         try await world.hypervisor.removePool(uuid: pool.uuid) { _ in true }
       }
       #expect(try await world.hypervisor.pools().contains { $0.uuid == pool.uuid })
       try FileManager.default.removeItem(atPath: pool.path)
-      // A file in the directory's place can hold no volume, and is not ours to delete.
+      // A regular file at the pool's path contains no volumes, and dcosforge must not delete it.
       try Data("x".utf8).write(to: URL(filePath: pool.path))
       try await world.hypervisor.removePool(uuid: pool.uuid) { _ in true }
       #expect(try await !world.hypervisor.pools().contains { $0.uuid == pool.uuid })
@@ -157,10 +158,12 @@ struct RealLibvirtTests {
     }
   }
 
-  /// Refused or accepted, what was there before stays, and a run that was killed while it looked
-  /// leaves nothing that the next one trusts.
+  /// The test starts with the pool that a run leaves when it is killed while inspecting the
+  /// directory.
+  ///
+  /// The next run must not trust that pool.
   @Test(.timeLimit(.minutes(5)), arguments: [true, false])
-  func aFolderThatWasThereStays(isUsed: Bool) async throws {
+  func existingPoolDirectoryIsNeverDeletedAndIsRefusedIfNotEmpty(isUsed: Bool) async throws {
     try await backEnd.inWorld { world in
       var pool = world.pool()
       pool.path += "-of-others"
@@ -195,7 +198,7 @@ struct RealLibvirtTests {
 
   @Test(
     .enabled(if: environment["DCOSFORGE_TEST_LIBVIRT_KERNEL"] != nil), .timeLimit(.minutes(5)))
-  func aGuestBootsAndItsConsoleIsRead() async throws {
+  func consoleTailReturnsBootMessagesOfRealGuest() async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       var domain = world.domain()
@@ -206,7 +209,7 @@ struct RealLibvirtTests {
       try await world.hypervisor.defineDomain(domain)
       try await world.hypervisor.startDomain(uuid: domain.uuid)
       var console = ""
-      while !console.contains("Kernel panic") {  // no root file system: it gets no further
+      while !console.contains("Kernel panic") {  // The guest has no root file system.
         console = await world.hypervisor.consoleTail(uuid: domain.uuid, lines: 1000)
         try await Task.sleep(for: .milliseconds(500))
       }
@@ -220,7 +223,7 @@ struct RealLibvirtTests {
     }
   }
 
-  @Test func aNetworkThatCannotStartIsNotBlamedOnItsDefinition() async throws {
+  @Test func conflictingNetworkIsReportedAsStartErrorNotDefinitionError() async throws {
     try await backEnd.inWorld { world in
       try await world.hypervisor.ensureNetwork(world.network())
       var twin = world.network()
@@ -234,7 +237,7 @@ struct RealLibvirtTests {
     }
   }
 
-  /// Forwards one unix socket to another, for as long as the process runs.
+  /// This Python script forwards connections from one Unix socket to another until it is killed.
   private static let proxy = """
     import os, socket, sys, threading
     listen, target = sys.argv[1:3]
@@ -254,9 +257,8 @@ struct RealLibvirtTests {
             threading.Thread(target=pump, args=pair, daemon=True).start()
     """
 
-  /// A call whose connection has broken succeeds on a new one, and fails if the daemon stays away.
   @Test(.timeLimit(.minutes(2)))
-  func aBrokenConnectionIsRetriedOnANewOne() async throws {
+  func callReconnectsAfterBrokenConnectionAndFailsIfDaemonStaysDown() async throws {
     let uri = try #require(environment["DCOSFORGE_TEST_LIBVIRT_URI"])
     guard let target = uri.split(separator: "socket=").dropFirst().first else {
       Issue.record("the URI names no socket to put a proxy before")
@@ -282,8 +284,8 @@ struct RealLibvirtTests {
     #expect(error?.disposition == .retry)
   }
 
-  /// This machine's own facts, when libvirtd runs on it.
-  @Test func theHostsNumbersAreThoseOfTheKernel() async throws {
+  /// This test assumes that libvirtd runs on the same machine as the tests.
+  @Test func hostFactsMatchKernelsCPUAndMemoryFigures() async throws {
     try await backEnd.inWorld { world in
       let host = try await world.hypervisor.host()
       #expect(host.processors == ProcessInfo.processInfo.processorCount)

@@ -6,14 +6,15 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 
-/// The quorum gate on a real ensemble.
+/// These tests run the quorum gate against a real ZooKeeper ensemble.
 ///
-/// Takes half a minute, so it runs when `DCOSFORGE_TEST_LARGE` is set.
+/// They take half a minute, so they run only when `DCOSFORGE_TEST_LARGE` is set.
 @Suite(
   .enabled(if: RealEnsemble.isPossible),
   .enabled(if: TestSize.isLarge, "slow: make test-long"), .serialized)
 struct RealQuorumTests {
-  /// Feeds rounds until the gate opens or the attempts are used up; every state on the way.
+  /// Polls the ensemble until the gate opens or the attempts run out, and returns the gate's state
+  /// after each attempt.
   private func feed(
     _ gate: inout QuorumGate, _ ensemble: RealEnsemble, attempts: Int
   ) async throws -> [QuorumGate.State] {
@@ -37,7 +38,7 @@ struct RealQuorumTests {
     return reasons.map(\.description)
   }
 
-  @Test func theGateFollowsARealEnsemble() async throws {
+  @Test func gateOpensOnHealthyEnsembleAndClosesOnBlockedPortOrDeadLeader() async throws {
     let ensemble = try await RealEnsemble()
     var gate = QuorumGate(masters: ensemble.masters, stability: .zero)
     let states = try await feed(&gate, ensemble, attempts: 120)
@@ -49,7 +50,8 @@ struct RealQuorumTests {
       #expect(evidence.contains { $0.contains("ZooKeeper leader") })
     }
 
-    // A master whose client port is blocked for the others: the ensemble itself goes on.
+    // Blocking one master's client port hides it from the other masters, but the ensemble keeps
+    // running.
     let blocked = ensemble.masters[leader == ensemble.masters[2].name ? 1 : 2]
     let rule = "INPUT -i eth0 -p tcp --dport 2181 -j DROP"
     let block = try await ensemble.run("iptables -I \(rule)", on: blocked.name)
@@ -69,8 +71,8 @@ struct RealQuorumTests {
     let again = try await feed(&gate, ensemble, attempts: 60)
     #expect(again.count >= 3 && opened(again.last) == leader, "\(again.suffix(1))")
 
-    // The leader dies, and its node with its last process: the others elect a new one, and the gate
-    // stays shut.
+    // Killing the leader's processes takes its node down. The other masters must elect a new
+    // leader, and the gate must stay closed.
     let kill = """
       for each in /proc/[0-9]*; do
         [[ $(readlink $each/ns/net) == "$(readlink /proc/self/ns/net)" ]] || continue

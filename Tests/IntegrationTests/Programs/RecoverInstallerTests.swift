@@ -11,7 +11,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// The node's real script, tar and xz, and the script in the result.
+/// These tests run `recover-installer` with the real node script, tar and xz, and then run the
+/// recovered installer.
 @Suite(.limited(.io), .needs(.sandbox, .xz)) struct RecoverInstallerTests {
   private let cluster: PackagedCluster
 
@@ -26,7 +27,7 @@ import Testing
     return error
   }
 
-  @Test func theResultRunsTheGeneratorAsTheVendorsContainerDoes() async throws {
+  @Test func recoveredInstallerRunsGeneratorLikeVendorsContainer() async throws {
     let inventory = "find /opt /tmp /var/lib /etc -printf '%p %s %T@\\n'"
     let before = try await cluster.on("lxb001", inventory)
     try await cluster.recover()
@@ -56,7 +57,7 @@ import Testing
         """, "\(result.standardError)")
   }
 
-  @Test func noSecretIsInTheResult() async throws {
+  @Test func recoveredInstallerContainsNoSecretsFromNodes() async throws {
     let secret = PackagedCluster.secret
     for node in ["lxb001", "lxb002"] {
       try await cluster.on(
@@ -89,14 +90,15 @@ import Testing
     "write mesos--1/etc/flags b", "rm mesos--1/etc/flags", "chmod 600 mesos--1/etc/flags",
     "echo b >mesos--1/etc/flags; touch -d 2020-01-01 mesos--1/etc/flags",
   ])
-  func aChangeOnTheSourceIsRefusedByName(_ change: String) async throws {
+  func recoveryRefusesAndNamesFileModifiedOnSourceNode(_ change: String) async throws {
     try await cluster.on("lxb001", change)
     #expect(try await refusal().observed == "mesos/etc/flags")
     #expect(try await cluster.recover(acceptingRisk: true).contains("mesos/etc/flags"))
   }
 
-  /// As after `cp -a`, which also makes older logs look like the package's own.
-  @Test func filesWithOldTimesAreFoundToo() async throws {
+  /// `cp -a` preserves old timestamps, which makes added files and logs look like part of the
+  /// package.
+  @Test func recoveryDetectsAddedFilesWithOldTimestamps() async throws {
     try await cluster.on(
       "lxb001",
       "cp -a mesos--1/etc/flags mesos--1/flags.bak; cp -a mesos--1/etc/flags mesos--1/logs/a")
@@ -104,26 +106,26 @@ import Testing
     #expect(try await cluster.recover(acceptingRisk: true).contains("left out:\n  mesos/logs/a"))
   }
 
-  @Test func aFileThatBothNodesWereGivenIsRefusedByName() async throws {
+  @Test func recoveryRefusesAndNamesFileAddedOnBothNodes() async throws {
     for node in ["lxb001", "lxb002"] { try await cluster.on(node, "write mesos--1/key k") }
     #expect(try await refusal().observed == "mesos/key")
   }
 
   @Test(arguments: [(["lxb001"], "2020-03-01"), (["lxb001", "lxb002"], "tomorrow")])
-  func aLinkWithAnotherTargetIsRefusedByName(nodes: [String], date: String) async throws {
+  func recoveryRefusesAndNamesSymlinkWithChangedTarget(nodes: [String], date: String) async throws {
     for node in nodes {
       try await cluster.on(node, "ln -sfn other mesos--1/link; touch -h -d \(date) mesos--1/link")
     }
     #expect(try await refusal().observed == "mesos/link")
   }
 
-  @Test func everyFileThatIsTakenAtRiskIsListed() async throws {
+  @Test func acceptingRiskListsEverySuspectFileWithoutTruncation() async throws {
     try await cluster.on("lxb001", "touch -d 2020-01-01 mesos--1/key{10..39}")
     #expect(try await refusal().observed.hasSuffix("and 10 more"))
     #expect(try await cluster.recover(acceptingRisk: true).contains("mesos/key39"))
   }
 
-  @Test func theOtherNodeGivesTheOriginal() async throws {
+  @Test func recoveryFromSuggestedOtherNodeYieldsUnmodifiedFile() async throws {
     try await cluster.on("lxb001", "write mesos--1/etc/flags b")
     #expect(try await refusal().advice.contains("--node lxb002"))
     #expect(try await cluster.recover(from: "lxb002").contains("mesos/etc/flags"))
@@ -144,31 +146,32 @@ import Testing
     ("lxb002", "echo '\"bootstrap_variant\":\"ee\"' >>../etc/exp*", "Enterprise"),
     ("lxb002", "rm -r ../active", "no second node"),
   ])
-  func refusalsLeaveNothingBehind(_ node: String, _ change: String, _ summary: String) async throws
-  {
+  func refusedRecoveryStatesReasonAndLeavesNoFiles(
+    _ node: String, _ change: String, _ summary: String
+  ) async throws {
     try await cluster.on(node, change)
     let error = try await refusal()
     #expect(error.summary.contains(summary), "\(error)")
   }
 
-  @Test func aChosenNodeServesInAClusterOfMixedVersions() async throws {
+  @Test func mixedVersionClusterIsRecoveredOnlyFromNodeWithConfiguredVersion() async throws {
     try await cluster.on("lxb002", "sed -i 's/n\": \"1/n\": \"2/' ../etc/dcos-v*")
     #expect(
       try await refusal(from: "lxb002").summary == "only the running version can be recovered")
     try await cluster.recover(from: "lxb001")
   }
 
-  @Test func aPackageNameIsNoPath() {
+  @Test func packageIDRejectsPathsAndMalformedNames() {
     for text in ["../a--1", "a--1/b", "a", "-a--1", "a--1--2", "a--1\n", "a--$(b)"] {
       #expect(PackageID(text) == nil, "\(text)")
     }
   }
 
-  @Test func anInterruptedRecoveryContinues() async throws {
+  @Test func interruptedRecoveryResumesWithoutRecopyingIntactPackages() async throws {
     cluster.breaksAt.withLock { $0 = "dcos-image" }
     let error = try await #require(throws: ForgeError.self) { try await cluster.recover() }
     #expect(error.advice.contains("again") && !FileManager.default.fileExists(atPath: cluster.path))
-    // A part that is torn since is copied again.
+    // A package that was copied but has been truncated since must be copied again.
     _ = try await cluster.locally("truncate -s 10 *partial/packages/mesos/*.xz")
     cluster.breaksAt.withLock { $0 = nil }
     try await cluster.recover()
@@ -177,14 +180,14 @@ import Testing
     #expect(result.succeeded && result.standardOutput == "dcos_generate_config.sh\n")
   }
 
-  @Test func anExistingFileStays() async throws {
+  @Test func recoveryDoesNotOverwriteExistingInstaller() async throws {
     _ = try await cluster.locally("echo vendor >dcos_generate_config.sh")
     let error = try await #require(throws: ForgeError.self) { try await cluster.recover() }
     #expect(error.summary == "already exists")
     #expect(try await cluster.locally("cat *").standardOutput == "vendor\n")
   }
 
-  @Test func tooLittleSpaceIsFoundBeforeTheCopy() throws {
+  @Test func insufficientDiskSpaceIsDetectedBeforeCopying() throws {
     let id = try #require(PackageID("a--1"))
     let entries = (0..<2000).map { "0 f 644 \(1 << 36)\0\($0)\0\0" }.joined()
     let record = ["info": Data("{}".utf8), "entries": Data(entries.utf8), "sums": Data()]
@@ -202,7 +205,9 @@ import Testing
     ("truncate -s -8500 dcos_generate_config.sh", "truncated"),
     ("sed -i 's/7zXZ/7zXY/' dcos_generate_config.sh", "checksum mismatch"),
   ])
-  func aDamagedInstallerSaysSo(_ damage: String, _ message: String) async throws {
+  func recoveredInstallerReportsItsOwnTruncationOrCorruption(_ damage: String, _ message: String)
+    async throws
+  {
     try await cluster.recover()
     let result = try await cluster.locally("\(damage); bash dcos_generate_config.sh")
     #expect(!result.succeeded && result.standardError.contains(message), "\(result)")

@@ -14,9 +14,9 @@ import Testing
     "network-config": String(repeating: "long ", count: 5000),
   ]
 
-  @Test func theSameFilesGiveTheSameBytes() async throws {
+  @Test func seedImageIsByteForByteReproducible() async throws {
     let one = try await SeedImage.build(files)
-    try await Task.sleep(for: .milliseconds(1100))  // the resolution of dates in the image is 1 s
+    try await Task.sleep(for: .milliseconds(1100))  // Image timestamps have 1 s resolution.
     let two = try await SeedImage.build(files)
     let isSame = one == two
     #expect(isSame)
@@ -26,9 +26,10 @@ import Testing
     #expect(differs)
   }
 
-  @Test func theImageIsLabelledAndHoldsTheFiles() async throws {
+  @Test func seedImageHasCidataLabelAndContainsAllFiles() async throws {
     let image = try await SeedImage.build(files)
-    // The primary volume descriptor is sector 16; its label stands at byte 40.
+    // The ISO 9660 primary volume descriptor is sector 16, and the volume label starts at its byte
+    // 40.
     let descriptor = image[(16 * 2048)...]
     #expect(Array(descriptor.dropFirst(1).prefix(5)) == Array("CD001".utf8))
     #expect(String(decoding: descriptor.dropFirst(40).prefix(8), as: UTF8.self) == "cidata  ")
@@ -46,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func nothingStaysBehind() async throws {
+  @Test func buildLeavesNoTemporaryFilesAfterSuccessOrFailure() async throws {
     let scratch = try Scratch()
     defer { withExtendedLifetime(scratch) {} }
     _ = try await SeedImage.build(files, in: scratch.path)

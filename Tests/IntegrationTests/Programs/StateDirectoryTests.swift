@@ -11,9 +11,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Files of other users in the state folder.
+/// These tests cover state directories and state files that another user owns.
 @Suite(.limited(.cpu)) struct StateDirectoryTests {
-  @Test(.needs(.root)) func anotherUsersDirectoryNamesItsOwner() throws {
+  @Test(.needs(.root)) func stateDirectoryOfAnotherUserIsRejectedWithOwnersName() throws {
     let scratch = try Scratch()
     let own = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)
     _ = try own.keys(for: Samples.spec)
@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(.needs(.root), arguments: PlantedFile.names)
-  func aPlantedFileIsRefused(_ name: String) async throws {
+  func stateFileOwnedByAnotherUserIsRejected(_ name: String) async throws {
     try await PlantedFile.foreign.expectRefusal(as: name)
   }
 }

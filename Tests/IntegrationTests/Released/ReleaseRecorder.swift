@@ -20,10 +20,11 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// Writes the files in `Released/Recorded/`, against which later versions are tested.
+/// This suite writes the files in `Released/Recorded/`, against which later versions are tested.
 ///
-/// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. `COMMIT=EXECUTABLE`
-/// only adds the interface of an earlier one, for a call that was added to the list.
+/// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. The value
+/// `COMMIT=EXECUTABLE` records only the interface of an earlier release's executable, which is
+/// needed after a command line is added to `ReleasedInterfaceTests`.
 @Suite(.limited(.io)) struct ReleaseRecorder {
   private static let request =
     ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
@@ -32,7 +33,7 @@ import Testing
   @Test(
     .enabled(if: !request.isEmpty, "needs DCOSFORGE_RECORD_RELEASE"),
     .needs(.isolatedState, .curl, .ssh, .xorriso))
-  func record() async throws {
+  func recordStoredStateOutputAndInterfaceOfRelease() async throws {
     let release = Release(description: Self.request[0])
     let executable = Self.request.dropFirst().first
     if executable == nil { try await recordFormats(release) }
@@ -45,7 +46,7 @@ import Testing
   private func recordFormats(_ release: Release) async throws {
     let files = FileManager.default
     let previous = try #require(Release.all.last)
-    // Fails for a release that is recorded already.
+    // Creating the directory fails if the release has already been recorded.
     try files.createDirectory(at: release.url(""), withIntermediateDirectories: false)
     try files.createDirectory(at: release.url("output"), withIntermediateDirectories: false)
     for name in ["dcosforge.yaml", "config.yaml"] {
@@ -63,7 +64,7 @@ import Testing
     }
   }
 
-  /// Creates the cluster in the simulation, and writes the run's journal.
+  /// Runs `up` in the simulation, writes the run's journal, and returns the resulting state.
   private func up(_ release: Release) throws -> Release.Stored {
     let (spec, genconf) = try release.inputs()
     let scratch = try Scratch()

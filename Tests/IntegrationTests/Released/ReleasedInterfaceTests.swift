@@ -8,9 +8,10 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// What a script written against a release relies on is still there.
+/// These tests check that scripts written for an earlier release keep working.
 ///
-/// ``ReleaseRecorder`` adds the facts of each release to `Released/Recorded/interface.txt`.
+/// ``ReleaseRecorder`` adds each release's commands, options, exit codes and output fields to
+/// `Released/Recorded/interface.txt`.
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
   private static let calls = [
     "validate -o json", "validate --genconf genconf -o json", "validate -o sarif",
@@ -23,7 +24,7 @@ import Testing
   ]
 
   @Test(.needs(.isolatedState, .curl, .ssh, .xorriso))
-  func nothingIsRemoved() async throws {
+  func everyReleasedCommandOptionAndOutputFieldStillExists() async throws {
     let recorded = try Release.interface()
     let today = try await Self.facts(of: Executable.path)
     #expect(recorded.count > 1900)
@@ -46,7 +47,7 @@ import Testing
       facts = options(of: try #require(root?["command"] as? [String: Any]), "")
       for call in calls where facts.contains("command " + call.prefix { $0 != " " }) {
         let result = try await run(call)
-        // The release does not have that option.
+        // A usage error means that this release does not have one of the options.
         guard !result.standardError.contains("Usage:") else { continue }
         facts.formUnion(
           (["\(result.status)"] + fields(in: result.standardOutput)).map { "\(call): \($0)" })
@@ -70,7 +71,7 @@ import Testing
     try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "genconf/ip-detect")
   }
 
-  /// Commands, aliases, options and the values that they list.
+  /// Returns one line for each command, alias, option and listed option value.
   private static func options(of command: [String: Any], _ words: String) -> Set<String> {
     var facts: Set<String> = []
     for argument in command["arguments"] as? [[String: Any]] ?? [] {
@@ -89,7 +90,7 @@ import Testing
     return facts
   }
 
-  /// The fields of JSON, or the metrics with their labels.
+  /// Returns the field paths of JSON output, or the metric and label names of Prometheus output.
   private static func fields(in output: String) -> [String] {
     if let json = try? JSONSerialization.jsonObject(with: Data(output.utf8)) {
       return ReleasedOutput.fields(of: json).sorted()

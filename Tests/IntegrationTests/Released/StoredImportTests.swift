@@ -13,9 +13,11 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// What a release's `import` and `adopt` wrote on the nodes of a mock cluster of DC/OS 2.1.3.
+/// These tests use the files that an earlier release's `import` and `adopt` wrote on the nodes of a
+/// mock DC/OS 2.1.3 cluster.
 @Suite(.limited(.cpu)) struct StoredImportTests {
-  /// What today's script finds on a node with DC/OS and the recorded `/var/lib/dcosforge`.
+  /// Runs the current `facts` script on a sandboxed node that has DC/OS and the recorded
+  /// `/var/lib/dcosforge`.
   private func facts(
     of node: NodeSpec, _ wanted: WantedCluster, _ release: Release
   ) async throws -> FactsReport {
@@ -26,7 +28,7 @@ import Testing
     try sandbox.write("etc/mesosphere/roles/" + (node.role == .master ? "master" : "slave"), "")
     try sandbox.write("etc/machine-id", "\(node.name)\n")
     let records = release.url("imported/nodes/\(node.name)")
-    // `copyItem` also copies the owner, which needs root.
+    // The files are rewritten because `copyItem` also copies the owner, which needs root.
     for name in try FileManager.default.contentsOfDirectory(atPath: records.path) {
       let text = try String(contentsOf: records.appending(path: name), encoding: .utf8)
       try sandbox.write("var/lib/dcosforge/\(name)", text)
@@ -36,7 +38,9 @@ import Testing
   }
 
   @Test(.needs(.sandbox), arguments: Release.importing)
-  func nothingIsPlannedUntilTheConfigurationChanges(_ release: Release) async throws {
+  func clusterImportedByEarlierReleaseNeedsNoChangesUntilConfigIsEdited(_ release: Release)
+    async throws
+  {
     let spec = try release.importedSpec()
     var wanted = WantedCluster(spec: spec, keys: ClusterKeys(userPublicLine: "", hosts: [:]))
     wanted.genconf = try GenconfDirectory(path: spec.dcos.genconf).read()

@@ -11,7 +11,10 @@ import Testing
 
 extension SSHServerTests {
   @Suite(.serialized, .needs(.sudo)) struct FileTransferTests {
-    /// The node removes its temporary file after the call has returned.
+    /// Waits until the directory contains exactly the given files.
+    ///
+    /// The wait is needed because the node removes its temporary file after the upload call has
+    /// returned.
     private func expectFiles(
       _ names: [String], in scratch: Scratch, sourceLocation: SourceLocation = #_sourceLocation
     ) async {
@@ -23,7 +26,7 @@ extension SSHServerTests {
     }
 
     @Test(arguments: [0, 1, 32_700, 262_144, 262_145, 3_000_000])
-    func memoryAndFilesArriveWhole(_ count: Int) async throws {
+    func uploadFromMemoryOrFileArrivesIntactWithModeAndProgress(_ count: Int) async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -53,13 +56,13 @@ extension SSHServerTests {
       #expect(left.count == 2)
     }
 
-    @Test func anUploadReplacesAsAWhole() async throws {
+    @Test func uploadReplacesTargetAtomically() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
       let target = scratch.file("x")
       try Data("old".utf8).write(to: URL(fileURLWithPath: target))
-      // The file is shorter than was said: nothing changes.
+      // The source is shorter than its declared size, so the target must stay unchanged.
       try Data("abc".utf8).write(to: URL(fileURLWithPath: scratch.file("source")))
       let error = await #expect(throws: ForgeError.self) {
         try await connection.upload(
@@ -76,7 +79,7 @@ extension SSHServerTests {
     }
 
     @Test(arguments: [10, 600_000])
-    func aFileThatChangedDoesNotArrive(_ count: Int) async throws {
+    func uploadFailsWhenSourceChangedAfterChecksumWasComputed(_ count: Int) async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -95,7 +98,7 @@ extension SSHServerTests {
       await expectFiles(["source"], in: scratch)
     }
 
-    @Test func aCancelledUploadLeavesNothing() async throws {
+    @Test func canceledUploadLeavesNoFiles() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -113,8 +116,9 @@ extension SSHServerTests {
       await expectFiles([], in: scratch)
     }
 
-    @Test func damageOnTheWayIsNoticed() async throws {
-      // What a disk or a program in between would do: the checksum that follows is another one.
+    @Test func uploadDetectsCorruptionInTransit() async throws {
+      // `tr` corrupts the data, as a faulty disk or an intermediate program could, so that the
+      // checksum differs.
       let server = try await SSHServer(["ForceCommand tr a b | sh -c \"$SSH_ORIGINAL_COMMAND\""])
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -128,7 +132,7 @@ extension SSHServerTests {
       #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path).isEmpty)
     }
 
-    @Test func whatTheNodeSaysIsReported() async throws {
+    @Test func transferErrorsIncludeNodesExplanation() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()

@@ -12,7 +12,9 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// A node behind the machine that its hypervisor runs on; both are sshd's of our own.
+  /// These tests reach a node through an SSH tunnel to its hypervisor.
+  ///
+  /// The tests start their own sshd for each of the two.
   @Suite(.serialized) struct HostLinkTests {
     private let scratch: Scratch
     private let host: SSHServer
@@ -34,7 +36,7 @@ extension SSHServerTests {
         refusalPause: .seconds(3600))
     }
 
-    @Test func aNodeIsReachedThroughTheHostAlsoAfterItsConnectionBroke() async throws {
+    @Test func tunnelReachesNodeAndReconnectsAfterHypervisorConnectionBreaks() async throws {
       let node = try await SSHServer(address: "127.0.0.2")
       var endpoint = try node.endpoint()
       endpoint.address = try #require(IPv4Address("127.0.0.2"))
@@ -51,7 +53,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func aHostThatRefusesTheKeyIsNotTriedForEveryNode() async throws {
+    @Test func hypervisorThatRejectsKeyIsNotRetriedForEachNode() async throws {
       try PrivateFile.write("".utf8, to: host.directory + "/authorized")
       let link = try link()
       for number in 1...4 {
@@ -65,7 +67,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func aHostThatDropsTheConnectionIsWorthWaitingFor() async throws {
+    @Test func droppedHypervisorConnectionAdvisesWaiting() async throws {
       let listener = try Listener()
       defer { listener.close() }
       listener.serve { peer in
@@ -81,7 +83,7 @@ extension SSHServerTests {
       #expect(error?.advice.contains("wait a minute") == true)
     }
 
-    @Test func aHostWithoutAKnownKeyIsNotTrusted() async throws {
+    @Test func hypervisorWithUnknownHostKeyIsRejected() async throws {
       let error = await #expect(throws: ForgeError.self) {
         _ = try await link(known: "none").socket(to: host.endpoint())
       }

@@ -26,7 +26,7 @@ extension SSHServerTests {
     }
 
     @Test(arguments: HostileAnswer.allCases.filter(\.isFlood))
-    func aFloodIsEndedAtTheLimit(_ answer: HostileAnswer) async throws {
+    func excessiveOutputIsAbortedAtTasksOutputLimit(_ answer: HostileAnswer) async throws {
       let node = try await HostileNode(answer.script)
       for task in [NodeTask.clock, .readLogs(LogRequest(units: ["u"]))] {
         let result = try await self.answer(node, to: task)
@@ -40,7 +40,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func whatIsNoFloodIsAResultOrAnError() async throws {
+    @Test func malformedResponseCausesParseErrorOrLostConnection() async throws {
       for answer in HostileAnswer.allCases where !answer.isFlood && answer != .silence {
         let node = try await HostileNode(answer.script)
         switch try await self.answer(node, to: .clock) {
@@ -55,7 +55,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func aSilentNodeCostsItsTimeOnly() async throws {
+    @Test func commandOnSilentNodeTimesOut() async throws {
       let node = try await HostileNode(HostileAnswer.silence.script)
       let connection = try await node.server.open()
       let error = await #expect(throws: ForgeError.self) {
@@ -64,8 +64,10 @@ extension SSHServerTests {
       #expect(error?.category == .timeout)
     }
 
-    /// What libssh2 keeps of packets that nobody asks for; of a channel it is the open window.
-    @Test func packetsThatNobodyReadsHaveALimit() async throws {
+    /// libssh2 buffers packets that nobody has read.
+    ///
+    /// For a channel, it buffers up to the open window.
+    @Test func connectionFailsWhenUnreadPacketsExceedMemoryLimit() async throws {
       let node = try await HostileNode(HostileAnswer.endless.script)
       var settings = SSHSettings()
       settings.memoryLimit = 1 << 20
@@ -92,7 +94,7 @@ extension SSHServerTests {
       return (error, count.withLock { $0 })
     }
 
-    @Test func aDownloadStopsAtItsSize() async throws {
+    @Test func downloadFailsWhenNodeExceedsOrOmitsAnnouncedSize() async throws {
       let (long, came) = try await download("echo '100000 644'; yes")
       #expect(came <= 100_000)
       #expect(long?.observed == "the node sent more than the announced 100000 bytes")

@@ -7,9 +7,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// Our key files and those of `ssh-keygen`.
+/// These tests check that dcosforge and `ssh-keygen` can read each other's key files.
 @Suite(.limited(.io)) struct KeyPairTests {
-  @Test(.needs(.ssh)) func sshKeygenReadsOurFiles() async throws {
+  @Test(.needs(.ssh)) func sshKeygenReadsGeneratedPrivateKeyFile() async throws {
     let scratch = try Scratch()
     let pair = try KeyPair.generate(comment: "dcosforge demo")
     try PrivateFile.write(pair.privateKeyFile.utf8, to: scratch.file("key"))
@@ -19,7 +19,7 @@ import Testing
     #expect(list.standardOutput == "256 \(pair.fingerprint) dcosforge demo (ED25519)\n")
   }
 
-  @Test(.needs(.ssh)) func weReadTheFilesOfSSHKeygen() async throws {
+  @Test(.needs(.ssh)) func keyPairParsesEd25519FileFromSSHKeygen() async throws {
     let scratch = try Scratch()
     let path = scratch.file("key")
     _ = try await Programs.openSSH(
@@ -38,7 +38,7 @@ import Testing
       (["-t", "rsa", "-b", "1024", "-N", ""], "ssh-rsa"),
       (["-t", "rsa", "-b", "1024", "-m", "PEM", "-N", ""], "format"),
     ])
-  func saysWhyAnotherKeyCannotBeUsed(_ options: [String], _ word: String) async throws {
+  func encryptedRSAOrPEMKeyIsRejectedWithReason(_ options: [String], _ word: String) async throws {
     let scratch = try Scratch()
     let path = scratch.file("key")
     _ = try await Programs.openSSH("ssh-keygen", ["-q", "-f", path] + options)

@@ -17,13 +17,13 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// A cluster of two nodes that are one real sshd.
+/// This fixture is a two-node cluster in which one real local sshd serves both nodes.
 struct LoopbackCluster {
   let server: SSHServer
   let spec: ClusterSpec
   let keys: ClusterKeys
   let context: ForgeContext
-  /// A folder for what a test copies.
+  /// Tests put the files that they copy in this directory.
   let scratch: Scratch
 
   init() async throws {
@@ -51,14 +51,14 @@ struct LoopbackCluster {
     self.context = context
   }
 
-  /// Runs words on both nodes; gives the output of each.
+  /// Runs a command on both nodes and returns each node's result.
   func run(_ words: [String]) async throws -> [CommandResult] {
     let line = try ShellCommand.commandLine(words)
     return try await Execute(spec, keys: keys, context: context)
       .run(line, on: spec.nodes, timeout: .seconds(60)).map { try $0.get() }
   }
 
-  /// Streams a command line from the first node.
+  /// Runs a command line on the first node and passes each line of output to `print`.
   func stream(
     _ line: String, print: @escaping @Sendable (Execute.Line) -> Void
   ) async throws -> CommandResult.Status {
@@ -68,7 +68,7 @@ struct LoopbackCluster {
 
   var copy: Copy { Copy(spec, keys: keys, context: context) }
 
-  /// Copies a file to the nodes.
+  /// Copies a file to both nodes.
   func upload(_ source: String, to path: String) async throws -> [Copy.Copied] {
     try await copy.upload(source, to: path, on: spec.nodes, timeout: .seconds(60)) { _, _, _ in }
       .map { try $0.get() }
@@ -81,7 +81,8 @@ struct LoopbackCluster {
     ) { _, _, _ in }
   }
 
-  /// Writes keys and host keys to a folder, and the ssh_config that names them.
+  /// Writes the private key and `known_hosts` to `directory`, and an ssh_config file that refers to
+  /// them.
   func clientConfig(in directory: String) throws -> (client: SSHClientConfig, file: String) {
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     try PrivateFile.write(server.user.privateKeyFile.utf8, to: directory + "/id_ed25519")
@@ -99,7 +100,7 @@ struct LoopbackCluster {
   }
 }
 
-/// Words that a shell, ssh or printf might take for something else.
+/// A shell, ssh or printf could misinterpret each of these arguments.
 let hostileWords = [
   "a b", "", "$HOME", "`id`", "$(id)", "'", "\"", "it's \"q\"", "\\", "*", "~", ";", "&&", "|",
   ">x",
@@ -107,24 +108,24 @@ let hostileWords = [
 ]
 
 extension SSHServerTests {
-  /// `exec` over a real sshd.
+  /// These tests run `exec` against a real sshd.
   @Suite(.serialized) struct ExecuteOverSSHTests {
-    @Test func severalWordsAreArgumentsTakenLiterally() async throws {
+    @Test func execPassesMultipleArgumentsLiterally() async throws {
       let cluster = try await LoopbackCluster()
       let results = try await cluster.run(["printf", "<%s>\\n"] + hostileWords)
       let expected = hostileWords.map { "<\($0)>\n" }.joined()
       #expect(results.map(\.standardOutput) == [expected, expected])
     }
 
-    @Test func oneWordIsALineForTheShell() async throws {
+    @Test func execRunsSingleArgumentAsShellCommandLine() async throws {
       let cluster = try await LoopbackCluster()
       let results = try await cluster.run(["echo $((1+2)) 'a  b' | tr a-z A-Z; cat; exit 3"])
       #expect(results.map(\.standardOutput) == ["3 A  B\n", "3 A  B\n"])
       #expect(results.map(\.status) == [.exited(3), .exited(3)])
     }
 
-    /// The command waits for what the test does when it has seen the first line.
-    @Test func linesComeAsTheyArePrinted() async throws {
+    /// The command finishes only after the test has received its first two lines.
+    @Test func execStreamsLinesBeforeCommandFinishes() async throws {
       let cluster = try await LoopbackCluster()
       let flag = cluster.scratch.file("seen")
       let lines = Locked<[String]>([])
@@ -143,8 +144,8 @@ extension SSHServerTests {
       #expect(lines.withLock { $0.last } == "three")
     }
 
-    /// The connection closes right after; the node is reported all the same.
-    @Test func aCommandThatTakesTooLongIsEnded() async throws {
+    /// The command must be signaled even though the connection closes right after the timeout.
+    @Test func execTimeoutTerminatesRemoteCommand() async throws {
       let cluster = try await LoopbackCluster()
       let flag = cluster.scratch.file("hung-up")
       let command = "trap ': >\(flag); exit' HUP TERM; echo ready; while :; do sleep 0.1; done"
@@ -165,7 +166,7 @@ extension SSHServerTests {
       #expect(await eventually { FileManager.default.fileExists(atPath: flag) })
     }
 
-    @Test func aReaderThatStopsHoldsUpNoTimeLimit() async throws {
+    @Test func execTimesOutEvenWhenOutputReaderIsBlocked() async throws {
       let cluster = try await LoopbackCluster()
       let exec = Execute(cluster.spec, keys: cluster.keys, context: cluster.context)
       let results = await exec.stream(
@@ -174,7 +175,7 @@ extension SSHServerTests {
       #expect(Execute.exitStatus(of: results) == .timeout)
     }
 
-    @Test func muchOutputIsPassedOnWhole() async throws {
+    @Test func execStreamsOneMillionLinesWithoutLoss() async throws {
       let cluster = try await LoopbackCluster()
       let count = Locked<(lines: Int, bytes: Int)>((0, 0))
       let status = try await cluster.stream("seq 1 1000000") { line in
@@ -186,14 +187,15 @@ extension SSHServerTests {
     }
   }
 
-  /// OpenSSH's own programs with what `ssh --config` prints.
+  /// These tests run OpenSSH's own programs with the configuration that `dcosforge ssh --config`
+  /// prints.
   @Suite struct SSHClientConfigOverSSHTests {
     static let oddDirectories = [
       "plain", "with blanks and 'quotes'", "100% %h %d \"odd\" back\\slash #x ~ ☃",
     ]
 
     @Test(arguments: oddDirectories)
-    func sshAndScpWorkWithIt(_ directory: String) async throws {
+    func sshAndScpWorkWithGeneratedConfigInOddlyNamedDirectory(_ directory: String) async throws {
       let cluster = try await LoopbackCluster()
       let (client, file) = try cluster.clientConfig(in: cluster.scratch.file(directory))
       for name in ["n1", "n1.\(cluster.spec.domain)", "127.0.0.2"] {
@@ -207,14 +209,15 @@ extension SSHServerTests {
       #expect(copied.succeeded, "\(copied)")
       #expect(
         try String(contentsOfFile: cluster.scratch.file("copy"), encoding: .utf8) == "content")
-      // The words of `ssh NODE -- COMMAND` say the same as the file.
+      // The arguments that `dcosforge ssh NODE -- COMMAND` passes must work without the
+      // configuration file.
       let line = try ShellCommand.commandLine(["printf", "<%s>"] + hostileWords)
       let words = client.arguments(for: cluster.spec.nodes[1], command: line)
       let printed = try await Programs.openSSH("ssh", ["-F", "none"] + words.dropFirst())
       #expect(printed.standardOutput == hostileWords.map { "<\($0)>" }.joined(), "\(printed)")
     }
 
-    @Test func anotherHostKeyIsRefused() async throws {
+    @Test func sshRejectsNodeWithDifferentHostKey() async throws {
       let cluster = try await LoopbackCluster()
       let directory = cluster.scratch.file("keys")
       let (_, file) = try cluster.clientConfig(in: directory)
@@ -225,10 +228,10 @@ extension SSHServerTests {
       #expect(refused.status == .exited(255), "\(refused)")
     }
 
-    @Test func sshReadsWhatIsMeant() async throws {
+    @Test func generatedConfigSetsStrictOptionsForClusterNodesOnly() async throws {
       let cluster = try await LoopbackCluster()
       let (_, file) = try cluster.clientConfig(in: cluster.scratch.file("a b"))
-      // What an operator sets for all hosts gives a node nothing of the operator's machine.
+      // The user's settings for all hosts must not forward the SSH agent or X11 to a node.
       let own = try String(contentsOfFile: file, encoding: .utf8)
       try (own + "\nHost *\n  ForwardAgent yes\n  ForwardX11 yes\n")
         .write(toFile: file, atomically: true, encoding: .utf8)
@@ -244,12 +247,12 @@ extension SSHServerTests {
       ] {
         #expect(lines.contains(line), "\(line) is not in \(lines.sorted())")
       }
-      // Other hosts are left alone, so that the text may be included elsewhere.
+      // Other hosts must be unaffected, so that the text can be included in another ssh_config.
       let other = try await Programs.openSSH("ssh", ["-G", "-F", file, "example.org"])
       #expect(!other.standardOutput.contains("a b"))
     }
 
-    @Test func aPathThatSSHCannotReadIsRefused() throws {
+    @Test func configRejectsKeyPathWithNewlineOrVariable() throws {
       for path in ["/a\nb", "/${HOME}/x"] {
         #expect(throws: ForgeError.self) {
           try SSHClientConfig(Samples.spec, userKeyPath: path, knownHostsPath: "/k")
@@ -258,14 +261,14 @@ extension SSHServerTests {
     }
   }
 
-  /// `cp` over a real sshd.
+  /// These tests run `cp` against a real sshd.
   @Suite(.needs(.sudo)) struct CopyOverSSHTests {
     private func mode(_ path: String) throws -> Int? {
       try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
     }
 
     @Test(arguments: [0, 1, 300_000])
-    func aFileGoesAndComesBack(_ count: Int) async throws {
+    func uploadThenDownloadPreservesContentAndDropsSetuid(_ count: Int) async throws {
       let cluster = try await LoopbackCluster()
       let bytes = Data((0..<count).map { UInt8(truncatingIfNeeded: ($0 &* 2_654_435_761) >> 9) })
       let source = cluster.scratch.file("it's ☃")
@@ -286,7 +289,7 @@ extension SSHServerTests {
       #expect(try mode(back.path) == 0o777 & ~Int(mask), "as a file that is made here")
     }
 
-    @Test func foldersTakeTheFileUnderItsName() async throws {
+    @Test func copyIntoDirectoryKeepsSourceFileName() async throws {
       let cluster = try await LoopbackCluster()
       let source = cluster.scratch.file("source")
       try "x".write(toFile: source, atomically: true, encoding: .utf8)
@@ -298,13 +301,13 @@ extension SSHServerTests {
       try FileManager.default.removeItem(atPath: directory + "/source")
       #expect(try await cluster.download(source, to: directory).path == directory + "/source")
       #expect(try String(contentsOfFile: directory + "/source", encoding: .utf8) == "x")
-      // A file that is there already is replaced as a whole.
+      // An existing file is replaced completely.
       try "old".write(toFile: directory + "/source", atomically: true, encoding: .utf8)
       _ = try await cluster.download(source, to: directory)
       #expect(try String(contentsOfFile: directory + "/source", encoding: .utf8) == "x")
     }
 
-    @Test func whatIsNoFileIsRefused() async throws {
+    @Test func copyRejectsDirectoryDeviceOrMissingPath() async throws {
       let cluster = try await LoopbackCluster()
       let target = cluster.scratch.file("t")
       for (source, word) in [
@@ -333,8 +336,10 @@ extension SSHServerTests {
       #expect(try FileManager.default.contentsOfDirectory(atPath: cluster.scratch.path).isEmpty)
     }
 
-    /// What `mknod` makes stays, on a node and here; a link stays, and its file is replaced.
-    @Test func onlyFilesAreReplaced() async throws {
+    /// A special file or a dangling link is never replaced, on the node or locally.
+    ///
+    /// For a link to a regular file, the link stays and the file is replaced.
+    @Test func copyReplacesOnlyRegularFilesAndFollowsSymlinks() async throws {
       let cluster = try await LoopbackCluster()
       let source = cluster.scratch.file("source")
       try "new".write(toFile: source, atomically: true, encoding: .utf8)
@@ -367,9 +372,9 @@ extension SSHServerTests {
       #expect(names.sorted() == ["file", "link", "pipe", "source"])
     }
 
-    /// Files of `/proc` and `/sys` have another size than they say.
+    /// Files in `/proc` and `/sys` report a size that differs from their content.
     @Test(arguments: ["/proc/version", "/sys/kernel/fscaps"])
-    func aFileIsReadToItsEnd(_ source: String) async throws {
+    func uploadReadsWholeFileWhenReportedSizeIsWrong(_ source: String) async throws {
       let cluster = try await LoopbackCluster()
       let bytes = try await LocalProgram.run(["/bin/cat", source]).standardOutput
       let copied = try await cluster.upload(source, to: cluster.scratch.file("x"))
@@ -377,7 +382,7 @@ extension SSHServerTests {
       #expect(try String(contentsOfFile: copied[0].path, encoding: .utf8) == bytes)
     }
 
-    @Test func aPathThatIsTooLongIsAnError() async throws {
+    @Test func copyFailsWithInputErrorWhenPathIsTooLong() async throws {
       let cluster = try await LoopbackCluster()
       let path = "/" + String(repeating: "x", count: 130_000)
       let up = await #expect(throws: ForgeError.self) {
@@ -390,8 +395,7 @@ extension SSHServerTests {
       #expect(down?.category == .configuration)
     }
 
-    /// A full disk here ends the copy at once, and leaves nothing.
-    @Test func aFullDiskIsReported() async throws {
+    @Test func fullLocalDiskAbortsDownloadEarly() async throws {
       let cluster = try await LoopbackCluster()
       let came = Locked(0)
       let connection = try await cluster.server.open()
@@ -407,13 +411,14 @@ extension SSHServerTests {
       }
       #expect(error?.summary == "no space left")
       #expect(came.withLock { $0 } < 1_000_000)
-      // The connection is as good as before.
+      // The connection must remain usable.
       let result = try await connection.run(.shell("echo x"), timeout: .seconds(60))
       #expect(result.standardOutput == "x\n")
     }
 
-    @Test func aFileThatChangesOnTheWayIsNotKept() async throws {
-      // What a writer in between would do: the second reading finds another content.
+    @Test func downloadIsDiscardedWhenFileChangesDuringTransfer() async throws {
+      // The progress callback modifies the file during the download, so the node's second read
+      // finds different content.
       let cluster = try await LoopbackCluster()
       let file = cluster.scratch.file("log")
       try Data(count: 8_000_000).write(to: URL(filePath: file))

@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// Scripts of this machine over a real sshd.
+  /// These tests run local script files on nodes through a real sshd.
   @Suite(.serialized) struct ScriptOverSSHTests {
     private func run(
       _ script: String, _ arguments: [String] = [], input: String? = nil
@@ -28,7 +28,7 @@ extension SSHServerTests {
       ).run(line, on: cluster.spec.nodes, timeout: .seconds(60)).map { try $0.get() }
     }
 
-    @Test func eachNodeRunsItWithItsInterpreterArgumentsAndInput() async throws {
+    @Test func scriptRunsOnEachNodeWithItsInterpreterArgumentsAndInput() async throws {
       let script = """
         #! /usr/bin/env  -S bash -e
         printf '<%s>' "$@"; cat
@@ -44,8 +44,8 @@ extension SSHServerTests {
       }
     }
 
-    @Test func withoutAFirstLineItIsOneOfSh() async throws {
-      // The script's file is gone by the time it runs.
+    @Test func scriptWithoutShebangRunsInSh() async throws {
+      // The script's temporary file is already deleted when the script runs.
       let results = try await run("cat; readlink $0 | grep -c '(deleted)$'; exit 3")
       #expect(results.map(\.status) == [.exited(3), .exited(3)])
       #expect(results.map(\.standardOutput) == ["1\n", "1\n"])
@@ -55,7 +55,7 @@ extension SSHServerTests {
       ("#!/bin/sh\r\necho", "Windows"), ("\u{7F}ELF\0", "is not a script"),
       ("#!  \n", "interpreter"),
     ])
-    func whatNobodyCanRunIsRefused(_ script: String, _ word: String) {
+    func binaryCRLFOrEmptyShebangScriptIsRejected(_ script: String, _ word: String) {
       let error = #expect(throws: ForgeError.self) {
         try ShellCommand.running(
           script: Array(script.utf8), named: "x", [], hasInput: false)
@@ -64,9 +64,10 @@ extension SSHServerTests {
     }
   }
 
-  /// `cp -r` over a real sshd.
+  /// These tests run `cp -r` against a real sshd.
   @Suite(.needs(.sudo)) struct CopyDirectoriesTests {
-    /// Every path below a folder, with its mode and its text or link.
+    /// Returns one line for each path below the directory, with its mode and its content or link
+    /// target.
     private func content(_ directory: String) throws -> [String] {
       let files = FileManager.default
       return try files.subpathsOfDirectory(atPath: directory).sorted().map { path in
@@ -94,7 +95,7 @@ extension SSHServerTests {
       return directory
     }
 
-    @Test func anImportedLoginUsesSudoWhateverSSHUserIs() async throws {
+    @Test func copyUsesSudoForImportedLoginRegardlessOfSSHUser() async throws {
       let cluster = try await LoopbackCluster()
       var node = Samples.spec.nodes[1]
       node.existing = ExistingMachine(login: OperatorLogin().at("m1", user: "centos"))
@@ -102,7 +103,7 @@ extension SSHServerTests {
       #expect(copy.sudo(on: node).contains("sudo -n"))
     }
 
-    @Test func aFolderGoesAndComesBack() async throws {
+    @Test func directoryUploadThenDownloadPreservesFilesModesAndLinks() async throws {
       let cluster = try await LoopbackCluster()
       let directory = try makeDirectory(cluster)
       let wanted = try content(directory).map { $0.replacing(" 4750 ", with: " 750 ") }
@@ -125,7 +126,7 @@ extension SSHServerTests {
       }
       #expect(try await download().path == back)
       #expect(try content(back) == wanted)
-      // As with cp, a folder that is there takes it under its own name.
+      // As with `cp`, an existing target directory receives the copy under the source's name.
       #expect(try await download().path == back + "/there")
       let error = await #expect(throws: ForgeError.self) { try await download() }
       #expect(error?.summary == "already exists")
@@ -143,8 +144,10 @@ extension SSHServerTests {
       #expect(!FileManager.default.fileExists(atPath: cluster.scratch.file("much")))
     }
 
-    /// A node's answer is only data: nothing of it lands elsewhere, and no device is made.
-    @Test func whatANodeSendsStaysInItsFolder() async throws {
+    /// An archive from a node is untrusted.
+    ///
+    /// Unpacking it must not write outside the target or create special files.
+    @Test func directoryDownloadRejectsSpecialFileAndLeavesNothing() async throws {
       let cluster = try await LoopbackCluster()
       let directory = cluster.scratch.file("evil")
       try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)

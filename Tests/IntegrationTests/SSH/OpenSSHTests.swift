@@ -10,7 +10,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// Logins with the operator's own `ssh`; `RemoteShellContractTests` has the rest.
+/// These tests cover logins through the user's own `ssh` program.
+///
+/// `RemoteShellContractTests` covers commands and file transfers.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct OpenSSHTests {
   private let server: SSHServer
 
@@ -31,14 +33,14 @@ import Testing
 
   private func refusal(_ login: OperatorLogin) async -> FaultCode? { await error(login)?.code }
 
-  /// Puts lines before the others of the ssh_config.
+  /// Inserts lines at the start of the ssh_config, where they take precedence.
   private func configure(_ lines: String) throws {
     let path = server.directory + "/ssh_config"
     let rest = try String(contentsOfFile: path, encoding: .utf8)
     try PrivateFile.write((lines + "\n" + rest).utf8, to: path)
   }
 
-  @Test func anUnknownHostKeyIsShownBeforeAnyLogin() async throws {
+  @Test func unknownHostKeyBlocksLoginUntilItIsTrusted() async throws {
     let login = try server.operatorLogin()
     try PrivateFile.write("# no newline".utf8, to: server.directory + "/known_hosts")
     #expect(await refusal(login) == .hostKeyUnknown)
@@ -50,13 +52,13 @@ import Testing
     #expect(try await connect(login).run(.shell("true"), timeout: .seconds(60)).succeeded)
   }
 
-  @Test func aChangedHostKeyAndARefusedLoginAreToldApart() async throws {
+  @Test func changedHostKeyAndRefusedLoginHaveDifferentErrorCodes() async throws {
     let other = try KeyPair.generate(comment: "other")
     #expect(await refusal(try server.operatorLogin(knowing: other)) == .hostKeyChanged)
     #expect(await refusal(try server.operatorLogin().at("node", user: "nobody")) == .loginRefused)
   }
 
-  @Test func theSettingsOfAnAliasApplyToTheOtherNodes() async throws {
+  @Test func portAndKeyOfHostAliasAreReusedForOtherNodes() async throws {
     let common = try await LoginGuess(from: try server.operatorLogin()).common
     #expect(common.port == server.port && common.identityFile == server.directory + "/id")
     #expect(common.user == nil && common.jumpHost == nil)
@@ -69,7 +71,7 @@ import Testing
     #expect(server.log.split(separator: "Accepted publickey").count == 3)
   }
 
-  @Test func everyKeyOfAnAliasIsTriedWithItsTokensExpanded() async throws {
+  @Test func everyIdentityFileOfAliasIsTriedWithTokensExpanded() async throws {
     let login = try server.operatorLogin()
     try configure("Host node\n  IdentityFile %d/.ssh/%h.pem")
     let logins = try await LoginGuess(from: login).logins(to: [OperatorLogin().at("10.0.4.21")])
@@ -79,7 +81,7 @@ import Testing
       ])
   }
 
-  @Test func theOperatorsOwnSettingsComeBeforeTheGuess() async throws {
+  @Test func matchingSSHConfigEntryIsTriedBeforeGuessedLogin() async throws {
     let login = try server.operatorLogin().at("node", user: "admin")
     try configure("Host 10.0.4.*\n  User core\n  ProxyJump node")
     let hosts = ["10.0.4.21", "10.0.5.21"].map { OperatorLogin().at($0) }
@@ -88,7 +90,7 @@ import Testing
     #expect(logins.map { $0.map(\.port) } == [[nil, server.port], [server.port, nil]])
   }
 
-  @Test func aCommandTakesOneSession() async throws {
+  @Test func commandUsesOnlyOneSSHSession() async throws {
     let verbose = try await SSHServer(["LogLevel VERBOSE"])
     let result = try await connect(try verbose.operatorLogin())
       .run(.shell("true"), timeout: .seconds(60))
@@ -96,7 +98,7 @@ import Testing
     #expect(verbose.log.split(separator: "Starting session").count == 2)
   }
 
-  @Test func aSlowLoginIsNoPartOfTheCommandsTime() async throws {
+  @Test func slowLoginDoesNotCountTowardCommandTimeout() async throws {
     let succeeded = try await withGrowingTimeout(from: 1) { (seconds: Int) async throws -> Bool in
       let slow = try await SSHServer([
         #"ForceCommand sleep \#(seconds + 1); eval "$SSH_ORIGINAL_COMMAND""#
@@ -111,7 +113,7 @@ import Testing
     #expect(succeeded)
   }
 
-  @Test func whatTheJumpHostSaysIsShown() async throws {
+  @Test func refusedLoginAtJumpHostIsReportedWithItsOutput() async throws {
     var login = try server.operatorLogin().at("127.0.0.1", port: server.port)
     login.jumpHost = "nobody@node"
     let error = await error(login)
@@ -119,7 +121,7 @@ import Testing
     #expect(error?.observed.contains("Permission denied") == true)
   }
 
-  @Test func aDroppedLoginIsRepeated() async throws {
+  @Test func loginIsRetriedWhenConnectionIsDropped() async throws {
     let login = try server.operatorLogin()
     let count = server.directory + "/count"
     try configure(
@@ -129,14 +131,14 @@ import Testing
     #expect(result.standardOutput == "once\n")
   }
 
-  @Test func aLoginShellThatRunsNoCommandIsNamed() async throws {
+  @Test func incompatibleLoginShellIsReportedWithAdvice() async throws {
     let other = try await SSHServer(["ForceCommand echo 'Illegal variable name.'; exit 1"])
     let error = await error(try other.operatorLogin())
     #expect(error?.observed.contains("Illegal variable name.") == true)
     #expect(error?.advice.contains("POSIX shell") == true)
   }
 
-  @Test func aCommandThatIsGivenUpIsHungUp() async throws {
+  @Test func abandonedCommandReceivesSIGHUP() async throws {
     let connection = try await connect(try server.operatorLogin())
     let marker = server.directory + "/hung-up"
     await #expect(throws: ForgeError.stopped) {

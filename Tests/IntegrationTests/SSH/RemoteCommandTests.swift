@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  @Test func theNodesShellTakesArgumentsLiterally() async throws {
+  @Test func quotedArgumentsReachLoginShellAndDashUnchanged() async throws {
     let server = try await SSHServer()
     let connection = try await server.open()
     let words = HostileArguments.all

@@ -13,7 +13,7 @@ import Testing
 extension RemoteShellBackEnd {
   static let all = [real, openSSH]
 
-  /// A real sshd on the loopback.
+  /// This back end connects to a real sshd on the loopback interface with libssh2.
   static let real = RemoteShellBackEnd(testDescription: "sshd") { body in
     let server = try await SSHServer()
     let endpoint = try server.endpoint()
@@ -26,7 +26,7 @@ extension RemoteShellBackEnd {
         cutOff: { killSessions(of: server) }))
   }
 
-  /// The same server through the operator's own `ssh`.
+  /// This back end connects to a real sshd through the `ssh` program.
   static let openSSH = RemoteShellBackEnd(testDescription: "OpenSSH") { body in
     let server = try await SSHServer()
     var endpoint = try server.endpoint()
@@ -40,7 +40,9 @@ extension RemoteShellBackEnd {
         cutOff: { killSessions(of: server) }))
   }
 
-  /// OpenSSH logs in with its first command, which takes seconds on a busy host.
+  /// Waits until `sleep` is running on the server.
+  ///
+  /// OpenSSH logs in only with its first command, which takes seconds on a busy machine.
   private static func waitForSleep(on server: SSHServer) async {
     _ = await eventually {
       server.sessionProcesses.contains {
@@ -55,55 +57,56 @@ extension RemoteShellBackEnd {
 }
 
 extension SSHServerTests {
-  /// The contract of ``RemoteShell`` on a real sshd.
+  /// These tests check the contract of ``RemoteShell`` against a real sshd.
   @Suite(.serialized) struct RemoteShellContractTests {
     @Test(arguments: RemoteShellBackEnd.all)
-    func statusAndOutputComeBack(_ backEnd: RemoteShellBackEnd) async throws {
+    func runReturnsExitStatusAndOutput(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.statusAndOutputComeBack(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func aCommandReadsItsInputOrNone(_ backEnd: RemoteShellBackEnd) async throws {
+    func commandReadsGivenInputOrEmptyInput(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.aCommandReadsItsInputOrNone(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func aSilentAddressIsUnreachable(_ backEnd: RemoteShellBackEnd) async throws {
+    func connectReportsSilentAddressAsUnreachable(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.aSilentAddressIsUnreachable(on: backEnd)
     }
 
-    /// OpenSSH has its own known_hosts: `OpenSSHTests`.
-    @Test func anotherHostKeyIsFinal() async throws {
+    /// The OpenSSH back end uses its own known_hosts file, so `OpenSSHTests` covers this case for
+    /// it.
+    @Test func wrongHostKeyFailsWithoutRetry() async throws {
       try await RemoteShellContract.anotherHostKeyIsFinal(on: .real)
     }
 
     @Test(.needs(.sudo), arguments: RemoteShellBackEnd.all)
-    func filesGoAndComeBack(_ backEnd: RemoteShellBackEnd) async throws {
+    func uploadedFileDownloadsUnchanged(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.filesGoAndComeBack(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func commandsRunSideBySide(_ backEnd: RemoteShellBackEnd) async throws {
+    func commandsRunConcurrentlyOnOneConnection(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.commandsRunSideBySide(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func aDeadlineIsATimeout(_ backEnd: RemoteShellBackEnd) async throws {
+    func slowCommandTimesOutAndConnectionStaysUsable(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.aDeadlineIsATimeout(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func aCancelledCallEndsAtOnce(_ backEnd: RemoteShellBackEnd) async throws {
+    func cancelingCommandThrowsInterruptedError(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.aCancelledCallEndsAtOnce(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func aBrokenConnectionStaysBroken(_ backEnd: RemoteShellBackEnd) async throws {
+    func brokenConnectionFailsAllLaterCommands(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.aBrokenConnectionStaysBroken(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
-    func aClosedConnectionIsBroken(_ backEnd: RemoteShellBackEnd) async throws {
+    func closedConnectionRejectsCommands(_ backEnd: RemoteShellBackEnd) async throws {
       try await RemoteShellContract.aClosedConnectionIsBroken(on: backEnd)
     }
   }

@@ -10,9 +10,9 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// Commands over a real sshd.
+  /// These tests run commands through a real sshd.
   @Suite(.serialized) struct SSHCommandTests {
-    @Test func statusOutputAndErrorsComeBack() async throws {
+    @Test func commandReturnsExitStatusStdoutAndStderr() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let result = try await connection.execute(
@@ -35,11 +35,13 @@ extension SSHServerTests {
       ("read pid rest </proc/self/stat; trap 'exit 4' TERM; kill -TERM $pid", .exited(4)),
       ("set -e; false; true", .exited(1)), ("exec >/dev/null 2>&1; exit 6", .exited(6)),
     ])
-    func everyEndIsReported(_ command: String, _ status: CommandResult.Status) async throws {
+    func exitCodeOrSignalIsReportedAndConnectionStaysUsable(
+      _ command: String, _ status: CommandResult.Status
+    ) async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let result = try await connection.execute(command, timeout: .seconds(60))
-      // A syntax error has another number in another shell.
+      // The exit status of a syntax error depends on the shell.
       if command == "if then" {
         #expect(!result.succeeded)
       } else {
@@ -49,7 +51,7 @@ extension SSHServerTests {
         try await connection.execute("echo on", timeout: .seconds(60)).standardOutput == "on\n")
     }
 
-    @Test func startUpFilesDoNotSpeakForTheCommand() async throws {
+    @Test func outputOfShellStartupFilesIsExcludedFromResult() async throws {
       let server = try await SSHServer([
         "ForceCommand echo noise; echo more >&2; eval \"$SSH_ORIGINAL_COMMAND\""
       ])
@@ -58,7 +60,7 @@ extension SSHServerTests {
       #expect(result == CommandResult(status: .exited(0), standardOutput: "real\n"))
     }
 
-    @Test func anAccountWithoutAShellIsExplained() async throws {
+    @Test func accountWithoutShellFailsWithServersMessage() async throws {
       let server = try await SSHServer(["ForceCommand echo This account is not available; exit 1"])
       let connection = try await server.open()
       let error = await #expect(throws: ForgeError.self) {
@@ -69,7 +71,7 @@ extension SSHServerTests {
       #expect(error?.observed.contains("exit status 1") == true)
     }
 
-    @Test func muchOutputComesWholeOnBothStreamsAtOnce() async throws {
+    @Test func largeConcurrentStdoutAndStderrArriveComplete() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let megabytes = 100
@@ -81,8 +83,9 @@ extension SSHServerTests {
       #expect(result.standardError.utf8.count == megabytes << 20)
     }
 
-    /// What is not fetched stays on the node: memory here is bounded whatever a command prints.
-    @Test func aSlowReaderHoldsTheNodeBack() async throws {
+    /// Unread output must stay on the node, so that local memory use is bounded whatever a command
+    /// prints.
+    @Test func slowReaderAppliesBackpressureToRemoteCommand() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -108,12 +111,12 @@ extension SSHServerTests {
       let (output, errors, ahead) = seen.withLock { $0 }
       #expect(output == 64 << 20)
       #expect(errors == 20 << 20)
-      // The channel's window is 2 MiB; the kernel's buffers hold a few more.
+      // The channel's window is 2 MiB, and the kernel's buffers add a few more MiB.
       let megabytes = try #require(Int(ahead.split(separator: "\n").first ?? "0"))
       #expect(megabytes < 16)
     }
 
-    @Test func inputOfAnySizeArrivesWhole() async throws {
+    @Test func standardInputOfAnySizeArrivesIntact() async throws {
       let server = try await SSHServer(["RekeyLimit 1M"])
       let connection = try await server.open()
       for count in [0, 1, 32_700, 32_701, 5 << 20] {
@@ -129,7 +132,7 @@ extension SSHServerTests {
       #expect(ignored == CommandResult(status: .exited(2), standardOutput: "AAAAAAAAAA"))
     }
 
-    @Test func keysAreRenewedInBothDirections() async throws {
+    @Test func dataSurvivesRekeyingInBothDirections() async throws {
       let server = try await SSHServer(["RekeyLimit 1M"])
       let connection = try await server.open()
       let bytes = [UInt8](repeating: 90, count: 20 << 20)
@@ -138,17 +141,17 @@ extension SSHServerTests {
       #expect(echoed.standardOutput == bytes)
     }
 
-    @Test func withoutInputACommandSeesTheEnd() async throws {
+    @Test func commandWithoutInputReadsEndOfFile() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       #expect(try await connection.execute("cat", timeout: .seconds(60)).succeeded)
       #expect(try await connection.run(.shell("cat"), timeout: .seconds(60)).succeeded)
     }
 
-    @Test func aChildThatKeepsTheStreamsOpenDelaysNothing() async throws {
+    @Test func backgroundChildThatKeepsStreamsOpenDoesNotDelayResult() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
-      // The child outlives the timeout: waiting for it would throw.
+      // The child outlives the timeout, so waiting for the child would throw.
       for _ in 0..<12 {
         let result = try await connection.execute(
           "sleep 300 & echo started; exit 5", timeout: .seconds(60))
@@ -157,7 +160,7 @@ extension SSHServerTests {
     }
 
     @Test(arguments: [10, 3, 1])
-    func manyCommandsShareAConnection(_ maxSessions: Int) async throws {
+    func concurrentCommandsShareConnectionUnderAnyMaxSessions(_ maxSessions: Int) async throws {
       let server = try await SSHServer(["MaxSessions \(maxSessions)"])
       let connection = try await server.open()
       let results = try await withThrowingTaskGroup(of: (Int, CommandResult).self) { group in
@@ -176,7 +179,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func noSessionAtAllIsExplained() async throws {
+    @Test func serverWithMaxSessionsZeroFailsWithAdvice() async throws {
       let server = try await SSHServer(["MaxSessions 0"])
       let connection = try await server.open()
       for _ in 0..<2 {
@@ -188,7 +191,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func nothingOfAScriptStandsInAProcessList() async throws {
+    @Test func scriptTextDoesNotAppearInProcessList() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let secret = "s3cr3t" + "-word"
@@ -200,9 +203,9 @@ extension SSHServerTests {
       #expect(!seen.standardOutput.contains(secret))
     }
 
-    /// A connection that breaks while the script is on its way must not run half of it.
+    /// If the connection breaks while a script is being sent, no part of the script may run.
     @Test(arguments: ["touch FILE", "touch FILE\ntrue"])
-    func halfAScriptDoesNotRun(_ script: String) async throws {
+    func truncatedScriptIsNotExecuted(_ script: String) async throws {
       let (runner, whole) = try RemoteCommand.scriptRunner(script, .loginShell, nonce: "abc")
       let scratch = try Scratch()
       for count in [0, 5, whole.count - 4, whole.count - 2, whole.count] {
@@ -216,7 +219,7 @@ extension SSHServerTests {
     }
 
     @Test(.needs(.sudo))
-    func tasksRunInBashAsRoot() async throws {
+    func checksumTaskRunsAsRootAndReturnsSHA256() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()

@@ -10,14 +10,14 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHReactor {
-  /// Waits until so many connections are open, being made or queued.
+  /// Waits until at least `count` connections are open, connecting or queued.
   fileprivate func waitForConnections(_ count: Int) async throws {
     while sessions.count + waiters.count < count { try await Task.sleep(for: .milliseconds(10)) }
   }
 }
 
 extension SSHServerTests {
-  /// What can go wrong before the first command.
+  /// These tests cover connecting and logging in, up to the first command.
   @Suite(.serialized) struct SSHConnectTests {
     private func failure(
       _ endpoint: NodeEndpoint, timeout: Duration = .seconds(60),
@@ -39,7 +39,7 @@ extension SSHServerTests {
         port: port, user: "root", hostKey: [UInt8](repeating: 1, count: 32))
     }
 
-    @Test func aForeignHostKeyStopsTheRun() async throws {
+    @Test func wrongHostKeyFailsPermanentlyAndShowsBothFingerprints() async throws {
       let server = try await SSHServer()
       var endpoint = try server.endpoint()
       let planned = try KeyPair.generate(comment: "")
@@ -48,11 +48,11 @@ extension SSHServerTests {
       #expect(error.disposition == .final)
       #expect(error.observed.contains(planned.fingerprint))
       #expect(error.observed.contains(server.host.fingerprint))
-      // Nothing was sent to the stranger: no login was tried.
+      // The client must not attempt to log in to a server that it cannot verify.
       #expect(!server.log.contains("Accepted"))
     }
 
-    @Test func aHostWithOnlyAnRSAKeyIsExplained() async throws {
+    @Test func serverWithOnlyRSAHostKeyFailsWithAdvice() async throws {
       let scratch = try Scratch()
       let path = scratch.file("rsa")
       _ = try await Programs.openSSH(
@@ -69,7 +69,9 @@ extension SSHServerTests {
       ("MACs hmac-sha2-256-etm@openssh.com", "only the MACs hmac-sha2-256-etm@openssh.com"),
       ("KexAlgorithms sntrup761x25519-sha512@openssh.com", "only the key exchanges sntrup761"),
     ])
-    func aHardenedServerIsExplained(_ line: String, _ words: String) async throws {
+    func serverWithOnlyUnsupportedAlgorithmsFailsAndNamesThem(_ line: String, _ words: String)
+      async throws
+    {
       let server = try await SSHServer([line])
       let error = try await failure(try server.endpoint(), identity: server.user)
       #expect(error.observed.contains(words), "\(error)")
@@ -80,13 +82,13 @@ extension SSHServerTests {
       "Ciphers aes256-ctr", "MACs hmac-sha2-512", "KexAlgorithms ecdh-sha2-nistp256",
       "KexAlgorithms diffie-hellman-group14-sha256",
     ])
-    func serversOfOtherTastesAreUnderstood(_ line: String) async throws {
+    func connectSucceedsWithNonDefaultSupportedAlgorithms(_ line: String) async throws {
       let server = try await SSHServer([line])
       let connection = try await server.open()
       #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
     }
 
-    @Test func aRefusedLoginMayBeTriedAgain() async throws {
+    @Test func refusedLoginIsRetryable() async throws {
       let server = try await SSHServer()
       let stranger = try KeyPair.generate(comment: "")
       let error = try await failure(try server.endpoint(), identity: stranger)
@@ -98,19 +100,19 @@ extension SSHServerTests {
       #expect(nobody.disposition == .retry)
     }
 
-    @Test func aRefusedConnectionMayBeTriedAgain() async throws {
+    @Test func refusedConnectionIsRetryable() async throws {
       let error = try await failure(try endpoint(port: try SSHServer.closedPort()))
       #expect(error.disposition == .retry)
       #expect(error.observed == "Connection refused")
     }
 
     @Test(arguments: [0, -1, 65_536])
-    func aPortThatIsNoneIsNamed(_ port: Int) async throws {
+    func outOfRangePortIsReportedAsInvalid(_ port: Int) async throws {
       let error = try await failure(try endpoint(port: port))
       #expect(error.observed.contains("invalid port"))
     }
 
-    /// What a peer that is no sshd may do.
+    /// Each case is a way in which a peer that is not a working sshd can behave.
     enum Peer: CaseIterable {
       case silent, closing, closingAfterBanner, web, binary, endless, slowBanner, banner, badPackets
 
@@ -151,7 +153,7 @@ extension SSHServerTests {
     }
 
     @Test(arguments: Peer.allCases)
-    func aPeerThatIsNoSSHServerIsExplained(_ peer: Peer) async throws {
+    func peerThatIsNotAnSSHServerCausesRetryableErrorWithDetails(_ peer: Peer) async throws {
       let listener = try Listener()
       defer { listener.close() }
       listener.serve { descriptor in
@@ -172,7 +174,7 @@ extension SSHServerTests {
       #expect(isExplained(error), "\(error)")
     }
 
-    @Test func realSSHTakesOurFiles() async throws {
+    @Test func openSSHLogsInWithGeneratedKeyAndKnownHostsFiles() async throws {
       let server = try await SSHServer()
       let scratch = try Scratch()
       try PrivateFile.write(server.user.privateKeyFile.utf8, to: scratch.file("id"))
@@ -189,7 +191,7 @@ extension SSHServerTests {
       #expect(result == CommandResult(status: .exited(0), standardOutput: "42\n"))
     }
 
-    @Test func manyConnectionsOpenAtOnce() async throws {
+    @Test func connectionsBeyondHandshakeLimitAllSucceed() async throws {
       let server = try await SSHServer()
       var settings = SSHSettings()
       settings.handshakeLimit = 4
@@ -208,8 +210,9 @@ extension SSHServerTests {
       }
     }
 
-    /// What waits behind peers that say nothing has all its time left when its turn comes.
-    @Test func waitingForATurnTakesNoTime() async throws {
+    /// A connection that is queued behind silent peers must still have its full timeout when its
+    /// handshake starts.
+    @Test func timeQueuedForHandshakeDoesNotCountTowardTimeout() async throws {
       let silent = try Listener()
       defer { silent.close() }
       silent.serve { _ in }
@@ -236,8 +239,8 @@ extension SSHServerTests {
       #expect(isOpened)
     }
 
-    /// sshd's queue would overflow with those that wait.
-    @Test func nothingIsOpenBeforeItsTurn() async throws {
+    /// If queued connections opened their sockets early, they would overflow sshd's listen queue.
+    @Test func queuedConnectionOpensNoSocketUntilHandshakeSlotIsFree() async throws {
       let silent = try Listener()
       let taken = Locked(0)
       defer { silent.close() }
@@ -257,8 +260,10 @@ extension SSHServerTests {
       }
     }
 
-    /// A listener that takes nothing answers 65 connections; to further ones it is as if off.
-    @Test func hostsThatAreOffHoldNobodyUp() async throws {
+    /// The kernel completes 65 connections to a listener that never calls `accept`.
+    ///
+    /// To further connections, the listener looks like a powered-off host.
+    @Test func poweredOffHostsDoNotBlockConnectionsToOtherHosts() async throws {
       let full = try Listener()
       defer { full.close() }
       let server = try await SSHServer()
@@ -278,8 +283,9 @@ extension SSHServerTests {
       }
     }
 
-    /// The turn of one that gives up passes to the next, also when that one gives up with it.
-    @Test func noTurnIsLostWithThoseThatGiveUp() async throws {
+    /// A canceled connection passes its handshake slot to the next in the queue, which may be
+    /// canceled at the same time.
+    @Test func canceledConnectionsReleaseTheirHandshakeSlot() async throws {
       let silent = try Listener()
       defer { silent.close() }
       silent.serve { _ in }
@@ -290,7 +296,7 @@ extension SSHServerTests {
       let quiet = try endpoint(port: silent.port)
       let real = try server.endpoint()
       async let connection = {
-        // Behind both.
+        // The real connection must be queued behind both silent ones.
         try await shell.reactor.waitForConnections(2)
         return try await shell.open(real, timeout: .seconds(60))
       }()
@@ -305,7 +311,7 @@ extension SSHServerTests {
       #expect(result.standardOutput == "here\n")
     }
 
-    @Test func aMissingServerProgramIsNamed() {
+    @Test func missingSSHDErrorNamesPackageToInstall() {
       #expect("\(SSHServer.missing("/usr/sbin/sshd"))".contains("apt-get install openssh-server"))
     }
   }

@@ -12,9 +12,9 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// Commands that do not end by themselves: deadlines, cancellation, lost nodes.
+  /// These tests cover commands that are ended by a timeout, by cancellation or by a lost node.
   @Suite(.serialized) struct SSHEndingTests: PatientTests {
-    @Test func aDeadlineEndsTheCommandOnTheNodeToo() async throws {
+    @Test func timeoutKillsRemoteCommandAndReportsItsLastOutput() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -38,7 +38,7 @@ extension SSHServerTests {
       #expect(try await connection.execute("echo on", timeout: .seconds(60)).succeeded)
     }
 
-    @Test func aQueuedCommandHasItsDeadlineToo() async throws {
+    @Test func timeoutAppliesToCommandWaitingForFreeChannel() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -60,7 +60,8 @@ extension SSHServerTests {
         try await connection.execute("echo on", timeout: .seconds(60)).standardOutput == "on\n")
     }
 
-    /// The error of a call that is cancelled once it is blocked.
+    /// Starts `call`, cancels it once `isBlocked` returns true, and returns the error that the call
+    /// throws.
     private func cancelled<Value: Sendable>(
       _ call: @escaping @Sendable () async throws -> Value, once isBlocked: () async throws -> Bool
     ) async throws -> (any Error)? {
@@ -75,7 +76,7 @@ extension SSHServerTests {
       #expect((error as? ForgeError)?.category == .interrupted, "\(String(describing: error))")
     }
 
-    @Test func cancellationReachesABlockedRead() async throws {
+    @Test func cancellationInterruptsBlockedReadAndKillsRemoteCommand() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -90,7 +91,7 @@ extension SSHServerTests {
       #expect(await eventually { !isAlive(pid) })
     }
 
-    @Test func cancellationReachesABlockedWrite() async throws {
+    @Test func cancellationInterruptsBlockedWrite() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let sent = Locked<Int64>(0)
@@ -100,7 +101,7 @@ extension SSHServerTests {
         _ = try await connection.stream(.shell("sleep 3600"), input: input, timeout: .seconds(400))
         { _ in }
       } once: {
-        // The channel's window is full when a round trip makes no room in it.
+        // The channel's window is full if no more data has been sent after a round trip.
         let before = sent.withLock { $0 }
         _ = try await connection.execute("true", timeout: .seconds(60))
         return before >= 1 << 20 && before == sent.withLock { $0 }
@@ -111,7 +112,7 @@ extension SSHServerTests {
       #expect(try await connection.execute("echo on", timeout: .seconds(60)).succeeded)
     }
 
-    @Test func cancellationReachesABlockedHandshake() async throws {
+    @Test func cancellationInterruptsBlockedHandshake() async throws {
       let listener = try Listener()
       defer { listener.close() }
       let isAccepted = Locked(false)
@@ -127,7 +128,7 @@ extension SSHServerTests {
       expectInterrupted(ended)
     }
 
-    @Test func aTaskCancelledBeforeTheCallDoesNothing() async throws {
+    @Test func alreadyCanceledTaskDoesNotStartCommand() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
@@ -149,7 +150,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func aServerThatDiesMidCommandIsALostConnection() async throws {
+    @Test func serverKilledDuringCommandIsReportedAsLostConnection() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let running = try await startCommand(on: connection)
@@ -168,8 +169,8 @@ extension SSHServerTests {
       }
     }
 
-    /// What a shutdown does: the shell gets TERM, then the connection breaks.
-    @Test func aNodeThatShutsDownIsNotACommandThatWasKilled() async throws {
+    /// During a shutdown, the shell receives SIGTERM and then the connection breaks.
+    @Test func nodeShutdownIsReportedAsLostConnectionNotKilledCommand() async throws {
       let server = try await SSHServer()
       var settings = SSHSettings()
       #expect(settings.signalGrace >= .seconds(1))
@@ -182,14 +183,14 @@ extension SSHServerTests {
       }
       let hasDied = await eventually { number(in: file).map(isAlive) == false }
       try #require(hasDied)
-      // After a round trip the client has heard of the signal.
+      // After one round trip, the client has received the report of the signal.
       #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
       for pid in server.sessionProcesses { kill(pid, SIGTERM) }
       let error = await #expect(throws: ForgeError.self) { try await running.value }
       expectLost(error)
     }
 
-    @Test func aClosedConnectionSaysSo() async throws {
+    @Test func closingConnectionFailsRunningAndLaterCommands() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let running = try await startCommand(on: connection)
@@ -204,7 +205,7 @@ extension SSHServerTests {
       #expect(await eventually { server.log.contains("Received disconnect from") })
     }
 
-    @Test func aDroppedConnectionClosesItsSocket() async throws {
+    @Test func deallocatedConnectionClosesItsSocket() async throws {
       let server = try await SSHServer()
       do {
         let connection = try await server.open()

@@ -10,16 +10,17 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// Logging in with an operator's own key file, and what is then done for `adopt`.
+  /// These tests cover logging in with the user's own key file, and the key exchange that `adopt`
+  /// then performs.
   @Suite(.serialized) struct SSHIdentityTests {
-    /// A key file that ssh-keygen made.
+    /// Generates a private key file with `ssh-keygen` and returns its path.
     private func keyFile(_ scratch: Scratch, _ options: [String]) async throws -> String {
       let path = scratch.file("id")
       _ = try await Programs.openSSH("ssh-keygen", ["-q", "-f", path] + options)
       return path
     }
 
-    @Test func anOperatorsKeyLogsIn() async throws {
+    @Test func loginSucceedsWithUsersOwnEd25519Key() async throws {
       let scratch = try Scratch()
       let path = try await keyFile(scratch, ["-t", "ed25519", "-N", "", "-C", "me@desk"])
       let identity = try KeyPair.identity(at: path)
@@ -36,7 +37,9 @@ extension SSHServerTests {
       (["-t", "rsa", "-b", "1024", "-N", ""], "ssh-rsa"),
       (["-t", "ecdsa", "-N", ""], "ecdsa-sha2-nistp256"),
     ])
-    func anotherKeyIsExplained(_ options: [String], _ word: String) async throws {
+    func encryptedRSAOrECDSAKeyIsRejectedWithAdvice(_ options: [String], _ word: String)
+      async throws
+    {
       let scratch = try Scratch()
       let path = try await keyFile(scratch, options)
       let error = #expect(throws: ForgeError.self) { try KeyPair.identity(at: path) }
@@ -45,7 +48,7 @@ extension SSHServerTests {
       #expect(error?.advice.contains("ssh-copy-id") == true)
     }
 
-    @Test func aFileThatIsNotThereOrOpenToOthersIsReported() async throws {
+    @Test func missingOrWorldReadableKeyFileIsRejected() async throws {
       let scratch = try Scratch()
       let none = #expect(throws: ForgeError.self) { try KeyPair.identity(at: scratch.file("none")) }
       #expect(none?.summary.contains("private key not found") == true)
@@ -55,9 +58,10 @@ extension SSHServerTests {
       #expect(open?.advice.contains("chmod 600") == true)
     }
 
-    /// sshd with `/etc/ssh` and the login's `.ssh` in a mount namespace of its own.
+    /// sshd runs in its own mount namespace, with temporary directories mounted over `/etc/ssh` and
+    /// `~/.ssh`.
     @Test(.needs(.root, .namespaces))
-    func theHostKeyComesAndTheUserKeyGoesThere() async throws {
+    func adoptionDownloadsHostKeyAndAuthorizesClusterKey() async throws {
       let scratch = try Scratch()
       let host = try KeyPair.generate(comment: "lxzk01")
       let user = try KeyPair.generate(comment: "new")

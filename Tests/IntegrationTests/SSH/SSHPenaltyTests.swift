@@ -10,7 +10,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// Earning no penalty from sshd, and recognizing one.
+/// These tests check that dcosforge recognizes sshd's `PerSourcePenalties` throttling and avoids
+/// triggering it.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHPenaltyTests {
   private let server: SSHServer
 
@@ -32,20 +33,23 @@ import Testing
     isOpenSSH ? OpenSSHShell(directory: server.directory) : try server.shell()
   }
 
-  /// As `drop_connection` in sshd.c.
+  /// Returns a listener that drops each connection as `drop_connection` in OpenSSH's sshd.c does.
   private func penalizing() throws -> Listener {
     let listener = try Listener()
     listener.serve { peer in
       let notice = Array("Not allowed at this time\r\n".utf8)
       _ = unsafe send(peer, notice, notice.count, Int32(MSG_NOSIGNAL))
-      // A reset must not overtake the client's own banner.
+      // The socket stays open until the client has sent its banner, so that the TCP reset cannot
+      // arrive first.
       Listener.awaitBanner(from: peer)
       close(peer)
     }
     return listener
   }
 
-  @Test(arguments: [false, true]) func aPenaltyIsRecognized(isOpenSSH: Bool) async throws {
+  @Test(arguments: [false, true]) func sshdPenaltyIsReportedAsRetryableThrottling(isOpenSSH: Bool)
+    async throws
+  {
     let listener = try penalizing()
     defer { listener.close() }
     var endpoint = try server.endpoint()
@@ -56,7 +60,7 @@ import Testing
     #expect(error.advice.hasPrefix("wait") && !error.summary.contains("jump host"))
   }
 
-  @Test func aJumpHostsPenaltyIsRecognized() async throws {
+  @Test func penaltyFromJumpHostIsAttributedToJumpHost() async throws {
     let listener = try penalizing()
     defer { listener.close() }
     var endpoint = try server.endpoint()
@@ -67,7 +71,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func aRefusedLoginIsRepeatedOnlyAfterAPause(isOpenSSH: Bool) async throws {
+  func refusedLoginIsRetriedOnlyAfterPause(isOpenSSH: Bool) async throws {
     var endpoint = try server.endpoint()
     if isOpenSSH { endpoint.login = try server.operatorLogin() }
     let shell = try shell(isOpenSSH: isOpenSSH)
@@ -80,7 +84,7 @@ import Testing
     #expect(ContinuousClock.now - began > .seconds(5) && connections == 2)
   }
 
-  @Test func aJumpHostThatRefusesIsNotTriedForEveryNode() async throws {
+  @Test func jumpHostThatRefusesLoginIsNotRetriedForEachNode() async throws {
     let refused = RefusedLogins(headStart: .seconds(3600), pause: .seconds(3600))
     let shell = OpenSSHShell(directory: server.directory, refused: refused)
     let login = try server.operatorLogin()

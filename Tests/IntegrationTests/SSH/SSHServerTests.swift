@@ -4,7 +4,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// The tests with a real sshd.
+/// This suite groups the tests that need a real sshd.
 ///
-/// Their peers block for an hour, so a call that waits for one fails by the time limit.
+/// Their remote commands block for an hour, so a call that wrongly waits for one exceeds the
+/// suite's time limit.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {}

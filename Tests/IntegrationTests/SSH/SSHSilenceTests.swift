@@ -7,9 +7,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// Failures that show only after seconds.
+/// These tests cover failures that take several seconds to detect.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHSilenceTests: PatientTests {
-  @Test func aCommandThatIgnoresHangUpIsKilled() async throws {
+  @Test func timedOutCommandThatIgnoresSIGHUPIsKilled() async throws {
     let server = try await SSHServer()
     let connection = try await server.open()
     let scratch = try Scratch()
@@ -29,7 +29,8 @@ import Testing
     #expect(await eventually { !isAlive(pid) })
   }
 
-  /// A connection that was idle for longer than its silence limit; nil if that ended it.
+  /// Returns a connection that has been idle for longer than its silence timeout of `limit`
+  /// seconds, or nil if the connection did not survive.
   private func idleConnection(to server: SSHServer, limit: Int) async throws -> SSHConnection? {
     var settings = SSHSettings()
     settings.keepaliveInterval = .seconds(2)
@@ -40,7 +41,7 @@ import Testing
     return result?.succeeded == true ? connection : nil
   }
 
-  @Test func aStoppedServerIsNoticed() async throws {
+  @Test func keepaliveDetectsStoppedServer() async throws {
     let server = try await SSHServer()
     let idle = try await withGrowingTimeout(from: 5) {
       (seconds: Int) async throws -> SSHConnection? in
@@ -59,7 +60,7 @@ import Testing
   }
 
   @Test(.needs(.virtualNetwork))
-  func aNodeThatVanishesIsNoticed() async throws {
+  func nodeThatDropsAllPacketsIsReportedAsLostConnection() async throws {
     let network = try await NetworkNamespace()
     let server = try await SSHServer(
       prefix: network.prefix, address: network.address.description, port: 22_022)

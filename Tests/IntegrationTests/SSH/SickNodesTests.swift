@@ -15,12 +15,12 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// What can be wrong with a node.
+/// Each case is a way in which a node can fail to run a command over SSH.
 private enum Sickness: Int, CaseIterable {
   case refusing = 1
   case silent, closing, babbling, foreign, hanging, endless
 
-  /// What `exec` says of such a node.
+  /// Returns text that `exec`'s error for such a node must contain.
   func words(timeout: Duration) -> String {
     switch self {
     case .refusing: "Connection refused"
@@ -33,7 +33,7 @@ private enum Sickness: Int, CaseIterable {
     }
   }
 
-  /// Whether it is an sshd that answers there.
+  /// This is true if a real sshd accepts the node's connections.
   var hasServer: Bool {
     switch self {
     case .foreign, .hanging, .endless: true
@@ -41,7 +41,9 @@ private enum Sickness: Int, CaseIterable {
     }
   }
 
-  /// What listens there in place of an sshd; nil for one, or for nothing.
+  /// This closure handles connections in place of sshd.
+  ///
+  /// It is nil if the node has a real sshd or no listener at all.
   var peer: (@Sendable (Int32) -> Void)? {
     switch self {
     case .silent: return { _ in }
@@ -63,13 +65,14 @@ private enum Sickness: Int, CaseIterable {
 }
 
 extension SSHServerTests {
-  /// Nodes of which some are sick, all asked at once.
+  /// These tests run one command concurrently on many nodes, some of which are faulty.
   @Suite(.serialized) struct SickNodesTests {
-    /// `DCOSFORGE_TEST_LARGE` makes it a thousand nodes.
+    /// `DCOSFORGE_TEST_LARGE` raises the number of nodes to 1,000.
     private static let count = TestSize.isLarge ? 1000 : 70
     private static let sick = TestSize.isLarge ? 100 : 14
 
-    /// On such a node the command does what its sickness is.
+    /// This command hangs or prints endlessly on the corresponding faulty nodes, which it
+    /// recognizes by their address.
     private static let command = """
       case $SSH_CONNECTION in
         *' 127.\(Sickness.hanging.rawValue).'*) exec sleep 600;;
@@ -78,9 +81,11 @@ extension SSHServerTests {
       echo fine
       """
 
-    /// Some real sshds are all nodes that have one, each with an address of its own.
+    /// Returns a mix of healthy and faulty nodes.
     ///
-    /// An sshd takes one connection after the other, and its kernel queues 128.
+    /// The nodes that need an sshd each have their own address and are spread over `servers`.
+    /// Several servers are needed because sshd accepts connections one at a time, and the kernel
+    /// queues only 128.
     private func mixed(
       _ servers: [SSHServer], _ peers: [Sickness: Listener]
     ) throws -> [(node: NodeSpec, sickness: Sickness?)] {
@@ -106,7 +111,8 @@ extension SSHServerTests {
 
     private typealias Round = (timeout: Duration, results: [Result<CommandResult, ForgeError>])
 
-    /// Runs the command everywhere, with a timeout that is long enough for the healthy nodes.
+    /// Runs the command on all nodes, increasing the timeout until it is long enough for the
+    /// healthy ones.
     private func run(
       on nodes: [(node: NodeSpec, sickness: Sickness?)], keys: ClusterKeys, context: ForgeContext
     ) async throws -> Round {
@@ -116,7 +122,7 @@ extension SSHServerTests {
         let results = await Execute(Samples.spec, keys: keys, context: context)
           .run(Self.command, on: nodes.map(\.node), timeout: timeout)
         if TestSize.isLarge {
-          // The time for a silent node, and what healthy ones cost an sshd.
+          // The limit allows 40 seconds for a silent node, plus sshd's time for each healthy node.
           let limit = Duration.seconds(40) + Duration.milliseconds(100) * Self.count
           #expect(ContinuousClock.now - start < limit)
         }
@@ -129,7 +135,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func eachIsNamedAndTheOthersAreServed() async throws {
+    @Test func execReportsEachFaultyNodeAndSucceedsOnHealthyNodes() async throws {
       let server = try await SSHServer(address: "0.0.0.0")
       var servers = [server]
       while servers.count * 100 < Self.count {

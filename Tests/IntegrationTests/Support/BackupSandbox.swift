@@ -7,10 +7,10 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// A master of DC/OS 2.2 in a sandbox, with the files of real databases.
+/// This fixture is a sandboxed DC/OS 2.2 master with files from real databases.
 ///
-/// `NodeProtocol/Recorded/backup` has those of ZooKeeper 3.8.0 after two epochs, with
-/// `snapCount=30` and `preAllocSize=4`, and a snapshot of etcd 3.4.9.
+/// The files are in `NodeProtocol/Recorded/backup`. They are the data of ZooKeeper 3.8.0 after two
+/// epochs, with `snapCount=30` and `preAllocSize=4`, and a snapshot of etcd 3.4.9.
 struct BackupSandbox {
   static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper"
   static let snapshots = ZooKeeperData.directories[0]
@@ -78,7 +78,7 @@ struct BackupSandbox {
     try await shell("tar -xzf '\(recorded)/databases.tar.gz' --no-same-owner")
   }
 
-  /// As DC/OS 2.1.3 does without Calico.
+  /// Marks the etcd unit as skipped by its start condition, as on DC/OS 2.1.3 without Calico.
   func skipEtcd() throws {
     try node.write(
       "var/stub/dcos-etcd.service",
@@ -91,7 +91,7 @@ struct BackupSandbox {
     return try await node.run(NodeTask.backUp(request).script)
   }
 
-  /// Takes a backup; returns its path on this host.
+  /// Creates a backup and returns its path outside the sandbox.
   func archive() async throws -> String {
     node.root.path + (try BackupReport(try await backUp(), on: master.name)).path
   }
@@ -114,9 +114,12 @@ struct BackupSandbox {
     try FileManager.default.contentsOfDirectory(atPath: "\(node.root.path)/\(directory)").sorted()
   }
 
-  /// `$s` and `$l` are the directories of snapshots and logs; `flip FILE OFFSET` changes a byte.
+  /// Runs shell commands in the sandbox's root directory, with these helpers defined.
   ///
-  /// `seal FILE` appends the checksum of a ZooKeeper snapshot, and `sign FILE` that of etcd.
+  /// - `$s` and `$l` are ZooKeeper's snapshot and log directories.
+  /// - `flip FILE OFFSET` overwrites one byte.
+  /// - `seal FILE` appends the checksum of a ZooKeeper snapshot.
+  /// - `sign FILE` appends the checksum of an etcd snapshot.
   func shell(_ line: String) async throws {
     let prelude = """
       cd \(node.root.path); s=\(Self.snapshots) l=\(Self.logs)

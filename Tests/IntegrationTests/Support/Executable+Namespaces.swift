@@ -4,14 +4,14 @@ import Foundation
 @testable import ForgeTestHosts
 
 extension Executable {
-  /// Runs it where no network is.
+  /// Runs `dcosforge` in a network namespace that has no network.
   func runAlone(_ arguments: String...) async throws -> CommandResult {
     try await LocalProgram.run(
       LocalScript.root + ["/usr/bin/unshare", "--net", Self.path] + arguments,
       directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs it where `/proc` is not mounted.
+  /// Runs `dcosforge` in a mount namespace in which `/proc` is not mounted.
   func runWithoutProc(_ argument: String) async throws -> CommandResult {
     try await LocalProgram.run(
       LocalScript.root + [
@@ -20,7 +20,9 @@ extension Executable {
       ], directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs a script of bash, as root, where no network is; its first argument is the executable.
+  /// Runs a bash script as root without a network.
+  ///
+  /// The script's `$1` is the path of `dcosforge`.
   func runScriptAlone(_ script: String, _ arguments: [String]) async throws -> CommandResult {
     try await LocalProgram.run(
       [

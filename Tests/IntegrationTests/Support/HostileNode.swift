@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeSupport
 
-/// A real sshd with the right host key that answers whatever it is asked with the same.
+/// This fixture is a real sshd with a valid host key that runs one fixed script in response to
+/// every command.
 final class HostileNode: Sendable {
   let server: SSHServer
   private let script: String
@@ -22,7 +23,10 @@ final class HostileNode: Sendable {
     server = try await SSHServer(["ForceCommand /bin/sh \(script)"], directory: directory)
   }
 
-  /// What takes the nonce out of the framed command line and marks the beginning of both streams.
+  /// Wraps `answer` in a script that follows the SSH client's framing protocol.
+  ///
+  /// The script extracts the nonce from the command line and prints the start marker on both output
+  /// streams.
   static func text(_ answer: String) -> String {
     """
     nonce=${SSH_ORIGINAL_COMMAND#*036}

@@ -1,12 +1,14 @@
 import Testing
 
-/// A ``NodeSandbox`` in which DC/OS can be generated, served and installed.
+/// This fixture extends ``NodeSandbox`` so that DC/OS can be generated, served and installed.
 ///
-/// Real: bash, curl, the detached processes, an HTTP server. Stand-ins: systemd (`systemd-run`
-/// starts a process in a session of its own, `systemctl` looks whether it runs), Docker (a
-/// "container" is an HTTP server in a mount namespace of its own with the folder bound into it),
-/// and DC/OS's two scripts, which do what `/var/stub/behaviour` says and note each run in
-/// `/var/stub/runs`.
+/// bash, curl, the detached processes and the HTTP server are real. The following are stubs:
+///
+/// - `systemd-run` starts a process in its own session, and `systemctl` checks whether it is
+///   running.
+/// - A Docker container is an HTTP server in its own mount namespace, with the served directory
+///   bind-mounted.
+/// - DC/OS's two scripts run `/var/stub/behaviour` and record each run in `/var/stub/runs`.
 struct InstallSandbox {
   static let url = "http://10.1.1.49:8000"
   let node: NodeSandbox
@@ -27,21 +29,23 @@ struct InstallSandbox {
     }
   }
 
-  /// How often a stand-in of DC/OS's scripts ran, with its arguments.
+  /// The list has one line for each run of a stub DC/OS script, with that run's arguments.
   var runs: [String] { (node.read("var/stub/runs") ?? "").split(separator: "\n").map(String.init) }
 
   func behave(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
 
-  /// What DC/OS's script does while it waits for a second script that follows its log.
+  /// This shell code makes a stub DC/OS script wait until a second node script follows its log.
   ///
-  /// POSIX syntax: a script without a shebang is run by `sh`.
+  /// It uses POSIX syntax because a script without a shebang is run by `sh`.
   static let untilFollowed = """
     i=0; until [ -e /var/stub/followed ] || [ $((i += 1)) -gt 3000 ]; do sleep 0.1; done
 
     """
 
-  /// Shell code for `before`: a script runs, its connection is lost once DC/OS's script runs, and
-  /// ``untilFollowed`` waits for the next one, which has a running `tail`.
+  /// Returns shell code for `before` that simulates a lost connection.
+  ///
+  /// The code starts `script` and kills it once the stub DC/OS script is running in `unit`. It
+  /// releases ``untilFollowed`` as soon as the next script runs `tail` on the unit's log.
   func lostConnection(_ script: String, unit: String) throws -> String {
     try node.write("var/stub/first", script)
     return """
@@ -60,7 +64,9 @@ struct InstallSandbox {
       """
   }
 
-  /// Shell code for `before`: serves a folder on the port of ``url``.
+  /// Returns shell code for `before` that serves a directory over HTTP.
+  ///
+  /// The default port is that of ``url``.
   static func serve(_ directory: String, port: Int = 8000) -> String {
     """
     python3 -m http.server \(port) --directory \(directory) >/dev/null 2>&1 &
@@ -112,7 +118,9 @@ struct InstallSandbox {
     echo "Running as unit: $unit.service" >&2
     """
 
-  /// Knows one container and one image; `/var/stub/docker-fault` makes `run` fail with its text.
+  /// This Docker stub supports one container and one image.
+  ///
+  /// If `/var/stub/docker-fault` exists, `docker run` fails with that file's text.
   private static let docker = """
     d=/var/stub/container
     echo "docker $1 $2" >>/var/stub/calls

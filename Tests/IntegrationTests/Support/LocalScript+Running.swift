@@ -3,20 +3,25 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// Runs scripts on this machine as a node would: evaluated by bash, standard input from /dev/null.
 extension LocalScript {
-  /// Another curl, from `DCOSFORGE_TEST_CURL`; `make test-el7` names an old one.
+  /// `DCOSFORGE_TEST_CURL` selects a different curl binary.
+  ///
+  /// `make test-el7` sets it to an old version.
   static var curl: String? { ProcessInfo.processInfo.environment["DCOSFORGE_TEST_CURL"] }
 
-  /// The script as bash 4.2 reads it: with `set -u` an empty array is an unbound variable.
+  /// Rewrites a script to behave as in bash 4.2, where `set -u` treats an empty array as an unbound
+  /// variable.
   static func asBash42(_ script: String) -> String {
     script.replacing(/\$\{(\w+\[[@*]\])\}/) { "${\($0.1)?unbound variable}" }
   }
 
-  /// What makes a process root at least in a user namespace of its own.
+  /// This command prefix makes a process root in its own user namespace.
+  ///
+  /// It is empty if the tests already run as root.
   static var root: [String] { geteuid() == 0 ? [] : ["/usr/bin/unshare", "--map-root-user"] }
 
-  /// Runs a script that was rendered for a node.
+  /// Runs a node script locally as a node would, evaluated by bash with standard input from
+  /// `/dev/null`.
   static func run(_ script: String, prefix: [String] = []) async throws -> CommandResult {
     try await LocalProgram.run(
       root + prefix + [bash, "-c", "eval \"$(cat)\" </dev/null"], input: asBash42(script))

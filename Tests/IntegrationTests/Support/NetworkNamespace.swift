@@ -3,7 +3,7 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// A network namespace with one address, reachable from here over a pair of virtual interfaces.
+/// This fixture is a network namespace with one address, which the tests reach through a veth pair.
 final class NetworkNamespace: Sendable {
   struct Failed: Error, CustomStringConvertible {
     var description: String
@@ -29,7 +29,9 @@ final class NetworkNamespace: Sendable {
     try await Self.run("ip -n \(name) link set lo up")
   }
 
-  /// Adds a namespace and returns its number; another test or a killed run may hold any of them.
+  /// Creates a namespace with a random number and returns the number.
+  ///
+  /// It retries because another test or a killed run may be using any number.
   private static func create(attempts: Int = 20) async throws -> Int {
     let number = Int.random(in: 0..<250)
     do {
@@ -41,16 +43,16 @@ final class NetworkNamespace: Sendable {
     }
   }
 
-  /// What runs a program inside.
+  /// This command prefix runs a program inside the namespace.
   var prefix: [String] { ["/usr/sbin/ip", "netns", "exec", name] }
 
-  /// Lets nothing in or out any more, without a word to either side.
+  /// Silently drops all packets into and out of the namespace.
   func dropEverything() async throws {
     try await Self.run("ip netns exec \(name) iptables -P INPUT DROP")
     try await Self.run("ip netns exec \(name) iptables -P OUTPUT DROP")
   }
 
-  /// Takes namespace and interfaces away.
+  /// Deletes the namespace together with its interfaces.
   func remove() async throws {
     try await Self.run("ip netns delete \(name)")
   }

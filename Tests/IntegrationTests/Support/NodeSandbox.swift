@@ -3,24 +3,25 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// A throw-away CentOS-shaped root folder in which node scripts run for real, without a virtual
-/// machine.
+/// This fixture is a temporary root directory that resembles CentOS, in which node scripts run
+/// without a VM.
 ///
-/// Real: bash, coreutils, sed, awk, Python, the kernel's view of sockets (in a network namespace of
-/// its own). Stand-ins, because a test cannot have them: systemctl, rpm, yum, docker, getenforce,
-/// setenforce, modprobe, hostname, groupadd, journalctl, chronyc. They keep their state under
-/// `/var/stub` and append each call to `/var/stub/calls`. Nothing outside the folder is changed;
-/// nothing runs after the script.
+/// bash, coreutils, sed, awk, Python and the sockets are real, and the sandbox has its own network
+/// namespace. systemctl, rpm, yum, docker, getenforce, setenforce, modprobe, hostname, groupadd,
+/// journalctl and chronyc are stubs. The stubs keep their state in `/var/stub` and log their calls
+/// to `/var/stub/calls`.
+///
+/// Nothing outside the directory is changed, and no process outlives the script.
 final class NodeSandbox {
   let root: URL
   private var hasSockets = true
 
-  /// The options of `unshare`.
+  /// These options are passed to `unshare`.
   static let namespaces =
     (geteuid() == 0 ? [] : ["--map-root-user"])
     + ["--mount", "--net", "--pid", "--uts", "--fork", "--kill-child"]
 
-  /// The real commands that the sandbox has.
+  /// Every sandbox links to these real programs.
   private static let tools = [
     "awk", "bash", "cat", "chmod", "cmp", "cp", "cut", "date", "dd", "df", "env", "flock",
     "getent", "grep", "head", "id", "ip", "kill", "ln", "ls", "mkdir", "mktemp", "mount", "mv",
@@ -45,7 +46,7 @@ final class NodeSandbox {
     ] {
       try link(name, to: target)
     }
-    // The host's libraries, but not its kernel's modules.
+    // The sandbox gets the host's libraries but not its kernel modules.
     for name in try FileManager.default.contentsOfDirectory(atPath: "/usr/lib")
     where name != "modules" {
       try link("lib/\(name)", to: "/host/usr/lib/\(name)")
@@ -67,7 +68,9 @@ final class NodeSandbox {
 
   deinit { try? FileManager.default.removeItem(at: root) }
 
-  /// Runs a script as a node would; `before` is shell code that runs first, inside.
+  /// Runs a script as a node would.
+  ///
+  /// `before` is shell code that runs first, inside the sandbox.
   func run(_ script: String, before: String = "") async throws -> CommandResult {
     try write("var/stub/before", before + "\n")
     let setup = """
@@ -92,21 +95,25 @@ final class NodeSandbox {
       input: LocalScript.asBash42(script))
   }
 
-  /// From now on bash has no sockets, and there is no Perl; Python also comes with DC/OS.
+  /// Makes the sandbox resemble CoreOS, where bash has no `/dev/tcp` or `/dev/udp` and there is no
+  /// Perl.
+  ///
+  /// It also adds the Python that comes with DC/OS.
   func imitateCoreOS() throws {
     hasSockets = false
     try remove("usr/bin/perl")
     try program("opt/mesosphere/bin/python3", #"exec /usr/bin/python3 "$@""#)
   }
 
-  /// `/proc/cgroups` with the hierarchies of four controllers.
+  /// Returns the text of `/proc/cgroups` with the given hierarchy IDs for cpuset, cpu, cpuacct and
+  /// memory.
   static func cgroups(hierarchies: [Int]) -> String {
     "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"
       + zip(["cpuset", "cpu", "cpuacct", "memory"], hierarchies)
       .map { "\($0)\t\($1)\t70\t1\n" }.joined()
   }
 
-  // MARK: what is in it
+  // MARK: sandbox contents
 
   func makeDirectory(_ path: String) throws {
     try FileManager.default.createDirectory(
@@ -133,7 +140,8 @@ final class NodeSandbox {
       .map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// Puts real commands of this machine there; those that it lacks are left out.
+  /// Makes real programs of this machine available in the sandbox, skipping any that are not
+  /// installed.
   func link(_ tools: [String]) throws {
     let there = Set(
       try FileManager.default.contentsOfDirectory(
@@ -153,17 +161,19 @@ final class NodeSandbox {
       atPath: root.appendingPathComponent(path).path, withDestinationPath: target)
   }
 
-  /// Puts a unit there.
+  /// Defines a service for the `systemctl` stub, with the given active state and unit file state.
   func unit(_ name: String, active: String, file: String = "disabled") throws {
     try write("var/stub/units/\(name).service", "loaded \(active) \(file)\n")
   }
 
-  /// Puts an installed package there, as version-release.
+  /// Marks an RPM package as installed.
+  ///
+  /// `version` has the form VERSION-RELEASE.
   func package(_ name: String, _ version: String) throws {
     try write("var/stub/rpm/\(name)", version + "\n")
   }
 
-  /// The calls of stand-ins since the last time.
+  /// Returns the calls that the stubs have logged, and clears the log.
   func takeCalls() throws -> [String] {
     let calls = (read("var/stub/calls") ?? "").split(separator: "\n").map(String.init)
     try write("var/stub/calls", "")
@@ -171,7 +181,7 @@ final class NodeSandbox {
   }
 }
 
-/// The stand-ins' programs.
+/// These bash scripts replace system programs in a ``NodeSandbox``.
 enum NodeStubs {
   static let commands = [
     ("systemctl", systemctl), ("rpm", rpm), ("yum", yum), ("docker", ""),
@@ -180,10 +190,10 @@ enum NodeStubs {
     ("groupadd", groupadd), ("journalctl", journalctl), ("chronyc", chronyc),
   ].filter { !$0.1.isEmpty }
 
-  /// Defines `check_properties UNIT` for a stub of `systemctl show`.
+  /// This shell code defines `check_properties UNIT` for a stub of `systemctl show`.
   ///
-  /// Red Hat's systemd 219 exits silently after the first unit that lacks a requested property
-  /// (`show_one` in `systemctl.c`).
+  /// The function imitates Red Hat's systemd 219, which exits silently after the first unit that
+  /// lacks a requested property (`show_one` in `systemctl.c`).
   static let systemd219 = """
     requested= previous=
     for word; do [ "$previous" != -p ] || requested+=" ${word//,/ }"; previous=$word; done
@@ -259,10 +269,11 @@ enum NodeStubs {
     exit $status
     """
 
-  /// `/var/stub/yum-faults` holds one word per call: `mirror`, `lock` (dnf), `lock3` (yum 3),
-  /// `absent` or `ok`; none means ok.
+  /// This yum stub consumes one line of `/var/stub/yum-faults` per call to decide how to fail.
   ///
-  /// Like yum 3 it passes over a version that no package has: yum/packages.py, buildPkgRefDict.
+  /// A line is `mirror`, `lock` (dnf), `lock3` (yum 3), `absent` or `ok`, and the call succeeds if
+  /// no line is left. Like yum 3, the stub skips a requested version that no package has
+  /// (`buildPkgRefDict` in yum/packages.py).
   static let yum = """
     echo "yum $*" >>/var/stub/calls
     echo "${https_proxy-} ${no_proxy-}" >/var/stub/yum-proxy

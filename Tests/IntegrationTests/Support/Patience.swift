@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Helpers for tests of commands and connections that end.
+/// A suite adopts this protocol to get helpers for testing timeouts and lost SSH connections.
 protocol PatientTests {}
 
 extension PatientTests {
@@ -17,7 +17,7 @@ extension PatientTests {
     return !stat[end...].hasPrefix(") Z")
   }
 
-  /// Starts a command that blocks, and returns once it runs on the node.
+  /// Starts a command that blocks, and returns once that command is running on the node.
   func startCommand(on connection: SSHConnection) async throws -> Task<CommandResult, any Error> {
     let scratch = try Scratch()
     defer { withExtendedLifetime(scratch) {} }

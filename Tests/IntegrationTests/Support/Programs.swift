@@ -3,9 +3,9 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// Local programs that the SSH tests compare with.
+/// These helpers run the local OpenSSH programs that the SSH tests compare against.
 enum Programs {
-  /// Runs a program of the OpenSSH client package to its end.
+  /// Runs a program of the OpenSSH client package and waits for it to exit.
   static func openSSH(_ name: String, _ arguments: [String]) async throws -> CommandResult {
     try await LocalProgram.run(["/usr/bin/\(name)"] + arguments)
   }

@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// What a test needs beyond the build's libraries and Debian's essential packages.
+/// This trait skips a test unless a required program or privilege is available.
 ///
-/// Without it the test is skipped. `DCOSFORGE_TEST_NO_SKIP=1` makes a missing program a failure;
-/// a privilege cannot be installed, so it remains a reason to skip.
+/// Tests must declare whatever they need beyond the build's libraries and Debian's essential
+/// packages. With `DCOSFORGE_TEST_NO_SKIP=1`, a missing program fails the test instead. A missing
+/// privilege still skips the test, because a privilege cannot be installed.
 struct Requirement: SuiteTrait, TestTrait {
   private struct Probe {
     let name: String
@@ -28,7 +29,7 @@ struct Requirement: SuiteTrait, TestTrait {
     "python3-jsonschema", probe: "python3 -c 'import jsonschema'")
   static let pythonYAML = program("python3-yaml", probe: "python3 -c 'import yaml'")
   static let ssh = program("ssh", from: "openssh-client", probe: "test -x /usr/bin/ssh")
-  /// With the client, on which its package depends.
+  /// This also requires the SSH client, on which the server's package depends.
   static let sshd = all([
     program("sshd", from: "openssh-server", probe: "test -x /usr/sbin/sshd"), ssh,
   ])
@@ -38,18 +39,20 @@ struct Requirement: SuiteTrait, TestTrait {
   static let root = privilege("root", probe: "[ $(id -u) = 0 ]")
   static let sudo = privilege(
     "root or passwordless sudo", probe: "[ $(id -u) = 0 ] || sudo -n true")
-  /// Root has them outside containers, and so have the users of most desktops.
+  /// Root can create namespaces outside containers, and so can ordinary users on most desktops.
   static let namespaces = privilege(
     "permission to create namespaces",
     probe: "unshare \(NodeSandbox.namespaces.joined(separator: " ")) --mount-proc true")
 
-  /// For a run without a network that writes state: in an ordinary user's namespace, `/` belongs to
-  /// nobody, so no directory below it is private.
+  /// A test needs this to run a command that writes state without a network.
+  ///
+  /// Root is required because in an ordinary user's namespace `/` belongs to `nobody`, so no
+  /// directory below it counts as private.
   static let isolatedState = all([root, namespaces])
 
-  /// For a ``NodeSandbox`` and the node scripts in it.
+  /// A test needs this to run node scripts in a ``NodeSandbox``.
   static let sandbox = all([namespaces, ip, curl, python, program("ping", from: "iputils-ping")])
-  /// For a ``NetworkNamespace``.
+  /// A test needs this to create a ``NetworkNamespace``.
   static let virtualNetwork = all([
     root, ip, program("iptables"),
     privilege("veth interfaces", probe: "unshare --net ip link add dcf0 type veth peer name dcf1"),
@@ -96,6 +99,6 @@ struct Requirement: SuiteTrait, TestTrait {
 }
 
 extension Trait where Self == Requirement {
-  /// Skips the tests, with the reason, on a host that lacks one of these.
+  /// Returns a trait that skips the tests, and states why, if any of the requirements is not met.
   static func needs(_ requirements: Requirement...) -> Self { Requirement.all(requirements) }
 }

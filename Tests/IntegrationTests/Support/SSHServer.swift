@@ -6,7 +6,8 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeTestHosts
 
-/// A real sshd of our own on the loopback, ended with the value that stands for it.
+/// This fixture starts a real sshd, by default on the loopback interface, and kills it when the
+/// object is deallocated.
 final class SSHServer: Sendable {
   struct Unavailable: Error, CustomStringConvertible {
     var description: String
@@ -17,24 +18,30 @@ final class SSHServer: Sendable {
   let port: Int
   let directory: String
   let pid: Int32
-  /// The account that the tests run as, and log in as.
+  /// The tests log in to the same account that they run as.
   static let account = NSUserName()
 
-  /// Whether sshd would block the loopback after refused logins; before 9.8 it rejects the option.
+  /// This task returns true if sshd supports `PerSourcePenalties`, which would block the loopback
+  /// address after refused logins.
+  ///
+  /// OpenSSH before 9.8 rejects that option.
   private static let hasPenalties = Task {
     let check = "/usr/sbin/sshd -t -f /dev/null -o PerSourcePenalties=no 2>&1"
     let result = try await LocalProgram.run(["/bin/sh", "-c", check])
     return !result.standardOutput.contains("Bad configuration option")
   }
 
-  /// Starts a server with our keys; `extra` are further lines of its configuration.
+  /// Starts sshd and waits until it is listening.
+  ///
+  /// The lines in `extra` are appended to its configuration.
   init(
     _ extra: [String] = [], hostKeyFile: String? = nil, prefix: [String] = [],
     address: String = "127.0.0.1", port chosen: Int? = nil,
     directory chosenDirectory: String? = nil,
     user chosenUser: KeyPair? = nil, host chosenHost: KeyPair? = nil
   ) async throws {
-    // As the executable does: `ssh` may exit before it has read its input.
+    // Like the executable, the tests ignore SIGPIPE because `ssh` may exit before it has read its
+    // input.
     signal(SIGPIPE, SIG_IGN)
     let program = "/usr/sbin/sshd"
     guard FileManager.default.isExecutableFile(atPath: program) else {
@@ -46,11 +53,12 @@ final class SSHServer: Sendable {
     }
     user = try chosenUser ?? .generate(comment: "user")
     host = try chosenHost ?? .generate(comment: "host")
-    // sshd does not take port 0.
+    // A free port is reserved first because sshd does not accept port 0.
     let reservation = try Listener(onlyReserves: true)
     defer { reservation.close() }
     port = chosen ?? reservation.port
-    // Short: it holds sockets, whose paths are limited to 107 bytes.
+    // The path is short because the directory contains sockets, whose paths are limited to 107
+    // bytes.
     directory = chosenDirectory ?? NSTemporaryDirectory() + "sshd-\(UUID().uuidString.suffix(12))"
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
@@ -63,7 +71,8 @@ final class SSHServer: Sendable {
         "AuthorizedKeysFile \(directory)/authorized", "StrictModes no", "UsePAM no", "PidFile none",
         "PasswordAuthentication no", "PermitRootLogin yes", "MaxStartups 2000",
         "PubkeyAuthentication yes",
-        // bash reads no start-up file then: those of a developer may take long.
+        // With `SHLVL` set, bash skips its startup files, which can be slow on a developer's
+        // machine.
         "SetEnv SHLVL=2",
       ] + penalties + extra
     try lines.joined(separator: "\n").write(
@@ -96,7 +105,8 @@ final class SSHServer: Sendable {
       port: port, user: name, hostKey: host.publicKey)
   }
 
-  /// A login by the alias `node` of an ssh_config in the server's directory.
+  /// Writes an ssh_config that defines the alias `node` for this server, and returns a login that
+  /// uses the alias.
   func operatorLogin(knowing key: KeyPair? = nil) throws -> OperatorLogin {
     let line = HostKey.knownHostsLine(
       address: "127.0.0.1", port: port, publicKey: (key ?? host).publicKey)
@@ -126,10 +136,10 @@ final class SSHServer: Sendable {
     try await shell(settings).open(endpoint(), timeout: .seconds(60))
   }
 
-  /// The processes of the server that serve connections.
+  /// These are the IDs of sshd's descendant processes, which serve the connections.
   var sessionProcesses: [Int32] { Self.descendants(of: pid) }
 
-  /// All processes below one, the youngest last.
+  /// Returns all descendants of a process, with each parent before its children.
   static func descendants(of pid: Int32) -> [Int32] {
     let all = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
     var parents: [Int32: Int32] = [:]
@@ -153,6 +163,6 @@ final class SSHServer: Sendable {
 
   private static let closed = Result { try Listener(onlyReserves: true) }
 
-  /// A port that refuses connections, and that the kernel gives to nobody else.
+  /// Returns a port that refuses connections and that the kernel will not assign to another socket.
   static func closedPort() throws -> Int { try closed.get().port }
 }

@@ -2,16 +2,17 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSamples
 
-/// Servers for the scripts that read a node.
 extension InstallSandbox {
-  /// Two servers in one program.
+  /// This Python program runs one of three stub servers, selected by its arguments.
   ///
-  /// `http ADDRESS:PORT` answers a path by the file of that name (slashes as underscores) under
-  /// `/var/stub/answers`; `redirect HOST:PORT` in it sends on to there, and what is none is a 404.
-  /// Like Cosmos, it serves `/capabilities` only for the exact media type.
-  /// Like Mesos, it repeats the parameter `jsonp` of `/version`, after TEXT seconds if given.
-  /// `zookeeper ADDRESS:PORT TEXT` sends the text to whoever says `srvr`; without a text it stays
-  /// silent. `reset ADDRESS:PORT` resets the connection instead.
+  /// `http ADDRESS:PORT [TEXT]` responds to a path with the matching file in `/var/stub/answers`,
+  /// whose name has underscores for slashes, or with 404. A file that contains `redirect HOST:PORT`
+  /// causes a redirect. Like Cosmos, the server requires the exact media type for `/capabilities`.
+  /// Like Mesos, it echoes the `jsonp` parameter of `/version`, after TEXT seconds if given.
+  ///
+  /// `zookeeper ADDRESS:PORT [TEXT]` responds to `srvr` with TEXT, or stays silent without one.
+  ///
+  /// `reset ADDRESS:PORT` resets each connection.
   static let server = #"""
     import http.server, os, socket, socketserver, sys, time
     kind, at = sys.argv[1], sys.argv[2]
@@ -79,7 +80,9 @@ extension InstallSandbox {
     try node.write("var/stub/answers/\(at)\(name)", text)
   }
 
-  /// Asks the first master for its workloads; the sandbox must hold the program of ``server``.
+  /// Runs the script that reads workloads from the first master.
+  ///
+  /// The test must first write ``server`` to `var/stub/server.py`.
   func readWorkloads(apps: String, jobs: String) async throws -> CommandResult {
     try answer("10.1.1.49:8080", "/v2/apps", apps)
     try answer("10.1.1.49:8080", "/v2/pods", WorkloadSamples.pods)

@@ -2,13 +2,13 @@ import Dispatch
 import Foundation
 import Testing
 
-/// Limits how many tests run at once; Swift Testing would start them all.
+/// This trait limits how many tests run at once, because Swift Testing would start them all.
 struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
-  /// Each has its own queue, so that the processors stay busy while other tests wait.
+  /// Each workload has its own queue, so that the processors stay busy while other tests wait.
   enum Workload {
-    /// Computes or simulates, and has no real timeout.
+    /// The test computes or simulates, and has no real-time timeout.
     case cpu
-    /// Waits for processes, sockets or real time.
+    /// The test waits for processes, sockets or real time.
     case io
   }
 
@@ -16,7 +16,7 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
   private static let cpuSlots = AsyncSemaphore(processors)
   /// The upper bound keeps the tests within 1,024 file descriptors.
   private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
-  /// Swift Testing's own durations include the wait for a slot.
+  /// The trait can print test durations because Swift Testing's own include the wait for a slot.
   private static let printsTimes =
     ProcessInfo.processInfo.environment["DCOSFORGE_TEST_TIMES"] != nil
   private static let hasSlot = TaskLocal(wrappedValue: false)
@@ -25,10 +25,11 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
 
   var isRecursive: Bool { true }
 
-  /// Each test case takes a slot, with two exceptions.
+  /// Gives each test case its own concurrency slot, with two exceptions.
   ///
-  /// What is serialized keeps one slot, or each of its cases would wait out the whole queue. So
-  /// does a function with a time limit, which starts before the scope of a case is entered.
+  /// A serialized suite or test keeps one slot for all of its cases; otherwise each case would wait
+  /// for the whole queue. A test function with a time limit also keeps one slot, because the time
+  /// limit starts before the scope of a case is entered.
   func scopeProvider(for test: Test, testCase: Test.Case?) -> Self? {
     let isSerialized = test.traits.contains { $0 is ParallelizationTrait }
     let hasTimeLimit = !test.isSuite && test.timeLimit != nil
@@ -52,7 +53,7 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
     }
     try await Self.hasSlot.withValue(true) {
       try await withTaskExecutorPreference(workload == .cpu ? OvercommitExecutor.shared : nil) {
-        // Cases that share a slot take turns.
+        // Test cases that share a slot run one at a time.
         try await ParallelizationTrait.serialized.provideScope(
           for: test, testCase: testCase, performing: function)
       }
@@ -61,11 +62,11 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
 }
 
 extension Trait where Self == ConcurrencyLimit {
-  /// Queues the tests behind the others of their workload.
+  /// Returns a trait that limits how many tests of the given workload run at once.
   static func limited(_ workload: ConcurrencyLimit.Workload) -> Self { Self(workload: workload) }
 }
 
-/// Admits tasks in the order of their arrival.
+/// This semaphore admits waiting tasks in the order of their arrival.
 private final class AsyncSemaphore: @unchecked Sendable {
   private let lock = NSLock()
   private var free: Int
@@ -93,7 +94,8 @@ private final class AsyncSemaphore: @unchecked Sendable {
   }
 }
 
-/// Keeps long computations off the cooperative pool, where they would delay every timer.
+/// This executor keeps long computations off the cooperative thread pool, where they would delay
+/// every timer.
 private final class OvercommitExecutor: TaskExecutor {
   static let shared = OvercommitExecutor()
 

@@ -1,13 +1,14 @@
 import Foundation
 import Testing
 
-/// Compares generated text with a file in the repository; `DCOSFORGE_RECORD=1` writes it instead.
+/// These helpers compare generated text with a file in the repository.
 ///
-/// Paths are relative to ``ProjectTree/root``.
+/// With `DCOSFORGE_RECORD=1`, they write the file instead. Paths are relative to
+/// ``ProjectTree/root``.
 enum GeneratedPage {
   private static let isRecording = ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1"
 
-  /// Expects the text to be the whole file.
+  /// Expects the file at `path` to contain exactly `text`.
   static func expect(
     _ text: String, is path: String, sourceLocation: SourceLocation = #_sourceLocation
   ) throws {
@@ -26,10 +27,11 @@ enum GeneratedPage {
       sourceLocation: sourceLocation)
   }
 
-  /// Expects the text between `<!-- end of SECTION -->` and the comment before it.
+  /// Expects one generated section of a Markdown page to equal `text`.
   ///
-  /// That comment must name `DCOSFORGE_RECORD`, so that a lost marker cannot make a recording
-  /// overwrite hand-written text.
+  /// The section ends at `<!-- end of SECTION -->` and starts at the preceding HTML comment. That
+  /// comment must mention `DCOSFORGE_RECORD`, so that recording cannot overwrite hand-written text
+  /// when a marker is missing.
   static func expect(
     _ text: String, is section: String, of path: String,
     sourceLocation: SourceLocation = #_sourceLocation

@@ -1,6 +1,6 @@
 import Testing
 
-/// Expected output, stored under `Goldens/`.
+/// Golden files contain expected output and are stored under `Goldens/`.
 enum Goldens {
   /// Expects the text to equal the golden file; `DCOSFORGE_RECORD=1` writes the file instead.
   static func expect(

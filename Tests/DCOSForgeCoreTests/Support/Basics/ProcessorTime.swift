@@ -1,7 +1,8 @@
 import Foundation
 
-/// The processor's time of this thread for some work, in seconds: other programs do not lengthen
-/// it.
+/// Returns the CPU time, in seconds, that the current thread spends on `work`.
+///
+/// Unlike wall-clock time, CPU time does not grow when other programs are running.
 func processorSeconds(_ work: () -> Void) -> Double {
   let start = threadTime()
   work()
@@ -12,7 +13,8 @@ private func threadTime() -> Double {
   let time = UnsafeMutablePointer<timespec>.allocate(capacity: 1)
   defer { unsafe time.deallocate() }
   _ = unsafe clock_gettime(CLOCK_THREAD_CPUTIME_ID, time)
-  // Its members belong to another module when all tests are compiled at once.
+  // The fields of `timespec` are read through a raw pointer because they belong to another module
+  // when all tests are compiled at once.
   let parts = unsafe UnsafeRawPointer(time).assumingMemoryBound(to: Int.self)
   return unsafe Double(parts[0]) + Double(parts[1]) / 1e9
 }

@@ -1,8 +1,7 @@
-/// The checkout that the tests were compiled from.
+/// These paths point into the checkout from which the tests were compiled.
 enum ProjectTree {
-  /// The directory of `Package.swift`, without a trailing slash.
+  /// The root is the directory that contains `Package.swift`, without a trailing slash.
   static let root = "/" + #filePath.split(separator: "/").dropLast(5).joined(separator: "/")
 
-  /// The directory of the tests.
   static let tests = root + "/Tests/DCOSForgeCoreTests"
 }

@@ -1,4 +1,4 @@
-/// Numbers that follow from a seed (SplitMix64).
+/// This generator produces reproducible pseudorandom numbers with the SplitMix64 algorithm.
 struct SeededNumbers {
   private var state: UInt64
 

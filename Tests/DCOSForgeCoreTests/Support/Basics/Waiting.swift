@@ -1,8 +1,8 @@
 import Foundation
 
-/// Polls until the condition holds; false if the test is cancelled first.
+/// Polls until the condition is true, or returns false if the test is canceled first.
 ///
-/// It has no deadline that a busy machine could miss, so the test needs a `.timeLimit`.
+/// There is no deadline, because a busy machine could miss it, so the test needs a `.timeLimit`.
 func eventually(_ condition: () -> Bool) async -> Bool {
   while !condition() {
     do { try await Task.sleep(for: .milliseconds(20)) } catch { return false }
@@ -10,17 +10,20 @@ func eventually(_ condition: () -> Bool) async -> Bool {
   return true
 }
 
-/// Waits for the file by which another process reports its progress; the test needs a `.timeLimit`.
+/// Waits until another process creates the file.
+///
+/// There is no deadline, so the test needs a `.timeLimit`.
 func waitForFile(_ path: String) async throws {
   while !FileManager.default.fileExists(atPath: path) {
     try await Task.sleep(for: .milliseconds(20))
   }
 }
 
-/// Runs an attempt in which a timeout must expire, but only after some other work is done.
+/// Repeats `attempt` with a longer timeout until `wasLongEnough` accepts the result.
 ///
-/// A short timeout keeps the test fast. When the result shows that a busy machine did not get that
-/// far, the timeout is tripled, up to 100 seconds. Returns the last result.
+/// Use this when a test needs a timeout to expire, but only after some other work has finished. A
+/// short timeout keeps the test fast, but a busy machine may not finish that work in time. Each
+/// retry triples the timeout, up to 100 seconds. The last result is returned.
 func withGrowingTimeout<Value>(
   from first: Int, _ attempt: (_ seconds: Int) async throws -> Value,
   until wasLongEnough: (Value) -> Bool

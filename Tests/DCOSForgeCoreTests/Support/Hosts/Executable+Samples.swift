@@ -3,7 +3,7 @@ import Foundation
 @testable import ForgeTestSamples
 
 extension Executable {
-  /// Calls the body in a folder whose cluster file names a hypervisor that does not exist.
+  /// Calls the body in a directory whose cluster file names a hypervisor that does not exist.
   static func withUnreachableCluster(_ body: (Executable) async throws -> Void) async throws {
     try await inDirectory { tool in
       try tool.write(SampleFiles.unreachableCluster, to: "dcosforge.yaml")
@@ -11,7 +11,7 @@ extension Executable {
     }
   }
 
-  /// Calls the body in a folder whose directory `g` has this `config.yaml` and an `ip-detect`.
+  /// Calls the body in a directory that contains `g/ip-detect` and the given `g/config.yaml`.
   static func withGenconf(_ config: String, _ body: (Executable) async throws -> Void) async throws
   {
     try await inDirectory { tool in

@@ -3,11 +3,11 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestSamples
 
-/// The built executable, run in a folder of its own.
+/// This helper runs the built `dcosforge` executable in a temporary directory.
 struct Executable {
   let directory: URL
 
-  /// Makes the folder, calls the body, removes the folder.
+  /// Calls the body with a new temporary directory, which is removed afterward.
   static func inDirectory(_ body: (Executable) async throws -> Void) async throws {
     let directory = FileManager.default.temporaryDirectory
       .appending(path: "dcosforge-\(UUID().uuidString)")
@@ -20,7 +20,7 @@ struct Executable {
     try text.write(to: directory.appending(path: name), atomically: true, encoding: .utf8)
   }
 
-  /// An image and an installer, as far as their first bytes go.
+  /// Writes a fake base image and a fake installer, in which only the first bytes are realistic.
   func writeArtifacts() throws {
     try Data(SampleFiles.qcow2).write(to: directory.appending(path: "image"))
     try write(SampleFiles.installer, to: "installer")
@@ -36,14 +36,16 @@ struct Executable {
     try await run(arguments, input: input, environment: environment)
   }
 
-  /// Runs it as part of a line of the shell.
+  /// Runs `dcosforge` in bash, followed by `line`, which may contain pipes and redirections.
   func runInShell(_ line: String) async throws -> CommandResult {
     try await LocalProgram.run(
       ["/bin/bash", "-o", "pipefail", "-c", "'\(Self.path)' \(line)"],
       directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs a script of bash in which it has its name; all that is printed is standard output.
+  /// Runs a bash script with `dcosforge` on its `PATH`.
+  ///
+  /// Standard error is merged into standard output.
   func runNamed(in script: String) async throws -> CommandResult {
     let programs = URL(filePath: Self.path).deletingLastPathComponent().path(percentEncoded: false)
     return try await LocalProgram.run(
@@ -52,7 +54,7 @@ struct Executable {
       directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs it as part of a line of the shell on a terminal with colours; gives all that this gets.
+  /// Runs `dcosforge` with the shell text `line` on a color terminal, and returns all output.
   func runOnTerminal(_ line: String) async throws -> String {
     let command = "TERM=xterm NO_COLOR= '\(Self.path)' \(line)"
     let result = try await LocalProgram.run(
@@ -61,7 +63,7 @@ struct Executable {
     return result.standardOutput.replacing("\r\n", with: "\n")
   }
 
-  /// The test runner lies beside the executable.
+  /// The executable is in the same directory as the test runner.
   static let path = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath()
     .deletingLastPathComponent().appending(path: "dcosforge").path(percentEncoded: false)
 

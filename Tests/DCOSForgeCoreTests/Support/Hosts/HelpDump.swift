@@ -3,9 +3,8 @@ import Testing
 
 @testable import ForgeModel
 
-/// The commands of the built executable, from `--experimental-dump-help`.
+/// This helper reads the executable's commands and options from `--experimental-dump-help`.
 enum HelpDump {
-  /// A command as the argument parser dumps it.
   struct Command: Decodable {
     var commandName: String
     var aliases: [String]?
@@ -38,7 +37,7 @@ enum HelpDump {
     var command: Command
   }
 
-  /// What the parser knows of all commands; to print it takes seconds.
+  /// All tests share one dump, because printing it takes several seconds.
   private static let dump = Task {
     var text = ""
     try await Executable.inDirectory { tool in
@@ -49,7 +48,7 @@ enum HelpDump {
     return try JSONDecoder().decode(Dump.self, from: Data(text.utf8)).command
   }
 
-  /// Every command with the words that call it, in the order of the help.
+  /// Returns every command with the words that invoke it, in the order of the help text.
   static func commands() async throws -> [(words: [String], command: Command)] {
     var commands: [(words: [String], command: Command)] = []
     func add(_ command: Command, _ words: [String]) {

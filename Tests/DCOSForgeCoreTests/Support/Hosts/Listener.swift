@@ -1,6 +1,6 @@
 import Foundation
 
-/// A listening TCP socket on the loopback.
+/// This helper listens on a free TCP port of the loopback interface.
 struct Listener {
   struct Unavailable: Error, CustomStringConvertible {
     var description: String
@@ -9,8 +9,10 @@ struct Listener {
   let descriptor: Int32
   let port: Int
 
-  /// With `onlyReserves` it holds a port on all addresses without listening: only a server that
-  /// asks for that number gets it.
+  /// Binds a socket to a free port.
+  ///
+  /// With `onlyReserves`, the socket reserves the port on all addresses without listening, so that
+  /// only a server that requests this exact port can bind it.
   init(onlyReserves: Bool = false) throws {
     descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     var address = sockaddr_in()
@@ -31,9 +33,10 @@ struct Listener {
     guard bound else { throw Unavailable(description: "no loopback socket: \(errno)") }
   }
 
-  /// Takes connections on a thread of its own, until the socket is closed.
+  /// Accepts connections on a separate thread until the socket is closed.
   func serve(_ body: @escaping @Sendable (Int32) -> Void) {
-    // After `close` the original's number may be that of another test's listener.
+    // The thread uses a duplicate, because after `close` another test's listener may reuse the
+    // original descriptor number.
     let descriptor = fcntl(self.descriptor, F_DUPFD_CLOEXEC, 0)
     Thread.detachNewThread {
       defer { Glibc.close(descriptor) }
@@ -45,7 +48,7 @@ struct Listener {
     }
   }
 
-  /// Blocks until the client has sent something, which stays unread.
+  /// Blocks until the client has sent data, without consuming that data.
   static func awaitBanner(from peer: Int32) {
     var byte: UInt8 = 0
     _ = unsafe recv(peer, &byte, 1, Int32(MSG_PEEK))

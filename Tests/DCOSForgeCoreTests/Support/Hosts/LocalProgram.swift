@@ -4,12 +4,12 @@ import SystemPackage
 
 @testable import ForgeModel
 
-/// Programs of this machine.
+/// These helpers run programs on the machine that runs the tests.
 ///
-/// Not by Foundation's `Process`: one thread of it serves all children, and waits for ever once a
-/// daemon such as sshd closes the descriptors that it inherited.
+/// They avoid Foundation's `Process`, which serves all children from one thread. That thread blocks
+/// forever once a daemon such as sshd closes its inherited descriptors.
 enum LocalProgram {
-  /// Runs a program to its end.
+  /// Runs a program and waits for it to exit.
   static func run(
     _ words: [String], input: String = "", environment: [String: String]? = nil,
     directory: String? = nil
@@ -18,7 +18,7 @@ enum LocalProgram {
       .path(FilePath(words[0])), arguments: Arguments(Array(words.dropFirst())),
       environment: variables(environment), workingDirectory: directory.map { FilePath($0) },
       input: .fileDescriptor(try file(holding: input), closeAfterSpawningProcess: true),
-      // In a debug build, `.string` decodes byte by byte.
+      // The output is collected as bytes because `.string` decodes byte by byte in a debug build.
       output: .bytes(limit: 90 << 20), error: .bytes(limit: 8 << 20))
     let status: CommandResult.Status =
       switch result.terminationStatus {
@@ -30,10 +30,10 @@ enum LocalProgram {
       standardError: String(decoding: result.standardError, as: UTF8.self))
   }
 
-  /// Writes a file that may be executed later.
+  /// Writes a file so that it can safely be executed later.
   ///
-  /// Foundation omits `O_CLOEXEC`. An exit test's process can inherit that descriptor, and until it
-  /// ends, executing the file fails with `ETXTBSY`.
+  /// Foundation opens files without `O_CLOEXEC`, so the process of an exit test can inherit the
+  /// descriptor. Until that process ends, executing the file fails with `ETXTBSY`.
   static func write(_ text: String, to path: String) throws {
     let file = try unsafe FileDescriptor.open(
       path, .writeOnly, options: [.create, .truncate, .closeOnExec],
@@ -41,10 +41,10 @@ enum LocalProgram {
     _ = try file.closeAfter { try file.writeAll(text.utf8) }
   }
 
-  /// A file without a name that holds the text.
+  /// Returns an unlinked temporary file that contains the text.
   ///
-  /// Not a pipe: a program that ends before it read all of its input would end the tests by
-  /// `SIGPIPE`.
+  /// A pipe would kill the test process with `SIGPIPE` if the program exited before reading all of
+  /// its input.
   private static func file(holding text: String) throws -> FileDescriptor {
     let path = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
     let file = try unsafe FileDescriptor.open(
@@ -63,7 +63,7 @@ enum LocalProgram {
     return .custom(all)
   }
 
-  /// Starts a program that runs until it is killed, and gives its process.
+  /// Starts a program in the background and returns its process ID.
   static func start(_ words: [String], input: FileDescriptor? = nil, log: String) async throws
     -> pid_t
   {
@@ -91,6 +91,5 @@ enum LocalProgram {
     throw CocoaError(.executableLoad)
   }
 
-  /// Whether a program that `start` began still runs.
   static func isRunning(_ pid: pid_t) -> Bool { kill(pid, 0) == 0 }
 }

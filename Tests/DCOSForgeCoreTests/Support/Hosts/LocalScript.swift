@@ -1,8 +1,10 @@
 import Foundation
 
-/// Scripts of nodes on this machine.
+/// These helpers run node scripts on the machine that runs the tests.
 enum LocalScript {
-  /// The bash that runs them; `DCOSFORGE_TEST_BASH` names another one, such as a 4.2.
+  /// Node scripts run with this bash.
+  ///
+  /// Set `DCOSFORGE_TEST_BASH` to test another version, such as 4.2.
   static var bash: String {
     ProcessInfo.processInfo.environment["DCOSFORGE_TEST_BASH"] ?? "/bin/bash"
   }

@@ -8,16 +8,17 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestSamples
 
-/// What somebody may have planted where a private file belongs.
+/// Each case is an unsafe file that someone could put in place of a private state file.
 enum PlantedFile: String, CaseIterable {
   case link, fifo, directory, open
   /// Only root can give a file to another user.
   case foreign
 
-  /// The private files of a state directory.
+  /// These files in a state directory must be private to their owner.
   static let names = ["id_ed25519", "lock", "journal.ndjson", "hosts/lxcm02-1"]
 
-  /// Plants it under the name in a new state directory, and expects that it is not used.
+  /// Creates this unsafe file as `name` in a new state directory, and expects dcosforge to refuse
+  /// to use it.
   func expectRefusal(as name: String) async throws {
     let scratch = try Scratch()
     let directory = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)

@@ -6,16 +6,16 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSupport
 
-/// A node and the way onto it, for one test.
+/// This fixture gives one test a node and a `RemoteShell` that can connect to the node.
 struct RemoteShellWorld: Sendable {
   var shell: any RemoteShell
-  /// A node that answers.
+  /// This endpoint accepts connections.
   var endpoint: NodeEndpoint
-  /// A place where nobody listens.
+  /// Nothing listens on this endpoint.
   var nowhere: NodeEndpoint
-  /// Waits until `sleep` runs on the node.
+  /// This closure waits until a `sleep` command is running on the node.
   var waitForSleep: @Sendable () async throws -> Void
-  /// Breaks all connections to the node.
+  /// This closure breaks all connections to the node.
   var cutOff: @Sendable () async throws -> Void
 
   func connect() async throws -> any NodeConnection {
@@ -23,7 +23,7 @@ struct RemoteShellWorld: Sendable {
   }
 }
 
-/// Something that implements ``RemoteShell``.
+/// A back end is an implementation of ``RemoteShell`` that the contract tests run against.
 struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   typealias Body = @Sendable (RemoteShellWorld) async throws -> Void
 
@@ -31,9 +31,9 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   let inWorld: @Sendable (@escaping Body) async throws -> Void
 }
 
-/// What every implementation of ``RemoteShell`` promises.
+/// Every implementation of ``RemoteShell`` must pass these checks.
 ///
-/// Each check has a test on the simulation and one on a real sshd.
+/// Each check runs in one test against the simulation and in another against a real sshd.
 enum RemoteShellContract {
   private static func expectLost(
     _ error: ForgeError?, sourceLocation: SourceLocation = #_sourceLocation

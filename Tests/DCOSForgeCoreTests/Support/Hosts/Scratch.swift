@@ -1,8 +1,8 @@
 import Foundation
 
-/// A folder of a test, removed with the value.
+/// This temporary directory is removed when the object is deallocated.
 final class Scratch: Sendable {
-  // Short: it holds sockets, whose paths are limited to 107 bytes.
+  // The path is short because the directory contains sockets, whose paths are limited to 107 bytes.
   let path = NSTemporaryDirectory() + "ssh-\(UUID().uuidString.suffix(12))"
 
   init() throws {

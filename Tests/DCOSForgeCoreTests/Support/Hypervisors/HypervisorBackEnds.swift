@@ -7,13 +7,13 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeSupport
 
-/// The last number that a progress report gave.
+/// This object records the last value passed to a progress callback.
 final class Progress: Sendable {
   let last = Locked<Int64>(0)
 }
 
 extension HypervisorBackEnd {
-  /// libvirt's test driver, a world per test.
+  /// This back end gives each test its own instance of libvirt's test driver.
   static let testDriver = HypervisorBackEnd(
     testDescription: "test driver", lacks: [.uploads, .consoles]
   ) { body in
@@ -26,7 +26,6 @@ extension HypervisorBackEnd {
     #expect(try await hypervisor.domains().isEmpty)
   }
 
-  /// The simulated hypervisor.
   static let simulated = HypervisorBackEnd(testDescription: "simulation") { body in
     _ = try Simulation.run(seed: 1) { cluster in
       try await body(
@@ -36,7 +35,9 @@ extension HypervisorBackEnd {
     }
   }
 
-  /// A real libvirtd, in which only objects with a tag of the test's own are touched.
+  /// Returns a back end for a real libvirtd.
+  ///
+  /// Each test touches only objects whose names start with its own tag.
   static func real(_ uri: String) -> HypervisorBackEnd {
     HypervisorBackEnd(testDescription: uri) { body in
       let number = next.withLock { number in
@@ -44,7 +45,7 @@ extension HypervisorBackEnd {
         return number
       }
       let hypervisor = LibvirtHypervisor(uri: uri)
-      let tag = "dcftest\(getpid())-\(number)x"  // no tag is the beginning of another
+      let tag = "dcftest\(getpid())-\(number)x"  // No tag is a prefix of another.
       let world = HypervisorWorld(
         hypervisor: hypervisor, tag: tag, octet: number * 2,
         directory: ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LIBVIRT_FOLDER"]
@@ -64,7 +65,7 @@ extension HypervisorBackEnd {
 }
 
 extension SimulatedCluster {
-  /// Puts a network, a pool and a domain without a mark into the world.
+  /// Adds a network, a pool and a domain that have no dcosforge metadata.
   func addForeign(tag: String) {
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "other", octet: 2) {}
     change { simulated in
@@ -82,7 +83,7 @@ extension SimulatedCluster {
 }
 
 extension LibvirtHypervisor {
-  /// Defines a network, a pool and a domain as another tool would, without our mark.
+  /// Defines a network, a pool and a domain as another tool would, without dcosforge metadata.
   func defineForeign(tag: String, octet: Int) async throws {
     try await perform("define", on: "foreign objects") { connection in
       let network = try connection.defineNetwork(
@@ -93,7 +94,7 @@ extension LibvirtHypervisor {
         <host mac='52:54:00:00:00:01' ip='10.213.\(octet).3'/></dhcp></ip></network>
         """)
       try network.start()
-      // A folder that does not exist: whatever goes wrong in a test, no file can be lost.
+      // The pool's directory does not exist, so a faulty test cannot delete any files.
       _ = try connection.definePool(
         """
         <pool type='dir'><name>\(tag)-foreign</name>

@@ -6,45 +6,46 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeTestSamples
 
-/// A back end that the contract of ``Hypervisor`` is checked on.
+/// A back end is an implementation of ``Hypervisor`` that the contract tests run against.
 struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
-  /// What a back end cannot do by its nature; the contract then expects a refusal instead.
+  /// If a back end lacks one of these features, the contract tests expect an error instead.
   enum Lack: Sendable {
-    /// Streams to volumes.
+    /// The back end cannot upload data to a volume.
     case uploads
-    /// Sizes of volumes read from their content.
+    /// The back end cannot read a volume's size from the image in the volume.
     case imageSizes
-    /// Serial consoles.
+    /// The back end has no serial consoles.
     case consoles
   }
 
   var testDescription: String
   var lacks: Set<Lack> = []
-  /// Runs a body in a world of its own and takes the world down again.
+  /// This closure sets up a fresh test environment, runs a body in it and cleans up.
   var inWorld:
     @Sendable (@escaping @Sendable (HypervisorWorld) async throws -> Void) async throws -> Void
 
-  /// Every back end that there is on this machine.
+  /// The list includes a real libvirtd only if `DCOSFORGE_TEST_LIBVIRT_URI` is set.
   static let all: [HypervisorBackEnd] =
     [.testDriver, .simulated]
     + (ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LIBVIRT_URI"].map { [.real($0)] } ?? [])
 }
 
-/// A world with one hypervisor, and the names and numbers that are free in it.
+/// This fixture gives one test a hypervisor, with names and addresses that no other test uses.
 struct HypervisorWorld: Sendable {
   var hypervisor: any Hypervisor
-  /// What every name begins with.
+  /// The names of the test's networks, pools and domains start with this tag.
   var tag: String
-  /// The third octet of the network's range.
+  /// The test's network is `10.213.OCTET.0/24`.
   var octet: Int
-  /// The folder that pools may be made in.
+  /// Pools are created in this directory.
   var directory = "/var/lib/libvirt/images"
-  /// Makes a network, a pool and a domain called `TAG-foreign` that carry no mark of ours.
+  /// This closure creates a network, a pool and a domain named `TAG-foreign` that have no dcosforge
+  /// metadata.
   var addForeign: @Sendable () async throws -> Void
 
   // MARK: definitions
 
-  /// A UUID that follows from the world and a name.
+  /// Returns a UUID that is derived from the tag and `name`.
   func uuid(_ name: String) -> String { ClusterIdentity.uuid("contract", tag, name) }
 
   var gateway: IPv4Address { Samples.address("10.213.\(octet).1") }
@@ -84,9 +85,9 @@ struct HypervisorWorld: Sendable {
     name: "disk.qcow2", capacity: .mebibytes(8), format: .qcow2)
   static let seed = VolumeDefinition(name: "seed.iso", capacity: .mebibytes(1), format: .raw)
 
-  // MARK: short cuts
+  // MARK: helpers
 
-  /// Makes network, pool and volumes: what a domain needs.
+  /// Creates the network, the pool and the volumes that a domain needs.
   func makeGround() async throws {
     try await hypervisor.ensureNetwork(network())
     try await hypervisor.ensurePool(pool())
@@ -102,19 +103,21 @@ struct HypervisorWorld: Sendable {
     try await hypervisor.domains().first { $0.uuid == uuid }
   }
 
-  /// What the world shows of the foreign objects, and that they carry no mark.
+  /// Describes the unmanaged `TAG-foreign` objects, so that a test can detect changes to them.
+  ///
+  /// The domain is listed only if it has no dcosforge metadata.
   func foreign() async throws -> [String] {
     let name = "\(tag)-foreign"
     let domains = try await hypervisor.domains().filter { $0.name == name && $0.metadata == nil }
     var networks = try await hypervisor.networks().filter { $0.name == name }
-    // The host's routes change with the networks of other tests.
+    // `localBridge` is ignored because the host's routes change with the networks of other tests.
     for index in networks.indices { networks[index].localBridge = nil }
     let pools = try await hypervisor.pools().filter { $0.name == name }
     return domains.map { "\($0)" } + networks.map { "\($0)" }
       + pools.map { "\($0.name) \($0.uuid) \($0.isActive)" }
   }
 
-  /// Removes everything of the world's tag.
+  /// Removes the lease and every domain, pool and network whose name starts with the tag.
   func removeAll() async throws {
     if let lease = try await hypervisor.lease(of: tag) {
       try await hypervisor.removeLease(uuid: lease.uuid)
@@ -132,7 +135,7 @@ struct HypervisorWorld: Sendable {
   }
 }
 
-/// Expects a fault of the hypervisor that trying again will not reimage.
+/// Expects `body` to throw a hypervisor error that is not marked as retryable.
 func expectRefusal(
   _ disposition: ForgeError.Disposition? = nil,
   sourceLocation: SourceLocation = #_sourceLocation,

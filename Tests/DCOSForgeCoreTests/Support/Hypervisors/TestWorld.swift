@@ -2,12 +2,12 @@ import Foundation
 
 @testable import ForgeLibvirt
 
-/// A world of libvirt's test driver that nobody else sees.
+/// This helper creates private instances of libvirt's test driver.
 enum TestWorld {
-  /// A hypervisor over a fresh, empty world.
+  /// Returns a hypervisor that is connected to a new, empty instance of the test driver.
   static func hypervisor() throws -> LibvirtHypervisor {
     _ = types
-    // Each connection reads the file into a world of its own.
+    // Each connection reads this file into its own instance of the test driver.
     let path = FileManager.default.temporaryDirectory.path + "/dcosforge-node-\(getuid()).xml"
     let node = """
       <node><cpu><nodes>1</nodes><sockets>1</sockets><cores>4</cores><threads>1</threads></cpu>
@@ -17,7 +17,9 @@ enum TestWorld {
     return LibvirtHypervisor(uri: "test://\(path)", connections: 1)
   }
 
-  /// libxml2 2.9 makes the types of schemas at their first use, and two threads at once miss some.
+  /// This initializes libxml2's schema types once, before any test needs them.
+  ///
+  /// libxml2 2.9 creates them on first use, and loses some if two threads do so at once.
   private static let types: Void = {
     let library = unsafe dlopen("libxml2.so.2", RTLD_NOW)
     for name in ["xmlRelaxNGInitTypes", "xmlSchemaInitTypes"] {

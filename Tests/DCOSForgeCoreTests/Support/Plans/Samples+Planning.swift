@@ -4,7 +4,7 @@
 @testable import ForgeTestSamples
 
 extension Samples {
-  /// Disk, seed image and console log of a node's first machine in ``spec``.
+  /// Returns the names of the system disk, seed image and console log of a node at generation 1.
   static func volumes(_ node: String) -> [String] {
     ClusterIdentity(spec).volumes(of: name(node), generation: 1).all
   }
@@ -29,18 +29,20 @@ extension Samples {
         ipDetect: "#!/bin/sh\n"))
   }
 
-  /// So many hypervisors without anything.
+  /// Returns the observed state of `count` empty hypervisors.
   static func empty(on count: Int) -> ObservedCluster {
     let pairs = spec(on: count).hypervisors.map { ($0.name, empty.only) }
     return ObservedCluster(hypervisors: Dictionary(uniqueKeysWithValues: pairs))
   }
 
-  /// A hypervisor without anything.
+  /// This is the observed state of a single empty hypervisor.
   static let empty = ObservedCluster(hypervisors: [
     "": ObservedHypervisor(host: host, networks: [], pools: [], poolContents: nil, domains: [])
   ])
 
-  /// A hypervisor on which everything runs as wanted, and nodes with these facts.
+  /// Returns the observed state of a fully installed, running cluster on one hypervisor.
+  ///
+  /// A node for which `facts` returns nil reports that it is up to date.
   static func complete(
     _ wanted: WantedCluster = wanted(), facts: (NodeSpec) -> ObservedCluster.Node? = { _ in nil }
   ) -> ObservedCluster {
@@ -81,7 +83,7 @@ extension Samples {
 }
 
 extension Plan {
-  /// The DC/OS versions that it upgrades from.
+  /// These are the DC/OS versions from which the plan upgrades.
   var releases: [DCOSVersion] {
     for case .generate(_, let versions)? in steps.map(\.arguments) { return versions }
     return []
@@ -94,7 +96,7 @@ extension Plan {
 }
 
 extension WantedCluster {
-  /// With one more line in DC/OS's configuration.
+  /// Returns a copy with `line` appended to DC/OS's `config.yaml`.
   func adding(_ line: String) -> WantedCluster {
     var changed = self
     changed.genconf = genconf.with(config: genconf.config + Array("\(line)\n".utf8))
@@ -103,20 +105,20 @@ extension WantedCluster {
 }
 
 extension ClusterIdentity {
-  /// The UUID of a node's first domain.
+  /// Returns the UUID of the node's domain at generation 1.
   func domainUUID(_ node: NodeName) -> String { domainUUID(node, generation: 1) }
-  /// The UUID of a node's first domain.
+  /// Returns the UUID of the node's domain at generation 1.
   func domainUUID(_ node: NodeSpec) -> String { domainUUID(node.name) }
 }
 
 extension ObservedCluster {
-  /// The hypervisor of a cluster that has one.
+  /// This property accesses the hypervisor of a single-hypervisor cluster.
   var only: ObservedHypervisor {
     get { Samples.must(hypervisors[""]) }
     set { hypervisors[""] = newValue }
   }
 
-  /// With a wipe recorded on the VMs of these nodes.
+  /// Returns a copy in which the VM metadata of the given nodes records an unfinished wipe.
   func recordingWipe(of nodes: [NodeName]) -> ObservedCluster {
     var observed = self
     for (index, record) in only.domains.enumerated()
@@ -128,7 +130,7 @@ extension ObservedCluster {
 }
 
 extension Request {
-  /// Past the commit point at which these nodes get new VMs.
+  /// Creates the request of a wipe that has passed its commit point, so the nodes must get new VMs.
   init(wiped nodes: [NodeName], rejoins: Bool = true, force: Bool = false) {
     self.init(rejoins ? .up() : .up(.machines(of: nodes)), force: force)
     wiping = Set(nodes)

@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeSupport
 
-/// Reads a cluster file in /base with an environment.
+/// Parses `text` as if it were the cluster file `/base/dcosforge.yaml`.
 func readClusterFile(_ text: String, environment: [String: String] = [:])
   -> ClusterFileReader.Reading
 {

@@ -1,9 +1,9 @@
 @testable import ForgeGenconf
 @testable import ForgeModel
 
-/// Files for tests of the evaluation.
+/// These helpers build and validate sample `genconf/config.yaml` files.
 enum Genconf {
-  /// The seed's cluster, without findings in any release.
+  /// These parameters describe the sample cluster and produce no findings in any DC/OS version.
   static let good: [(name: String, value: String)] = [
     ("bootstrap_url", "http://10.1.1.8:8080"), ("cluster_name", "dcos_gsi"),
     ("exhibitor_storage_backend", "static"), ("master_discovery", "static"),
@@ -11,7 +11,9 @@ enum Genconf {
     ("oauth_enabled", "'false'"), ("telemetry_enabled", "'false'"),
   ]
 
-  /// The good file with some values changed; nil takes a key out.
+  /// Returns a valid `config.yaml` with the given values changed.
+  ///
+  /// A nil value removes the key.
   static func file(_ changes: [(String, String?)]) -> String {
     var lines = good.filter { pair in !changes.contains { $0.0 == pair.name } }
     lines += changes.compactMap { name, value in value.map { (name, $0) } }
@@ -38,6 +40,6 @@ enum Genconf {
 }
 
 extension GenconfEvaluation {
-  /// Whether the values pass and DC/OS then fails to write its files.
+  /// This is true if the values pass validation but DC/OS would then fail to generate its files.
   var failsInGeneration: Bool { findings.contains { $0.id == "generation-fails" } }
 }

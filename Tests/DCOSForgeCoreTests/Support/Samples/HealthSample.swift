@@ -5,7 +5,8 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// A cluster's health as its nodes would report it, for tests to spoil.
+/// This fixture starts as the health reports of a healthy cluster, and tests modify it to introduce
+/// failures.
 struct HealthSample {
   var nodes = Samples.spec.nodes
   var version: DCOSVersion
@@ -30,7 +31,7 @@ struct HealthSample {
       .mapError { $0 as? ForgeError ?? ForgeError(.internalFault, "\($0)") }
   }
 
-  /// What a well node prints.
+  /// Returns the output of the health script on a healthy node.
   static func output(
     _ node: NodeSpec, _ version: DCOSVersion, leads: Bool, alone: Bool = false
   ) -> CommandResult {
@@ -59,7 +60,8 @@ struct HealthSample {
     add("filter", "-P INPUT ACCEPT\n-P FORWARD DROP\n-N DOCKER\n-A FORWARD -j DOCKER-USER\n")
     add("detect", "\(node.address)\n")
     if node.role == .master {
-      let mode = alone ? "standalone" : leads ? "leader" : "follower"
+      let modeInEnsemble = leads ? "leader" : "follower"
+      let mode = alone ? "standalone" : modeInEnsemble
       lines += NodeReport.line(
         "zookeeper", ZooKeeperAnswer.Record(server: "\(node.address)", text: "Mode: \(mode)\n"))
     }
@@ -108,7 +110,9 @@ struct HealthSample {
       """
   }
 
-  /// Makes the probes of these ports fail; they time out without an `error`.
+  /// Makes the port probes from `source` to `targets` fail.
+  ///
+  /// If `error` is empty, the probes time out.
   mutating func block(_ source: String, _ targets: [String], _ ports: [Int], error: String = "") {
     for target in nodes where targets.contains("\(target.name)") && source != "\(target.name)" {
       change(source) { report in
@@ -127,7 +131,10 @@ struct HealthSample {
     }
   }
 
-  /// Sets all clocks back; once chronyd has noticed, the kernel no longer counts as synchronized.
+  /// Sets every node's clock back by `seconds`, as if the VMs had been suspended.
+  ///
+  /// With `isNoticed`, chronyd has detected the offset, and the kernel reports the clock as
+  /// unsynchronized.
   mutating func sleep(seconds: Int64, isNoticed: Bool) {
     for node in nodes {
       let shift = seconds * 1000
@@ -140,7 +147,9 @@ struct HealthSample {
     }
   }
 
-  /// Lets the leader list tasks on lxb001, oldest first, each as its app and its states.
+  /// Sets the tasks that the leading Mesos master reports for lxb001, oldest first.
+  ///
+  /// Each history is an app name followed by the task's states, separated by spaces.
   mutating func tasks(_ histories: [String], secondsAgo: Int = 0) {
     let tasks = histories.enumerated().map { index, history -> String in
       let words = history.split(separator: " ")
@@ -155,7 +164,7 @@ struct HealthSample {
     answer("lxzk01", .mesosTasks) { $0.text = #"{"tasks":[\#(tasks.joined(separator: ","))]}"# }
   }
 
-  /// Sets what a master's Exhibitor says of itself.
+  /// Sets the status code that a master's Exhibitor reports for its own instance.
   mutating func exhibitor(_ name: String, code: Int) {
     let word = ["latent", "down", "not serving", "serving"][code]
     answer(name, .exhibitor) {

@@ -1,16 +1,19 @@
 import Foundation
 
-/// What a node with the right host key may answer to whatever it is asked.
+/// Each case is a malformed or excessive response that an authenticated node could send to any
+/// command.
 enum HostileAnswer: String, CaseIterable, Sendable {
   case endless, oneLine, manyLines, manyRecords, errorFlood
   case noEnd, nothing, oddBytes, deepJSON, giantNumbers, silence, oddStatus
 
-  /// Whether it goes beyond every limit.
+  /// This is true if the response exceeds every size limit.
   var isFlood: Bool {
     [.endless, .oneLine, .manyLines, .manyRecords, .errorFlood].contains(self)
   }
 
-  /// Prints it, in POSIX `sh`; `mark STATUS` ends the frame that the client awaits.
+  /// This POSIX `sh` script prints the response.
+  ///
+  /// In it, `mark STATUS` prints the end marker that the SSH client waits for.
   var script: String {
     switch self {
     case .endless: "yes 0123456789abcdef"
@@ -30,7 +33,9 @@ enum HostileAnswer: String, CaseIterable, Sendable {
     }
   }
 
-  /// What of it reaches a reader at most, made of what a well node prints.
+  /// Returns the bytes of this response that could reach a parser.
+  ///
+  /// `sample` is the output of a healthy node, and floods are truncated to `limit` bytes.
   func output(like sample: String, limit: Int) -> (output: [UInt8], errors: [UInt8]) {
     let text = Array(sample.utf8)
     switch self {
@@ -56,7 +61,9 @@ enum HostileAnswer: String, CaseIterable, Sendable {
     Array(String(repeating: text, count: limit / text.utf8.count).utf8)
   }
 
-  /// The text with every number that is a value replaced, four at most: they make it long.
+  /// Replaces the first four numeric JSON values in `text` with `other`.
+  ///
+  /// Replacing more would make the text too long.
   private static func replacing(_ text: [UInt8], by other: [UInt8]) -> [UInt8] {
     var changed: [UInt8] = []
     var index = 0

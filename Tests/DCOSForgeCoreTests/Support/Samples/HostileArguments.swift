@@ -1,4 +1,4 @@
-/// Arguments that break careless quoting.
+/// These arguments expose mistakes in shell quoting.
 enum HostileArguments {
   static let all: [String] = [
     "", " ", "plain", "two words", "'", "''", "it's", #"a"b"#, #"\"#, #"\\'"#, "$HOME", "$(id)",

@@ -1,4 +1,6 @@
-/// Texts by name, made of a beginning, and a part that is repeated.
+/// These are worst-case inputs for secret redaction.
+///
+/// Each input consists of `head` followed by many repetitions of `part`.
 enum RedactionShapes {
   static let all: [(name: String, head: String, part: String)] = [
     ("a word of letters", "pass ", "a"),

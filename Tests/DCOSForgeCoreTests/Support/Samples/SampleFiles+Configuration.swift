@@ -1,6 +1,5 @@
-/// Cluster files and configurations of DC/OS.
 extension SampleFiles {
-  /// A cluster file that sets the keys of every section.
+  /// This cluster file sets keys in every section.
   static let fullCluster = """
     version: 1
     cluster: my_own-1
@@ -37,7 +36,11 @@ extension SampleFiles {
       - {names: "a,p[1-2]x", role: public_agent, address: 192.168.8.254}
     """
 
-  /// Files, as JSON so that every validator reads them, and whether one key alone is at fault.
+  /// These cluster files test the JSON Schema, and `isGood` says whether the schema must accept the
+  /// file.
+  ///
+  /// They are written as JSON so that every validator can read them. In a bad file, only one key is
+  /// wrong.
   static let schemaCases: [(text: String, isGood: Bool)] = [
     (#"{"version": 1}"#, true), (#"{}"#, false), (#"{"version": "1"}"#, false),
     (#"{"version": "${env:V:-1}"}"#, true), (#"{"version": 1, "x": 1}"#, false),
@@ -61,7 +64,7 @@ extension SampleFiles {
     (#"{"version": 1, "nodes": [{"names": "b", "role": "bootstrap"}]}"#, false),
   ]
 
-  /// A cluster file whose hypervisor does not exist.
+  /// This cluster file names a hypervisor that does not exist.
   static let unreachableCluster = """
     version: 1
     cluster: north
@@ -71,7 +74,8 @@ extension SampleFiles {
 
     """
 
-  /// The part of `config.yaml` that does not follow from the cluster file.
+  /// This `config.yaml` contains only the parameters that dcosforge cannot derive from the cluster
+  /// file.
   static let shortConfig =
     "resolvers: [10.1.1.1]\noauth_enabled: 'false'\ntelemetry_enabled: 'false'\n"
 }

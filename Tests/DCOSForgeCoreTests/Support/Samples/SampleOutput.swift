@@ -1,6 +1,6 @@
-/// What programs on a node print.
+/// These samples imitate the output of programs on a node.
 enum SampleOutput {
-  /// The answer of a Mesos master to `/master/slaves`.
+  /// A Mesos master returns this response for `/master/slaves`.
   static let slaves =
     #"{"slaves":[{"id":"d2-S0","hostname":"10.1.1.13","port":5051,"pid":"slave(1)@10.1.1.13:5051","#
     + #""active":true,"attributes":{},"#
@@ -8,13 +8,13 @@ enum SampleOutput {
     + #"{"id":"d2-S1","hostname":"10.1.1.14","active":false,"resources":{"cpus":1.0,"mem":1.0}},"#
     + #"{"id":"d2-S2","hostname":"10.1.1.15","active":true,"resources":{"cpus":0.0,"mem":0.0}}]}"#
 
-  /// An entry as `journalctl -o json` prints it.
+  /// Returns a journal entry in the format of `journalctl -o json`.
   static func entry(_ time: Int, _ message: String, more: String = "") -> String {
     "{\"__CURSOR\":\"c\(time)\",\"__REALTIME_TIMESTAMP\":\"\(time)\",\"MESSAGE\":\(message),"
       + "\"_SYSTEMD_UNIT\":\"dcos-exhibitor.service\"\(more)}\n"
   }
 
-  /// What a bare node with all prerequisites prints on 1.11.2.
+  /// The preflight checks of DC/OS 1.11.2 print this on a new node that meets all prerequisites.
   static let preflight = """
     Running preflight checks
     Checking if DC/OS is already installed: PASS (Not installed)

@@ -4,9 +4,10 @@ import FoundationEssentials
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// The seed's cluster and worlds around it, for tests.
+/// These fixtures describe a seven-node sample cluster and variations of it.
 enum Samples {
-  /// A value that the test itself wrote; without it there is no test.
+  /// Unwraps a value that was built from a literal in a test, and traps if the literal is
+  /// malformed.
   static func must<Value>(_ value: Value?) -> Value {
     guard let value else { preconditionFailure("a sample is malformed") }
     return value
@@ -40,7 +41,7 @@ enum Samples {
       nodes: nodes)
   }()
 
-  /// A cluster of `boot`, `m1`, `a1`, `p1` and so on.
+  /// Returns a cluster whose nodes are named `boot`, `m1`, `a1`, `p1` and so on.
   static func cluster(masters: Int, agents: Int, publicAgents: Int) -> ClusterSpec {
     var nodes = [NodeSpec(name: name("boot"), role: .bootstrap, address: address("10.1.1.8"))]
     for (role, letter, first, count) in [
@@ -57,7 +58,9 @@ enum Samples {
     return spec
   }
 
-  /// A cluster of so many nodes: a bootstrap node, masters and agents.
+  /// Returns a cluster of `count` nodes, of which one is the bootstrap node.
+  ///
+  /// There are three masters, or five from 50 nodes up, and the remaining nodes are agents.
   static func cluster(of count: Int) -> ClusterSpec {
     var spec = spec
     let masters = count < 50 ? 3 : 5
@@ -70,7 +73,7 @@ enum Samples {
     return spec
   }
 
-  /// The line of a public key whose 32 bytes are all the same.
+  /// Returns an OpenSSH public key line for an Ed25519 key whose 32 bytes all equal `byte`.
   static func publicLine(_ byte: Int) -> String {
     let blob =
       Array("\0\0\0\u{0B}ssh-ed25519\0\0\0 ".utf8)
@@ -78,7 +81,7 @@ enum Samples {
     return "ssh-ed25519 \(Data(blob).base64EncodedString()) sample"
   }
 
-  /// The seed's cluster on so many hypervisors, `hv1` and so on, on one bridge.
+  /// Returns the sample cluster spread over `count` hypervisors.
   static func spec(on count: Int) -> ClusterSpec {
     var spec = spec
     spec.spread(over: count)
@@ -101,7 +104,9 @@ enum Samples {
 }
 
 extension ClusterSpec {
-  /// Gives the cluster so many hypervisors.
+  /// Replaces the hypervisors with `hv1`, `hv2` and so on, which share one bridged network.
+  ///
+  /// Nothing changes if `count` is 1.
   mutating func spread(over count: Int) {
     guard count > 1 else { return }
     hypervisors = (1...count).map { number in
@@ -116,10 +121,10 @@ extension ClusterSpec {
 }
 
 extension Samples {
-  /// What `init` writes without options.
+  /// `dcosforge init` writes this cluster file when it is given no options.
   static let starter = must(try? Starter()).text
 
-  /// Whether this is what a plain `init` writes, with whatever ID.
+  /// Returns true if `text` is the default cluster file of `init`, ignoring the cluster's ID.
   static func isStarter(_ text: String?) -> Bool {
     guard let id = text?.firstMatch(of: /\nid: (\S+)/)?.1 else { return false }
     var starter = must(try? Starter())
@@ -127,7 +132,7 @@ extension Samples {
     return text == starter.text
   }
 
-  /// A script of the operator on the first master.
+  /// Returns a user-supplied script that runs on the first master after DC/OS is installed.
   static func script(_ content: String, of spec: ClusterSpec = spec, certificates: String = "")
     -> OperatorScript
   {

@@ -1,6 +1,6 @@
 @testable import ForgeNodeProtocol
 
-/// Responses in the shape of Marathon 1.9 and Metronome 0.6; not recordings.
+/// These hand-written responses follow the formats of Marathon 1.9 and Metronome 0.6.
 enum WorkloadSamples {
   static let apps = #"""
     {"apps":[

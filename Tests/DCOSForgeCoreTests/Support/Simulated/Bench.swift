@@ -10,8 +10,9 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// The keys of a cluster as the state folder keeps them: a wipe counts a node's generation up for
-/// good.
+/// This class keeps a cluster's SSH keys in memory, in place of the state directory.
+///
+/// As in the real directory, the generation that a wipe increments persists between runs.
 final class KeyRing: Sendable {
   private let keys: Locked<ClusterKeys>
   private let earlier = Locked<[NodeName: [ClusterKeys.Host]]>([:])
@@ -48,16 +49,17 @@ final class KeyRing: Sendable {
   }
 }
 
-/// A simulated cluster with what an operator keeps of it between runs.
+/// This fixture combines a simulated cluster with the cluster file, inputs and keys that a
+/// workstation keeps between runs.
 struct Bench {
   let cluster: SimulatedCluster
   let ring: KeyRing
   var spec: ClusterSpec
   var usesLayer = true
   var image: SHA256Sum?
-  /// In bytes.
+  /// The size is in bytes.
   var installerSize: Int64?
-  /// A further line of DC/OS's configuration.
+  /// This line is appended to DC/OS's `config.yaml`.
   var parameter: String?
   var siteFiles: [String: String] = [:]
   var missing: [InputFile: MissingFile] = [:]
@@ -68,7 +70,7 @@ struct Bench {
     ring = KeyRing(Samples.wanted(spec).keys)
   }
 
-  /// The same cluster, seen by an operator whose keys are those of the beginning.
+  /// Wraps an existing simulated cluster, with the initial keys that precede any wipe.
   init(_ cluster: SimulatedCluster, spec: ClusterSpec) {
     self.cluster = cluster
     self.spec = spec
@@ -86,7 +88,7 @@ struct Bench {
     return wanted
   }
 
-  /// The volumes of all pools, sorted.
+  /// The list contains the volume names of all pools, sorted.
   var volumes: [String] { cluster.state.pools.values.flatMap { $0.volumes.keys }.sorted() }
 
   @discardableResult
@@ -97,7 +99,9 @@ struct Bench {
     ).report
   }
 
-  /// What `up`, or another request, would do.
+  /// Returns the plan for the request without running it.
+  ///
+  /// The default request is `up`.
   func plan(_ request: Request = Request()) throws -> Plan {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in
@@ -105,7 +109,9 @@ struct Bench {
     }.value
   }
 
-  /// Previews and runs a wipe as the command does.
+  /// Plans and runs a wipe as `dcosforge wipe` does.
+  ///
+  /// An empty `names` selects all nodes.
   func wipe(
     _ names: [String], rejoins: Bool = false, force: Bool = false, killAtChanges: Int? = nil
   ) throws -> RunReport {
@@ -122,7 +128,7 @@ struct Bench {
     }.value
   }
 
-  /// `wipe --undo --yes`.
+  /// Runs the equivalent of `dcosforge wipe --undo --yes`.
   @discardableResult
   func undoWipe(_ names: [String], killAtChanges: Int? = nil) throws -> RunReport {
     let wanted = wanted
@@ -135,7 +141,7 @@ struct Bench {
     }.value
   }
 
-  /// `stop`, `start` or `restart` of these nodes, or of all.
+  /// Runs `stop`, `start` or `restart` on the named nodes, or on all nodes if `names` is empty.
   @discardableResult
   func power(
     _ action: PowerAction, _ names: [String] = [], drain: Bool = false, force: Bool = false,
@@ -152,12 +158,14 @@ struct Bench {
     }.value
   }
 
-  /// Afterwards, a failed check no longer passes for a service that is starting.
+  /// Advances the clock until health checks stop reporting a failed service as still starting.
   func outwaitStartup() throws {
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
   }
 
-  /// The objects of a verb of the hypervisor so far, without the cluster's name.
+  /// Returns the objects on which the hypervisor has performed the operation `verb` so far.
+  ///
+  /// The cluster's name is removed from the start of each object's name.
   func objects(of verb: String) -> [String] {
     cluster.state.trace.compactMap {
       guard case .hypervisor(verb, let object) = $0.kind else { return nil }
@@ -165,7 +173,7 @@ struct Bench {
     }
   }
 
-  /// What a wipe that was killed right after its commit point leaves.
+  /// Creates the state that a wipe leaves if it is killed right after its commit point.
   func commitWipe(_ name: NodeName) {
     cluster.recordWipe(of: [name])
     _ = ring.renew([name: 1])
@@ -205,7 +213,7 @@ struct Bench {
 }
 
 extension WantedCluster {
-  /// `size` is in bytes.
+  /// Returns a copy whose installer is a file of `size` bytes.
   func withInstaller(size: Int64) -> WantedCluster {
     var wanted = self
     let content = ByteSource.file(path: "/dcos_generate_config.sh", size: size)

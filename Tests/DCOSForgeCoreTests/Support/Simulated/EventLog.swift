@@ -6,7 +6,6 @@
 @testable import ForgeSupport
 @testable import ForgeTestSamples
 
-/// Collects the events of a run.
 final class EventLog: Sendable {
   private let events = Locked<[Event]>([])
   private let onEvent: @Sendable (Event) -> Void
@@ -22,7 +21,9 @@ final class EventLog: Sendable {
 }
 
 extension SimulatedCluster {
-  /// The context of a run on the cluster; its events go to the log.
+  /// Returns the context for a run on this simulated cluster.
+  ///
+  /// The run's events are appended to `events`.
   func context(
     _ events: EventLog = EventLog(), of spec: ClusterSpec = Samples.spec
   ) -> ForgeContext {

@@ -6,9 +6,12 @@
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// The worlds that `up` leaves, each installed once, because installing costs more than most tests.
+/// This cache installs each simulated cluster only once, because installing takes longer than most
+/// tests.
 enum InstalledWorlds {
-  /// What exists before the first `up`; the name tells the worlds of one cluster file apart.
+  /// A setup modifies the simulation before the first `up`.
+  ///
+  /// Its name is part of the cache key, so different setups need different names.
   struct Setup: Sendable {
     let name: String
     let apply: @Sendable (SimulatedCluster) -> Void
@@ -20,7 +23,7 @@ enum InstalledWorlds {
     let setup: String?
   }
 
-  /// Each world has its own lock, so that a test waits only for the world that it needs.
+  /// Each cache entry has its own lock, so that a test waits only for the cluster that it needs.
   private static let worlds = Locked<[Key: Locked<SimulatedWorld?>]>([:])
 
   static func world(
@@ -45,9 +48,10 @@ enum InstalledWorlds {
 }
 
 extension SimulatedCluster {
-  /// A copy of the cluster as `up --until` leaves it, with an empty trace and no calls counted.
+  /// Returns a copy of the cluster in the state that `up --until` leaves, with an empty trace and
+  /// call counters at zero.
   ///
-  /// The seed determines everything that happens afterwards.
+  /// The seed determines everything that happens afterward.
   static func installed(
     _ spec: ClusterSpec = Samples.spec, until stage: Stage = .health, seed: UInt64 = 1,
     after setup: InstalledWorlds.Setup? = nil
@@ -58,7 +62,7 @@ extension SimulatedCluster {
 }
 
 extension Bench {
-  /// A bench on a copy of the cluster as `up --until` leaves it.
+  /// Returns a fixture with its own copy of the cluster in the state that `up --until` leaves.
   static func installed(
     _ spec: ClusterSpec = Samples.spec, until stage: Stage = .health, seed: UInt64 = 1,
     after setup: InstalledWorlds.Setup? = nil

@@ -9,15 +9,20 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// The work to measure: a plan and its text, on an empty host or on one where everything runs.
+/// Returns a closure for benchmarks that plans and renders `up` for `count` nodes.
 ///
-/// The closure returns the number of steps.
+/// With `isThere`, the cluster is already running; otherwise the hypervisors are empty. The closure
+/// returns the number of steps.
 func planningWork(_ count: Int, isThere: Bool, on hosts: Int) -> () -> Int {
   var spec = Samples.cluster(of: count)
   spec.spread(over: hosts)
   let wanted = Samples.wanted(spec)
-  let observed =
-    isThere ? Samples.complete(wanted) : hosts == 1 ? Samples.empty : Samples.empty(on: hosts)
+  let observed: ObservedCluster
+  if isThere {
+    observed = Samples.complete(wanted)
+  } else {
+    observed = hosts == 1 ? Samples.empty : Samples.empty(on: hosts)
+  }
   return {
     let plan = Planner(wanted, observed: observed).plan()
     #expect(!PlanText(wanted.spec, plan).lines.isEmpty)

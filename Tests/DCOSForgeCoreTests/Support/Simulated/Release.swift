@@ -9,22 +9,27 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestBasics
 
-/// A released commit, with what was recorded of it under `Released/Recorded/`.
+/// A release is a published commit of dcosforge whose state and output are recorded under
+/// `Released/Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
   static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516"]
     .map(Release.init)
-  /// Those with data disks, `backup` and `import`.
+  /// These releases support data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
-  /// Those whose backups have the overlay network's log.
+  /// The backups of these releases include the overlay network's log.
   static let withOverlayLog = Array(all.dropFirst(5))
-  /// The first with `import`; the lab's scenario `previous-release` covers the newest.
+  /// The list contains only the first release that has `import`, because the lab scenario
+  /// `previous-release` covers the newest.
   static let importing = [all[2]]
 
-  /// Every fact of every release's interface, one to a line; the file only grows.
+  /// This file lists every element of every release's public interface, one per line.
+  ///
+  /// Lines are never removed.
   static let interfaceFile = recorded.appending(path: "interface.txt")
   private static let recorded = URL(filePath: ProjectTree.tests + "/Released/Recorded")
 
-  /// `stored.json`: what `up` left in the state directory, on the hypervisor and on a node.
+  /// This is the format of `stored.json`, which records the state that a release's `up` left in the
+  /// state directory, on the hypervisor and on a node.
   struct Stored: Codable, Sendable {
     struct Pool: Codable { var name, uuid, path: String }
     struct DataVolume: Codable, Equatable { var name, pool, serial: String }
@@ -35,15 +40,17 @@ struct Release: CustomStringConvertible, Sendable {
     }
     var keys: [String: [String]]
     var pool: Pool
-    /// Somebody else's pools that hold data disks.
+    /// These pools contain data disks but are not managed by dcosforge.
     var dataPools: [Pool]?
     var network: String
     var base: String
-    /// The agent comes first.
+    /// The agent's domain comes first.
     var domains: [Domain]
-    /// The lines of the metadata copies and pool records, by volume name; absent up to 0.1.0.
+    /// This maps the name of each metadata copy or pool record volume to its lines.
+    ///
+    /// It is nil for releases up to 0.1.0.
     var metadata: [String: [String]]?
-    /// `/var/lib/dcosforge/installed` of a node.
+    /// These are the lines of `/var/lib/dcosforge/installed` on a node.
     var installed: [String]
   }
 
@@ -58,7 +65,7 @@ struct Release: CustomStringConvertible, Sendable {
 
   func bytes(_ name: String) throws -> [UInt8] { Array(try Data(contentsOf: url(name))) }
 
-  /// What the stored cluster was made from.
+  /// Returns the cluster file and genconf files from which the recorded cluster was created.
   func inputs() throws -> (ClusterSpec, GenconfFiles) {
     let reading = ClusterFileReader(environment: [:])
       .read(try bytes("dcosforge.yaml"), file: "", baseDirectory: "/")
@@ -69,7 +76,7 @@ struct Release: CustomStringConvertible, Sendable {
     )
   }
 
-  /// The cluster of the file that the release's `import` wrote.
+  /// Parses the cluster file that this release's `import` wrote.
   func importedSpec() throws -> ClusterSpec {
     let reading = ClusterFileReader(environment: [:]).read(
       try bytes("imported/dcosforge.yaml"), file: "", baseDirectory: url("imported").path)
@@ -77,9 +84,9 @@ struct Release: CustomStringConvertible, Sendable {
     return try #require(reading.cluster)
   }
 
-  /// Fills a state directory.
+  /// Writes the recorded keys and journal into a state directory.
   ///
-  /// `keys` has the lines between the first and the last of each key file, by its path there.
+  /// `keys` maps each key file's relative path to the lines between its BEGIN and END markers.
   func fill(_ directory: StateDirectory, keys: [String: [String]], journal: String) throws {
     try directory.make()
     for (name, lines) in keys {

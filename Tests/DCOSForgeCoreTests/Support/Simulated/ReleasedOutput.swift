@@ -11,9 +11,10 @@ import Foundation
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// The JSON output that is recorded of a release and compared with today's.
+/// These helpers produce the JSON output that is recorded for each release and compared with the
+/// current output.
 enum ReleasedOutput {
-  /// What `import`, `export` and `backup` print, by command.
+  /// Returns the JSON records that `import`, `export` and `backup` print, keyed by command.
   static func records(_ archive: BackupArchive) throws -> [String: any Encodable] {
     let cluster = SimulatedCluster(seed: 5)
     _ = try Simulated.up(
@@ -32,13 +33,15 @@ enum ReleasedOutput {
     ]
   }
 
-  /// The paths of the fields in a JSON value, with the values of those named `id`.
+  /// Returns the path of every field in a JSON value.
+  ///
+  /// For a field named `id`, the result also includes the value.
   static func fields(of json: Any, _ path: String = "") -> Set<String> {
     if let items = json as? [Any] { return Set(items.flatMap { fields(of: $0, path + "[]") }) }
     let members = json as? [String: Any] ?? [:]
     return Set(
       members.flatMap { name, value -> [String] in
-        // In the schema only the keys of the cluster file count.
+        // In the JSON Schema, only the keys of the cluster file are compared.
         let isKeyword = path.hasPrefix(".properties") && !path.hasSuffix(".properties")
         if isKeyword, ["anyOf", "default", "description"].contains(name) { return [] }
         let id = name == "id" ? (value as? String).map { ["\(path).id=\($0)"] } ?? [] : []

@@ -18,14 +18,15 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Operations on a simulated cluster that tests of several modules need.
+/// These helpers run common operations on a simulated cluster.
 enum Simulated {
   static let rehearsal = Rehearsal(Samples.spec)
 
-  /// What nodes print and what is read of it, shared because most tests see the same lines.
+  /// All tests share this cache of node output and its parsed form, because most tests see the same
+  /// lines.
   static let outputs = OutputCache()
 
-  /// How many seeds a test over seeds tries, and how many kill points one over points.
+  /// Tests that iterate over random seeds or kill points try this many of them.
   static let seeds = TestSize.seeds(default: 2)
 
   /// Runs `up` without a terminal, and returns its report with all events.

@@ -5,19 +5,22 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 
-/// Installs DC/OS on a ``SmallWorld`` task by task: a bootstrap node, three masters and an agent.
+/// These helpers install DC/OS on a ``SmallWorld`` by running node tasks directly.
+///
+/// The cluster has a bootstrap node, three masters and one agent.
 enum SmallDCOS {
   static let version = DCOSVersion(1, 11, 2)
   static let url = "http://10.1.1.1:8080"
   static let serving = Serving(
     directory: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
     port: 8080)
-  /// The `dcos_install.sh` of what ``bootstrap(_:)`` generates.
+  /// This is the checksum of the `dcos_install.sh` that ``bootstrap(_:)`` generates.
   static let served = SimulatedCluster.installer(of: "f")
   static let installer = ByteSource.bytes(Array("#!/bin/bash".utf8))
 
   static func role(_ number: Int) -> NodeRole {
-    number == 1 ? .bootstrap : number < 5 ? .master : .agent
+    if number == 1 { return .bootstrap }
+    return number < 5 ? .master : .agent
   }
 
   static func run(
@@ -66,7 +69,9 @@ enum SmallDCOS {
     _ = try await run(.serve(serving), 1, cluster)
   }
 
-  /// Installs the masters, and the agent when the ensemble is complete; waits until all is healthy.
+  /// Creates all five VMs, sets up the bootstrap node and installs DC/OS on the given masters.
+  ///
+  /// The agent is not installed.
   static func up(_ cluster: SimulatedCluster, masters: ClosedRange<Int> = 2...4)
     async throws
   {

@@ -6,7 +6,8 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 
-/// A network, a pool, a base image and a few machines, made by the hypervisor's own calls.
+/// These helpers create a network, a pool, a base image and a few VMs by calling the simulated
+/// hypervisor directly.
 enum SmallWorld {
   static let pool = PoolDefinition(
     name: "p", uuid: "00000000-0000-8000-8000-000000000001", path: "/p")
@@ -16,7 +17,7 @@ enum SmallWorld {
     return name
   }
 
-  /// `n1` at 10.1.1.1 and so on.
+  /// Returns the node `nNUMBER`, whose address is `10.1.1.NUMBER`.
   static func node(_ number: Int) -> NodeSpec {
     NodeSpec(
       name: name("n\(number)"), role: .agent,
@@ -31,7 +32,7 @@ enum SmallWorld {
       hosts: nodes.map { .init(name: $0.name, mac: $0.mac, address: $0.address) })
   }
 
-  /// A key that follows from the node's address.
+  /// Returns a host key that is derived from the node's address.
   static func hostKey(_ node: NodeSpec) -> [UInt8] {
     [UInt8](repeating: UInt8(truncatingIfNeeded: node.address.rawValue), count: 32)
   }
@@ -65,7 +66,7 @@ enum SmallWorld {
       consoleVolume: "\(node.name).log")
   }
 
-  /// Network, pool and base image.
+  /// Creates the network, the pool and the base image.
   static func ground(_ cluster: SimulatedCluster, _ nodes: [NodeSpec]) async throws {
     try await cluster.hypervisor.ensureNetwork(try network(nodes))
     try await cluster.hypervisor.ensurePool(pool)
@@ -74,7 +75,7 @@ enum SmallWorld {
       from: .file(path: "/image", size: 2_000_000_000), progress: { _ in })
   }
 
-  /// One machine, started.
+  /// Creates and starts the node's VM.
   static func machine(_ cluster: SimulatedCluster, _ node: NodeSpec) async throws {
     let domain = domain(node)
     try await cluster.hypervisor.createVolume(
@@ -90,7 +91,7 @@ enum SmallWorld {
     try await cluster.hypervisor.startDomain(uuid: domain.uuid)
   }
 
-  /// Connects, again and again until it works or `retry` is not the word.
+  /// Connects to the node, retrying every second for as long as the error is retryable.
   static func connect(
     _ cluster: SimulatedCluster, _ node: NodeSpec
   ) async throws -> any NodeConnection {
@@ -104,7 +105,7 @@ enum SmallWorld {
     }
   }
 
-  /// Brings up `count` machines side by side until cloud-init has finished on each.
+  /// Creates `count` VMs concurrently and waits until cloud-init has finished on each.
   static func up(_ cluster: SimulatedCluster, count: Int) async throws {
     let nodes = (1...count).map(node)
     try await ground(cluster, nodes)
@@ -128,7 +129,6 @@ enum SmallWorld {
 }
 
 extension SimulatedWorld {
-  /// The names of the domains that run now.
   var runningDomains: [String] {
     domains.values.filter { $0.record.state == .running }.map(\.record.name).sorted()
   }

@@ -7,7 +7,9 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeSupport
 
-/// An operator without a terminal, as in a script; keeps the losses that it was shown.
+/// This delegate acts as a user without a terminal, such as a script.
+///
+/// It records the losses that a run shows.
 final class Unattended: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
@@ -15,10 +17,10 @@ final class Unattended: RunDelegate {
   private let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
   private let ring: KeyRing?
 
-  /// - Parameters:
-  ///   - yes: Whether the command has `--yes`.
-  ///   - ring: The keys that a wipe renews; a command that gives no node a new VM needs none.
-  ///   - beforeRun: What happens to the cluster between the confirmed plan and its first step.
+  /// Creates a delegate that acts as if `--yes` were given when `yes` is true.
+  ///
+  /// `ring` contains the keys that a wipe renews, and is needed only if a node gets a new VM.
+  /// `beforeRun` is called after the plan is confirmed and before its first step.
   convenience init(
     yes: Bool = true, ring: KeyRing? = nil,
     beforeRun: @escaping @Sendable () async throws -> Void = {}
@@ -50,7 +52,8 @@ final class Unattended: RunDelegate {
 
   func confirm(_ plan: Plan) throws(ForgeError) -> Bool {
     guard canConfirm else {
-      // A test that expects a guard's refusal must not pass on this one.
+      // Recording an issue keeps a test that expects a safety refusal from passing on this
+      // unrelated refusal.
       Issue.record("the plan needs --yes")
       throw ForgeError(.refused, "not confirmed, nothing was changed")
     }
@@ -100,7 +103,7 @@ extension Snapshots {
 }
 
 extension Invariants {
-  /// For a test that stops a VM, or erases its disk, by itself.
+  /// Permits powering off the VM and erasing its disks, for a test that does so outside of a run.
   func agreeToLose(_ vm: DomainRecord, of spec: ClusterSpec) {
     guard let metadata = vm.metadata else { return }
     let disks = ClusterIdentity(spec).disks(of: (vm, metadata))
