@@ -4,10 +4,11 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The only way to a call that takes something away: it is refused unless the plan declares it.
+/// Guards every destructive call, and refuses the call unless the plan declares the loss that it
+/// causes.
 ///
-/// Exempt are seeds, logs, images and unsealed layers, which can be made again, and VMs that have
-/// never completed their first boot.
+/// Seed images, logs, base images and unsealed layers are exempt, because they can be created
+/// again. So are VMs that have never completed their first boot.
 package final class LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
@@ -16,9 +17,8 @@ package final class LossGate: Sendable {
   let context: ForgeContext
   let usage: UsageCache
   let probe: PoolProbe
-  /// The names of the disks that the plan erases.
   private let erased: Set<String>
-  /// The persistent volumes that are erased with a node's disks.
+  /// Each entry lists the persistent volumes that are lost when the node's disks are erased.
   private let contents: [NodeName?: [Loss]]
   private let happened = Locked<Set<Loss.Key>>([])
 
@@ -37,13 +37,15 @@ package final class LossGate: Sendable {
       grouping: losses.filter { $0.isOfDisks && $0.erasedDisk == nil }, by: \.key.node)
   }
 
-  /// The declared losses that have happened.
+  /// Returns the declared losses that have occurred so far in the run.
   package var incurred: [Loss] {
     let happened = happened.withLock(\.self)
     return declared.filter { happened.contains($0.key) }
   }
 
-  /// Runs what causes these losses, if all of them are declared.
+  /// Runs `body`, which causes `losses`, and records those losses as incurred.
+  ///
+  /// Throws without running `body` if the plan does not declare one of the losses.
   package func incur<Value>(
     _ losses: [Loss.Key], _ body: () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
@@ -64,7 +66,7 @@ package final class LossGate: Sendable {
 
   // MARK: VMs
 
-  /// What stopping a VM takes away.
+  /// Returns the losses that stopping the VM would cause.
   private func stopping(_ vm: DomainRecord) -> [Loss.Key] {
     guard vm.state.hasMemory, !vm.isBlank else { return [] }
     return [Loss.Key(.powerOff, .vm, of: vm.metadata?.node)]
@@ -85,7 +87,8 @@ package final class LossGate: Sendable {
   }
 
   package func powerOff(_ vm: DomainRecord) async throws(ForgeError) {
-    // One that was started since it was read is stopped only if the plan allows that.
+    // The VM may have been started since `vm` was read, so a VM that was off is powered off only if
+    // the plan allows that loss.
     let mayStop = vm.isBlank || keys.contains(Loss.Key(.powerOff, .vm, of: vm.metadata?.node))
     guard vm.state != .shutoff || mayStop else { return }
     try await incur(stopping(vm)) { () async throws(ForgeError) in
@@ -93,7 +96,7 @@ package final class LossGate: Sendable {
     }
   }
 
-  /// Undefines a VM that is off; its snapshots go with it.
+  /// Undefines a VM that is off, which also deletes the VM's snapshots.
   package func undefine(_ vm: DomainRecord) async throws(ForgeError) {
     let node = vm.metadata?.node
     let kind: Loss.Kind = keys.contains(Loss.Key(.erase, .vm, of: node)) ? .erase : .detach
@@ -102,7 +105,8 @@ package final class LossGate: Sendable {
       if case .snapshot = key.object { key.node == node } else { false }
     }
     let losses = [removal] + detaching(vm.extraDevices, of: vm) + snapshots
-    try await incur(vm.isBlank && !keys.contains(removal) ? [] : losses) {
+    let isExempt = vm.isBlank && !keys.contains(removal)
+    try await incur(isExempt ? [] : losses) {
       () async throws(ForgeError) in
       try await context.hypervisors.named(vm.hypervisor).undefineDomain(uuid: vm.uuid)
     }
@@ -114,14 +118,18 @@ package final class LossGate: Sendable {
       throw Self.undeclared("erase its system disk", on: vm.metadata?.node)
     }
     let disk = identity.volumes(of: (vm, metadata)).disk
-    // The builder of a layer runs on the layer; a disk of the node's name is not its own.
+    // A VM that builds a prepared layer boots from that layer, so the system disk that has the
+    // node's name does not belong to that VM.
     guard vm.diskName == disk else { return }
     try await delete(VolumeID(disk, in: identity.poolName, on: vm.hypervisor), besides: [vm.uuid])
   }
 
   // MARK: volumes
 
-  /// Deletes a volume of the cluster, unless a domain besides those with these UUIDs uses it.
+  /// Deletes a volume of the cluster.
+  ///
+  /// The deletion of a disk or layer is refused if a domain whose UUID is not in `own` uses the
+  /// volume.
   package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
     if PreparedLayer.owns(volume.name), disks[volume] == nil {
       return try await delete(volume, besides: own)
@@ -146,7 +154,9 @@ package final class LossGate: Sendable {
       volume.name, in: volume.pool)
   }
 
-  /// Deletes the cluster's volumes whose creation was cut short, so that no VM has used them.
+  /// Deletes the cluster's volumes whose creation was interrupted.
+  ///
+  /// No VM can have used such a volume, so this is not a loss.
   package func discardTornVolumes(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     let torn = try await hypervisor.poolContents(uuid: identity.poolUUID)?.torn ?? []
@@ -155,7 +165,9 @@ package final class LossGate: Sendable {
     }
   }
 
-  /// Removes the cluster's pool with what is left in it; a node's disk stops that.
+  /// Removes the cluster's storage pool and the volumes that remain in it.
+  ///
+  /// The pool is not removed while it contains a node's disk.
   package func erasePool(on name: String) async throws(ForgeError) {
     try await context.hypervisors.named(name).removePool(uuid: identity.poolUUID) { [identity] in
       identity.isOursByName($0) && !identity.holdsData($0)
@@ -182,6 +194,7 @@ package final class LossGate: Sendable {
 }
 
 extension DomainRecord {
-  /// Whether it is a VM of ours on which nothing of worth has run.
+  /// This is true for a dcosforge VM that has no data worth keeping, because the VM has never been
+  /// reachable or only builds a prepared layer.
   fileprivate var isBlank: Bool { metadata.map { !$0.hasAnswered || $0.preparesLayer } ?? false }
 }

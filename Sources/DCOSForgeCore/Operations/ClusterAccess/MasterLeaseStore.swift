@@ -3,17 +3,19 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// Keeps the lease of an imported cluster, which has no hypervisor, in a file on each master.
+/// Stores the lease of an imported cluster, which has no hypervisor, in a file on each master.
 ///
-/// It uses the masters that answer when the run begins. So two runs exclude each other if they
-/// reach one master in common, and a master that fails or reboots later costs no run its lease.
+/// The store uses the masters that respond when the run starts. Two runs therefore exclude each
+/// other if they reach at least one master in common, and a run keeps its lease when a master fails
+/// or reboots later.
 package final class MasterLeaseStore: LeaseStore {
   private let cluster: String
   private let connections: NodeConnections
   private let masters: Locked<[NodeSpec]>
   private let hasBegun = Locked(false)
 
-  /// Well below ``ClusterLease/lateLimit``, so that a hung master does not hold up the run.
+  /// This timeout is well below ``ClusterLease/lateLimit``, so that a hung master does not stall
+  /// the run.
   private static let renewalTimeout = Duration.seconds(8)
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
@@ -32,7 +34,8 @@ package final class MasterLeaseStore: LeaseStore {
     return masters.withLock(\.self).lazy.compactMap { answers.leases[$0.name] ?? nil }.first
   }
 
-  /// One master after the other, so that the first one decides between two runs.
+  /// Writes the lease to one master at a time, in address order, so that the first master decides
+  /// which of two competing runs gets the lease.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     for master in masters.withLock(\.self) {
       do throws(ForgeError) {
@@ -51,7 +54,7 @@ package final class MasterLeaseStore: LeaseStore {
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     let answers = await send(.write(lease), timeout: Self.renewalTimeout)
     if answers.leases.isEmpty, let error = answers.error { throw error }
-    // Waiting for a failed master again would make every renewal late.
+    // Masters that failed are dropped, because waiting for them would delay every later renewal.
     masters.withLock { $0.removeAll { answers.leases[$0.name] == nil } }
     return answers.leases.values.allSatisfy { ($0?.uuid ?? lease.uuid) == lease.uuid }
   }
@@ -62,7 +65,10 @@ package final class MasterLeaseStore: LeaseStore {
     if let error = answers.error { throw error }
   }
 
-  /// Returns what each master that answered has afterward, and the error of one that did not.
+  /// Sends the request to all masters in use.
+  ///
+  /// Returns the resulting lease on each master that responded, and the error of the first master
+  /// that failed.
   private func send(
     _ request: LeaseRequest, timeout: Duration
   ) async -> (leases: [NodeName: Lease?], error: ForgeError?) {

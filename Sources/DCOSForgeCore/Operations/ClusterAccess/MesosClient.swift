@@ -2,9 +2,9 @@ package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
 
-/// Queries and operator calls to Mesos and Marathon.
+/// Sends queries and operator API calls to Mesos and Marathon.
 ///
-/// Each request is made by `curl` on the node, over SSH; a master forwards it to the leader.
+/// Each request runs `curl` on a node over SSH. A master forwards the request to the leader.
 package struct MesosClient: Sendable {
   private let masters: [NodeSpec]
   private let connections: NodeConnections
@@ -17,11 +17,12 @@ package struct MesosClient: Sendable {
 
   // MARK: masters
 
-  /// The master to query in the nth round of a poll: each in turn, so that one that is down costs
-  /// one round.
+  /// Returns the master to query in the given round of a poll.
+  ///
+  /// The masters take turns, so a master that is down wastes only one round.
   package func master(inRound round: Int) -> NodeSpec { masters[round % masters.count] }
 
-  /// The agents that the leader lists: all, or one by its id.
+  /// Returns the agents that the Mesos leader lists, or only the agent with the given `id`.
   package func agents(
     via master: NodeSpec, id: String? = nil
   ) async throws(ForgeError) -> AgentsReport {
@@ -31,7 +32,8 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// The full list through the ``AgentListCache``; nil while none is recent enough.
+  /// Returns the full list of agents through the ``AgentListCache``, or nil if no sufficiently
+  /// recent list is available yet.
   package func cachedAgents(
     via master: NodeSpec, since earliest: Moment, _ clock: any ForgeClock,
     isEnough: (AgentsReport) -> Bool
@@ -41,19 +43,22 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Sends a call of the operator API; throws and returns as `OperatorCall.check` does.
+  /// Sends a call to the Mesos operator API, and throws if the master rejects the call.
+  ///
+  /// Returns false if the call marks an agent gone that is not in the Mesos registry.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)
     return try call.check(result, on: master.name)
   }
 
-  /// The frameworks that are registered with Mesos.
+  /// Returns the frameworks that are registered with Mesos.
   package func services(via master: NodeSpec) async throws(ForgeError) -> ServicesReport {
     try ServicesReport(try await query(.services, on: master), on: master)
   }
 
-  /// The ids of the apps that Marathon is deploying, from the first master that responds.
+  /// Returns the IDs of the apps that Marathon is deploying, as reported by the first master that
+  /// responds.
   package func deployments() async throws(ForgeError) -> [String] {
     for master in masters.dropLast() {
       if let apps = try? await deployments(via: master) { return apps }
@@ -65,10 +70,11 @@ package struct MesosClient: Sendable {
     try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
   }
 
-  /// The definitions of Marathon and Metronome, from the first master that returns every kind, or
-  /// else from the one that returns most.
+  /// Returns the workload definitions of Marathon and Metronome.
   ///
-  /// One master at a time: the response is large, and costs the leading Marathon seconds.
+  /// The result comes from the first master that returns every kind of definition, or else from the
+  /// master that returns the most kinds. Masters are queried one at a time, because the response is
+  /// large and takes the leading Marathon seconds to produce.
   package func workloads() async throws(ForgeError) -> Workloads {
     var best: Workloads?
     var errors: [ForgeError] = []
@@ -86,7 +92,7 @@ package struct MesosClient: Sendable {
     return best
   }
 
-  /// The quotas, weights and maintenance schedule that the leader holds.
+  /// Returns the quotas, weights and maintenance schedule of the Mesos leader.
   package func settings() async throws(ForgeError) -> MesosSettings {
     try await firstResponse(to: .settings, timeout: connections.queryTimeout) {
       (result, node) throws(ForgeError) in try MesosSettings(result, on: node)
@@ -123,7 +129,9 @@ package struct MesosClient: Sendable {
     }.get()
   }
 
-  /// One error for all masters, with the category and advice of one that was reachable.
+  /// Combines the errors of all masters into one error.
+  ///
+  /// The category and advice come from a master that was reachable, if there is one.
   private static func combined(_ errors: [ForgeError]) -> ForgeError {
     let furthest = errors.first { $0.category != .unreachable } ?? errors.first
     return ForgeError(
@@ -134,7 +142,7 @@ package struct MesosClient: Sendable {
 
   // MARK: agents
 
-  /// An agent's id and tasks, from its own `/state`.
+  /// Returns an agent's ID and tasks, read from the agent's own `/state` endpoint.
   package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
     try await query(.agentState, on: agent).reading(on: agent.name) {
       (result, _) throws(ForgeError) in try AgentStateReport(result, on: agent)

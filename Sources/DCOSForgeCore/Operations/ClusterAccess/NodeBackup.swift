@@ -7,7 +7,7 @@ import ForgeState
 import ForgeSupport
 import Glibc
 
-/// Archives on a node and downloads the archive; no service stops for it.
+/// Creates a backup archive on a node and downloads it, without stopping any service.
 package struct NodeBackup: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
@@ -17,10 +17,10 @@ package struct NodeBackup: Sendable {
     self.connections = connections
   }
 
-  /// The masters whose data can be saved: the followers, as the leader has more to do, then the
-  /// leader.
+  /// Returns the masters that can be backed up: the ZooKeeper followers first, then the leader,
+  /// which is busier.
   ///
-  /// One that does not serve may have stale data.
+  /// A master whose ZooKeeper is not serving is omitted, because its data may be stale.
   package func sources() async throws(ForgeError) -> [NodeSpec] {
     let masters = spec.nodes(.master)
     let round = await connections.readQuorum(masters)
@@ -37,7 +37,9 @@ package struct NodeBackup: Sendable {
       next: [.repair], advice: "a backup needs the quorum", disposition: .retry)
   }
 
-  /// Reads a downloaded archive back; one that is corrupt is renamed.
+  /// Verifies a downloaded archive by reading it.
+  ///
+  /// A corrupt archive is renamed to end in `.corrupt`, and an error is thrown.
   static func verify(
     _ path: String, of master: NodeName
   ) async throws(ForgeError) -> BackupArchive {
@@ -59,7 +61,10 @@ package struct NodeBackup: Sendable {
     "\(path).\(master).corrupt"
   }
 
-  /// Saves and verifies; if that fails, once more with the snapshots that ZooKeeper falls back on.
+  /// Saves an archive and verifies it.
+  ///
+  /// If verification fails and the master has older ZooKeeper snapshots, which ZooKeeper would fall
+  /// back on, the archive is saved once more with those snapshots included.
   static func verified(
     _ request: BackupRequest, at path: String, of master: NodeName,
     save: (BackupRequest) async throws(ForgeError) -> BackupReport
@@ -89,14 +94,18 @@ package struct NodeBackup: Sendable {
     return request
   }
 
-  /// Writes the node's archive to `path`, if there is one, and removes it from the node.
+  /// Downloads a new archive of the node to `path`, and then removes the archive from the node.
+  ///
+  /// If `path` is nil, the download is discarded.
   package func save(
     _ node: NodeSpec, includingData: Bool, to path: String?
   ) async throws(ForgeError) -> BackupReport {
     try await save(request(for: node, includingData: includingData), on: node, to: path)
   }
 
-  /// The same with a master's data, read back; `isPartial` leaves out a database that is down.
+  /// Saves an archive that includes a master's data to `path`, and verifies the archive.
+  ///
+  /// If `isPartial` is true, a database that is down is omitted.
   package func saveVerified(
     _ master: NodeSpec, isPartial: Bool = false, to path: String,
     progress: (String) -> Void = { _ in }
@@ -112,7 +121,9 @@ package struct NodeBackup: Sendable {
     }
   }
 
-  /// The verified archive of a master whose services are stopped; in memory if there is no path.
+  /// Returns an archive of a master whose services are stopped.
+  ///
+  /// The archive is written to `path` and verified, or only kept in memory if `path` is nil.
   package func saveOffline(
     _ master: NodeSpec, to path: String?
   ) async throws(ForgeError) -> BackupArchive {
@@ -133,7 +144,7 @@ package struct NodeBackup: Sendable {
     _ request: BackupRequest, on node: NodeSpec, to path: String?, copy: Locked<[UInt8]>? = nil
   ) async throws(ForgeError) -> BackupReport {
     var request = request
-    // First: a path that cannot be written must not cost a whole backup.
+    // The file is opened first, so that an unwritable path fails before a whole backup is created.
     let file = try path.map { (path) throws(ForgeError) in try AtomicFile(at: path) }
     let result = try await connections.run(
       .backUp(request), on: node, timeout: spec.limits.transfer)
@@ -145,7 +156,8 @@ package struct NodeBackup: Sendable {
     } catch {
       failure = error
     }
-    // It holds secrets. The next backup removes one that stays.
+    // The archive on the node contains secrets. If this removal fails, the next backup removes the
+    // archive.
     request.removes = true
     _ = try? await connections.run(.backUp(request), on: node, timeout: connections.queryTimeout)
     if let failure { throw failure }

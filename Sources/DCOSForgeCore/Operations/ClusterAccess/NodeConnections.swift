@@ -4,16 +4,19 @@ package import ForgeNodeProtocol
 package import ForgePlanning
 package import ForgePorts
 
-/// The run's connections: one per node, opened when first needed, discarded when broken.
+/// Manages a run's SSH connections, one per node.
+///
+/// A connection is opened on first use and discarded when it breaks.
 package actor NodeConnections {
   private let ssh: SSHSpec
   private let keys: ClusterKeys
   private let shell: any RemoteShell
   private var open: [NodeName: any NodeConnection] = [:]
 
-  /// 15 s, or `limits.answer` if that is longer.
+  /// Connecting times out after 15 seconds, or after `limits.answer` if that is longer.
   package nonisolated let connectTimeout: Duration
-  /// For one query on a node: 30 s, or `limits.answer` if that is longer.
+  /// A single query on a node times out after 30 seconds, or after `limits.answer` if that is
+  /// longer.
   package nonisolated let queryTimeout: Duration
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
@@ -24,7 +27,6 @@ package actor NodeConnections {
     queryTimeout = max(.seconds(30), spec.limits.answer)
   }
 
-  /// Runs a task on a node; a connection that turns out to be broken is discarded.
   package func run(
     _ task: NodeTask, on node: NodeSpec, timeout: Duration,
     output: (@Sendable (OutputChunk) -> Void)? = nil
@@ -34,7 +36,7 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs a task on a node and hands on what it prints, keeping none of it.
+  /// Runs a task on a node and passes the task's output to `output`, without retaining any of it.
   package func stream(
     _ task: NodeTask, input: CommandInput? = nil, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -44,7 +46,8 @@ package actor NodeConnections {
     }
   }
 
-  /// Does something over a node's connection; one that turns out to be broken is discarded.
+  /// Runs `body` with the node's connection, and discards the connection if `body` finds the node
+  /// unreachable.
   package func with<Value: Sendable>(
     _ node: NodeSpec,
     _ body: @Sendable (any NodeConnection) async throws(ForgeError) -> Value
@@ -59,9 +62,9 @@ package actor NodeConnections {
     }
   }
 
-  /// Writes a file on a node, unless it already has that content.
+  /// Writes a file on a node, unless the file already has the same content.
   ///
-  /// Returns whether anything was sent.
+  /// Returns true if the file was uploaded.
   package func upload(
     _ artifact: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec,
     timeout: Duration, progress: @escaping @Sendable (Int64) -> Void = { _ in }
@@ -75,12 +78,13 @@ package actor NodeConnections {
     return true
   }
 
-  /// Does the same on several nodes, at most `atOnce` of them at a time.
+  /// Runs `body` concurrently for each node, for at most `atOnce` nodes at a time.
   package nonisolated func onEach<Value: Sendable>(
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
   ) async -> [NodeName: Result<Value, ForgeError>] {
-    // A task group looks for each child that ends in a list of all (Swift 6.3).
+    // In Swift 6.3, a task group searches a list of all its children whenever one finishes, so
+    // large groups are split.
     if nodes.count > 256, atOnce >= nodes.count {
       let half = nodes.count / 2
       async let second = onEach(Array(nodes[half...]), body)
@@ -102,8 +106,10 @@ package actor NodeConnections {
     }
   }
 
-  /// Does something once on several nodes, at most `atOnce` of them at a time, and ends each node's
-  /// connection with it; the results stand in the order of the nodes.
+  /// Runs `body` for each node, for at most `atOnce` nodes at a time, and closes each node's
+  /// connection afterward.
+  ///
+  /// The results are in the same order as `nodes`.
   package nonisolated func visit<Value: Sendable>(
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
@@ -123,7 +129,9 @@ package actor NodeConnections {
     }
   }
 
-  /// Reads ZooKeeper and Exhibitor on all masters at once, or on some what they see of all.
+  /// Reads the state of the masters' ZooKeeper and Exhibitor concurrently.
+  ///
+  /// The query runs on every master, or only on the masters in `some` if that is given.
   package nonisolated func readQuorum(
     _ masters: [NodeSpec], on some: [NodeSpec]? = nil
   ) async -> QuorumRound {
@@ -136,7 +144,7 @@ package actor NodeConnections {
     return QuorumRound(readings)
   }
 
-  /// What each node knows of its cluster.
+  /// Reads from each node what the node has recorded about its cluster.
   package nonisolated func describe(
     _ nodes: [NodeSpec]
   ) async -> [NodeName: Result<NodeDescription, ForgeError>] {
@@ -146,7 +154,7 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs `body` and then closes all connections, however it ends.
+  /// Runs `body` and then closes all connections, even if `body` throws.
   package nonisolated func closing<Value, Failure>(
     after body: () async throws(Failure) -> Value
   ) async throws(Failure) -> Value {
@@ -160,7 +168,6 @@ package actor NodeConnections {
     }
   }
 
-  /// Closes all connections.
   package func close() async {
     let connections = open.sorted { $0.key < $1.key }.map(\.value)
     open = [:]
@@ -169,12 +176,11 @@ package actor NodeConnections {
     }
   }
 
-  /// Closes the connection to a node.
   package func close(_ node: NodeName) async {
     if let connection = open[node] { await discard(node, connection) }
   }
 
-  /// The node's connection, opened unless it is.
+  /// Returns the node's connection, and opens one first if necessary.
   package func connection(
     to node: NodeSpec, timeout: Duration? = nil
   ) async throws(ForgeError) -> any NodeConnection {
@@ -186,7 +192,8 @@ package actor NodeConnections {
           disposition: .final)
     }
     let missing = keys.missing[node.name]
-    // An existing machine's host key is in the cluster file, so all but the login can be checked.
+    // An existing machine's host key is in the cluster file, so everything except the login can be
+    // checked even when the cluster's keys are missing.
     if let missing, node.existing == nil { throw missing }
     let connection: any NodeConnection
     do throws(ForgeError) {
@@ -194,7 +201,8 @@ package actor NodeConnections {
     } catch {
       throw error.code == .loginRefused ? missing ?? error : error
     }
-    // Another task may have connected meanwhile: the first one is kept, so that a node has one.
+    // Another task may have connected in the meantime. Its connection is kept, so that each node
+    // has only one.
     if let first = open[node.name] {
       await connection.close()
       return first

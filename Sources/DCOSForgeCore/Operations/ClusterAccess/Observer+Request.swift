@@ -6,11 +6,12 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// What each kind of request needs to know.
 extension Observer {
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// Reads what the request is planned from, but no node of an `earlier` observation.
+  /// Reads the state of the cluster that is needed to plan the request.
+  ///
+  /// If `earlier` is given, its node readings are reused and the nodes are not queried again.
   package func observe(
     awaitingShutdowns awaits: Bool = false, reusing earlier: ObservedCluster? = nil
   )
@@ -28,7 +29,8 @@ extension Observer {
     case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
     case .repair(.insideNodes): break
     case .restore(let restoration):
-      // With all leases, the run has those of the masters' hosts.
+      // If no hypervisor is excluded, the run holds every lease, including the leases of the
+      // masters' hypervisors, so the masters need not be located.
       if !context.hypervisors.excluded.isEmpty {
         observed = try await Self.holdings(of: spec, context, reachableOnly: true)
       }
@@ -50,7 +52,9 @@ extension Observer {
     return observed
   }
 
-  /// What the hypervisors have of a cluster; needs no node, key or input file.
+  /// Reads the cluster's objects on the hypervisors.
+  ///
+  /// This needs no reachable node, SSH key or input file.
   package static func holdings(
     of spec: ClusterSpec, _ context: ForgeContext, reachableOnly: Bool = false
   )
@@ -86,7 +90,8 @@ extension Observer {
       let names = Set(vms.filter { $0.record.state.isOn == on }.map(\.metadata.node))
       return spec.nodes.filter { names.contains($0.name) }
     }
-    // A migration leaves its definition behind, and the VM may run on a host that cannot be asked.
+    // A migration leaves the VM's definition on the old hypervisor, so a VM that looks off may be
+    // running on a hypervisor that is unreachable.
     if !observed.unreachable.isEmpty, action != .stop {
       observed.strays = await strays(among: selected(on: false), observed)
       await connections.close()
@@ -101,7 +106,9 @@ extension Observer {
     return observed
   }
 
-  /// Nil unless a master is about to be wiped, or rebooted by `repair`.
+  /// Returns the quorum guard for a request that wipes a master, or that reboots one for `repair`.
+  ///
+  /// Returns nil for any other request.
   private func quorumGuard(_ observed: ObservedCluster) async -> QuorumGuard? {
     let request = blueprint.request
     let masters = spec.nodes(.master)
@@ -123,7 +130,8 @@ extension Observer {
       replicas: isEnsemble ? await reader.replicas(after: round, removing: going) : [:])
   }
 
-  /// The agents' persistent volumes that the ZooKeeper of one of these masters does not mention.
+  /// Returns the agents' persistent volumes that are missing from the ZooKeeper data of at least
+  /// one of `masters`.
   package func volumes(unknownTo masters: [NodeName]) async -> Set<PersistentVolume> {
     let volumes = await survey().volumes
     guard !volumes.isEmpty else { return [] }
@@ -138,8 +146,10 @@ extension Observer {
     return volumes.filter { unknown.contains($0.id.shortened(to: 255).escaped) }
   }
 
-  /// The agents answer without a leading master, and the master for agents that are cut off or not
-  /// in the cluster file.
+  /// Collects the agents' persistent volumes and tasks from both the agents and a master.
+  ///
+  /// The agents respond even when Mesos has no leader, while the master also knows agents that are
+  /// unreachable or not in the cluster file.
   private func survey() async -> AgentSurvey {
     var survey = AgentSurvey()
     let mesos = MesosClient(spec, connections: connections)

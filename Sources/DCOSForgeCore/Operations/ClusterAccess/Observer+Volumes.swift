@@ -3,10 +3,12 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 extension Observer {
-  /// An operator waits for the question, so a node that is down may cost only this much.
+  /// This timeout is short, because the operator is waiting for the confirmation prompt and a node
+  /// may be down.
   private static let volumeLoginTimeout = Duration.seconds(5)
 
-  /// Asks which tasks and persistent volumes the agents have whose disks the request erases.
+  /// Adds to `observed` the tasks and persistent volumes of the agents whose disks the request
+  /// erases.
   func addVolumes(to observed: inout ObservedCluster) async {
     let spec = blueprint.wanted.spec
     let request = blueprint.request
@@ -21,7 +23,7 @@ extension Observer {
     }
     let agents = vms.filter { nodes.contains($0.metadata.node) && $0.metadata.role.isAgent }
     let running = Set(vms.filter { $0.record.state == .running }.map(\.metadata.node))
-    // Observing the nodes may already have waited for these in vain.
+    // A node that was already found unreachable is skipped, to avoid waiting for it twice.
     func mayAnswer(_ node: NodeSpec) -> Bool {
       if case .unreachable? = observed.nodes[node.name] { return false }
       return node.existing != nil || running.contains(node.name)

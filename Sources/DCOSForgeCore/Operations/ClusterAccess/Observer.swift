@@ -7,8 +7,9 @@ import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Takes the snapshot that a plan starts from: the hypervisor's objects, then the facts of every
-/// node whose machine runs, all at once.
+/// Reads the cluster state that a plan is based on.
+///
+/// It reads the hypervisors' objects first, and then the facts of all running nodes concurrently.
 package struct Observer: Sendable {
   let blueprint: Blueprint
   let context: ForgeContext
@@ -20,18 +21,21 @@ package struct Observer: Sendable {
     self.connections = connections
   }
 
-  /// How long a node may take to say its facts; the cluster file may say more.
+  /// A node has this long to report its facts, unless `limits.answer` in the cluster file is
+  /// longer.
   private static let factsTimeout = Duration.seconds(60)
 
-  /// How long to look for a node that should not be running.
+  /// This is the timeout for connecting to a node that should not be running.
   private static let strayTimeout = Duration.seconds(3)
 
-  /// Reads everything; throws only when a hypervisor cannot be asked.
+  /// Reads the state of the hypervisors and the nodes.
+  ///
+  /// Throws only if a hypervisor cannot be queried.
   func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
     let request = blueprint.request
     let unasked = request.extent.unasked(of: blueprint.wanted.spec)
     let forRemoval = request.command == .wipe || !request.wiping.isEmpty
-    // Without the local image, its virtual size comes from the pool.
+    // If the base image is missing on the workstation, its virtual size is read from the pool.
     let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
     var observed = try await observeHypervisors(
       awaitingShutdowns: awaitingShutdowns, forRemoval: readsFiles)
@@ -100,7 +104,8 @@ package struct Observer: Sendable {
     return AttributeUpdate(record, of: agent, vm: vm, in: blueprint.wanted.spec).isDue
   }
 
-  /// The leader's list of agents, through the first master that has answered.
+  /// Returns the Mesos leader's list of agents, queried through the first master that has reported
+  /// its facts.
   private func agentList(_ observed: ObservedCluster) async -> AgentsReport? {
     let spec = blueprint.wanted.spec
     for master in spec.nodes(.master) {
@@ -111,10 +116,12 @@ package struct Observer: Sendable {
     return nil
   }
 
-  /// The nodes without a VM that answer all the same, as after a migration to another host.
+  /// Returns the nodes that respond although they have no VM, as happens after a migration to
+  /// another hypervisor.
   ///
-  /// Not before the first quorum, when most VMs have yet to be made, except on a bridge: there
-  /// the whole cluster may run on a host that the file no longer names.
+  /// The check is skipped before the first quorum, when most VMs have yet to be created. On a
+  /// bridged network it always runs, because the whole cluster may be running on a hypervisor that
+  /// the cluster file does not list.
   func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName> {
     let vmMetadata =
       missing.isEmpty ? [] : blueprint.identity.owned(among: observed.domains).map(\.metadata)
@@ -126,18 +133,23 @@ package struct Observer: Sendable {
       do throws(ForgeError) {
         _ = try await connections.connection(to: node, timeout: Self.strayTimeout)
       } catch {
-        // The host key is checked before the login.
+        // SSH checks the host key before the login, so a login error shows that the node has the
+        // expected host key.
         let hasKey = error.code == .loginRefused || error.code == .loginSlow
-        // Without any VM, nothing says that these are the cluster's keys.
-        guard hasKey || vmMetadata.isEmpty && error.code == .hostKeyChanged else { throw error }
+        // If the cluster has no VMs, the stored keys may not be the cluster's, so a node with
+        // another host key counts too.
+        let mayHaveOtherKey = vmMetadata.isEmpty && error.code == .hostKeyChanged
+        guard hasKey || mayHaveOtherKey else { throw error }
       }
     }
     return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
   }
 
-  /// The configuration that the bootstrap node has, if a node's record differs from the file.
+  /// Returns the DC/OS configuration on the bootstrap node if the digest recorded on a node differs
+  /// from the local configuration, and nil otherwise.
   ///
-  /// A record of an earlier release may differ in spelling only, which a digest does not show.
+  /// A configuration that an earlier release recorded may differ only in formatting, which a digest
+  /// cannot show.
   private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
     guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
       blueprint.hasOtherInputs(observed)
@@ -150,11 +162,13 @@ package struct Observer: Sendable {
     return config.map { GenconfFiles(config: $0, ipDetect: "") }
   }
 
-  /// The hypervisors' objects alone; `forRemoval` adds what depends on the cluster's VMs and disks.
+  /// Reads the hypervisors' objects without querying any node.
   ///
-  /// A VM that an interrupted run has asked to shut down still looks as if it will keep running:
-  /// `awaitingShutdowns` waits until it is off, or has had its time. `reachableOnly` is for plans
-  /// that create nothing.
+  /// - `awaitingShutdowns` waits until each VM that an interrupted run asked to shut down is off or
+  ///   has timed out. Until then, such a VM looks as if it will keep running.
+  /// - `forRemoval` also reads the objects that depend on the cluster's VMs and disks.
+  /// - `reachableOnly` tolerates unreachable hypervisors, and is meant for plans that create
+  ///   nothing.
   func observeHypervisors(
     awaitingShutdowns: Bool, forRemoval: Bool = false, reachableOnly: Bool = false
   ) async throws(ForgeError) -> ObservedCluster {
@@ -170,10 +184,12 @@ package struct Observer: Sendable {
           observed.unreachable[name] = error
           continue
         }
-        // One that does not answer may hold any node: without it nothing is planned.
+        // A hypervisor that does not respond could be running any node, so its error prevents
+        // planning.
         observed.hypervisors[name] = try answers[name]?.get()
       }
-      // In a data pool that hosts share, each sees the disks of the others' VMs.
+      // If hypervisors share a data pool, each one also sees the disks that are attached to VMs on
+      // the others. Those are not kept disks.
       let identity = blueprint.identity
       let attached = Set(
         identity.owned(among: observed.domains).flatMap(identity.disks).map(\.id.name))
@@ -194,9 +210,10 @@ package struct Observer: Sendable {
     }
   }
 
-  /// The guard for stopping these masters, and the order in which all should go down.
+  /// Returns the quorum guard for stopping the masters in `stopping`, and the order in which all
+  /// masters should be shut down.
   ///
-  /// Without any, `checksPaths` still reads which ports are blocked between masters.
+  /// If `stopping` is empty, `checksPaths` still reads which ports are blocked between the masters.
   func readMasters(
     stopping: [NodeName], checksPaths: Bool = false
   ) async -> (quorum: QuorumGuard, order: [NodeName]) {

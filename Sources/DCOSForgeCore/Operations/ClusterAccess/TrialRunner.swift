@@ -5,22 +5,25 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Runs a Marathon app on each of some agents, and deletes it again.
+/// Tests agents by running a trial Marathon app on each of them, and deletes the apps afterward.
 package struct TrialRunner: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
   private let connections: NodeConnections
   private let mesos: MesosClient
   private let origin: TrialRequest.Origin
-  /// Selects the master, which changes only if it fails: its watchdog needs every round.
+  /// This counter selects the master to use.
+  ///
+  /// It advances only when that master fails, because the master's watchdog must receive every
+  /// polling request.
   private var round = 0
-  /// Why no further agent can be tested.
+  /// This is the reason why no further agent can be tested, or nil while testing can continue.
   private var obstacle: String?
   private var hasUncheckedVolumes = false
-  /// Whether Marathon has confirmed every deletion.
+  /// This is true as long as Marathon has confirmed the deletion of every trial app.
   package private(set) var isClean = true
 
-  /// Another framework can hold an offer for two minutes.
+  /// The timeout allows for another framework holding a Mesos offer for two minutes.
   private static let launchTimeout = Duration.seconds(180)
   private static let leaderTimeout = Duration.seconds(60)
   private static let deleteTimeout = Duration.seconds(20)
@@ -38,7 +41,9 @@ package struct TrialRunner: Sendable {
     mesos = MesosClient(spec, connections: connections)
   }
 
-  /// Throws only if the operator stops the run.
+  /// Runs a trial task on each agent and returns the results.
+  ///
+  /// Throws only if the operator interrupts the run.
   package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {
     let restore = await pendingRestore()
     obstacle = restore.reason
@@ -112,7 +117,8 @@ package struct TrialRunner: Sendable {
       }
       obstacle = nil
       hasUncheckedVolumes = false
-      // Never twice: after a change of master, the first one's watchdog deletes them.
+      // An app that Marathon has listed is never launched again, because after a switch to another
+      // master, the first master's watchdog deletes the apps.
       listed.formUnion(apps.map(\.id))
       for index in trials.indices {
         let id = trials[index].id
@@ -121,7 +127,8 @@ package struct TrialRunner: Sendable {
       return trials.allSatisfy { $0.isDecided }
     }
     let isDeleted = await delete(ids, run)
-    if !isDeleted, !(isRefused && listed.isEmpty) { isClean = false }
+    let launchedNothing = isRefused && listed.isEmpty
+    if !isDeleted, !launchedNothing { isClean = false }
     guard let reason = obstacle else { return trials.map(\.result) }
     return trials.map { trial in
       trial.isDecided || trial.result.outcome == .failed
@@ -129,7 +136,9 @@ package struct TrialRunner: Sendable {
     }
   }
 
-  /// Also deletes what earlier runs have left; returns whether all of it is gone.
+  /// Deletes the trial apps, including any that earlier runs left behind.
+  ///
+  /// Returns true if all of them are gone.
   private mutating func delete(_ ids: [String], _ run: String) async -> Bool {
     var remaining = ids
     await Self.poll(context, for: Self.deleteTimeout) {
@@ -143,7 +152,7 @@ package struct TrialRunner: Sendable {
 
   private func hasEnded(_ run: String) -> Bool {
     let words = run.split(separator: "-").map { String($0) }
-    // The cluster's lock admits one `up` at a time.
+    // The cluster's lock admits only one `up` at a time, so any other `up` has finished.
     if origin == .up, words.first == origin.rawValue { return true }
     let began = Int64(words.last ?? "") ?? 0
     return began < context.clock.wallMilliseconds - LimitSpec.trialLimit.wholeMilliseconds
@@ -166,7 +175,9 @@ package struct TrialRunner: Sendable {
     }
   }
 
-  /// Checks at least once, so that an interrupted run still deletes its apps.
+  /// Polls until `isDone` returns true or the timeout expires.
+  ///
+  /// It calls `isDone` at least once, so that an interrupted run still deletes its apps.
   private static func poll(
     _ context: ForgeContext, for timeout: Duration, until isDone: () async -> Bool
   ) async {
@@ -180,19 +191,22 @@ package struct TrialRunner: Sendable {
   }
 }
 
-/// The app of one agent.
+/// Tracks the trial app of one agent.
 private struct AgentTrial {
   let id: String
   let hostname: String
-  /// What counts if time runs out now.
+  /// This is the result that applies if the trial times out before it is decided.
   private(set) var result: TrialResult
   private(set) var isDecided: Bool
   private var task: TrialReport.Status?
   private var unchangedSince = Moment(sinceStart: .zero)
 
-  /// An executor reports `TASK_RUNNING` right after its fork.
+  /// A task must keep running for this long to pass, because a Mesos executor reports
+  /// `TASK_RUNNING` immediately after it forks.
   private static let settling = Duration.seconds(2)
-  /// A task that was launched later than this before the timeout has not had its chance.
+  /// A task counts as stuck once its status has been unchanged for this long.
+  ///
+  /// A task that was launched closer to the timeout is reported as not tested.
   private static let staging = Duration.seconds(55)
   private static let unoffered = "Marathon got no suitable offer"
 
@@ -230,7 +244,8 @@ private struct AgentTrial {
       result = TrialResult(node, .failed, "the task is stuck in \(current.text)")
     } else {
       let reason = current == nil ? Self.unoffered : "the task was launched too late"
-      // A failover can lose a task through no fault of its agent; Marathon then launches another.
+      // A master failover can lose a task even on a healthy agent. Marathon then launches another
+      // task.
       result = TrialResult(node, .notTested, app?.lastTaskFailure?.text ?? reason)
     }
   }

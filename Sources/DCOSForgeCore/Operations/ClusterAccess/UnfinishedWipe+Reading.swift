@@ -3,10 +3,11 @@ package import ForgeModel
 package import ForgePlanning
 
 extension UnfinishedWipe {
-  /// The unfinished wipes, given the cluster's VMs.
+  /// Returns the cluster's unfinished wipes, given its VMs.
   ///
-  /// Listing the pools takes time. Unless `listsPools`, it is done only while a node that was
-  /// wiped is not installed again, so a wipe that lacks only its erasure may be left out.
+  /// Listing the pools is slow. Unless `listsPools` is true, the pools are listed only while a
+  /// wiped node has not been reinstalled, so the result may omit a wipe that only has its old disks
+  /// left to erase.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
     context: ForgeContext, listsPools: Bool = false
@@ -26,7 +27,7 @@ extension UnfinishedWipe {
 }
 
 extension [UnfinishedWipe] {
-  /// The host keys of the old VMs that still exist.
+  /// Returns the SSH host key of each node whose VM from before the wipe still exists.
   package var oldHostKeys: [NodeName: [UInt8]] {
     Dictionary(uniqueKeysWithValues: compactMap { wipe in wipe.hostKey.map { (wipe.node, $0) } })
   }

@@ -4,10 +4,10 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The gate's picture of the hypervisors.
+/// Caches which domains use each disk and network, for the checks of ``LossGate``.
 ///
-/// Reading it is O(domains), so calls that follow each other share one. A refusal always rests on a
-/// fresh one: the run's own steps may have removed its cause.
+/// Reading the usage is O(domains), so consecutive calls share one reading. A refusal is always
+/// based on a fresh reading, because the run's own steps may have removed its cause.
 struct UsageCache: Sendable {
   private typealias Entries<Usage: Sendable> = Locked<[String: (read: Moment, usage: Usage)]>
 

@@ -1,12 +1,12 @@
 package import ForgeModel
 package import ForgePorts
 
-/// Runs `body` until the moment at the latest.
+/// Runs `body`, and cancels and awaits it if it has not finished by `moment`.
 ///
-/// When time runs out, `body` is cancelled and awaited. What it then throws of category `timeout`
-/// or `refused` says more than anybody else could, and a result that came in time to be awaited
-/// counts; otherwise the error of `expired` is thrown. An expiry is never reported as a
-/// cancellation, and a cancellation never as an expiry.
+/// After the deadline, a value that `body` still returns is used. An error of category `timeout` or
+/// `refused` from `body` is rethrown, because it is the most specific explanation. Any other error
+/// is replaced by the error from `expired`. An expired deadline is never reported as a
+/// cancellation, nor a cancellation as an expired deadline.
 package func withDeadline<Value: Sendable>(
   _ moment: Moment, on clock: any ForgeClock, expired: @escaping @Sendable () -> ForgeError,
   _ body: @escaping @Sendable () async throws(ForgeError) -> Value

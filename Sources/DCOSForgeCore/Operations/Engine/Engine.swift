@@ -5,14 +5,14 @@ package import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// How one step went, with its times since the run's beginning.
+/// Records the outcome and timing of one step.
+///
+/// Times are measured from the start of the run.
 package struct StepRecord: Hashable, Sendable {
   package var step: PlannedStep
-  /// How it ended.
   package var outcome: StepOutcome
-  /// When it began; for a step that never began, when that was decided.
+  /// For a step that never started, this is the time at which the engine decided not to run it.
   package var started: Duration
-  /// When it ended.
   package var ended: Duration
 
   package init(step: PlannedStep, outcome: StepOutcome, started: Duration, ended: Duration) {
@@ -22,15 +22,16 @@ package struct StepRecord: Hashable, Sendable {
     self.ended = ended
   }
 
-  /// The step's own error; nil unless it failed.
+  /// This is the step's error, or nil if the step did not fail.
   package var failure: ForgeError? {
     if case .failed(let error) = outcome { error } else { nil }
   }
 }
 
-/// The one loop that owns a run.
+/// Executes the steps of a plan.
 ///
-/// Steps run as child tasks and return outcomes; only ``run(_:)`` changes the run's state.
+/// Steps run as child tasks and return their outcomes. Only ``run(_:)`` changes the state of the
+/// run.
 package struct Engine: Sendable {
   /// Runs one attempt of a step.
   package typealias Performer =
@@ -41,7 +42,8 @@ package struct Engine: Sendable {
   let limits: ParallelSpec
   let perform: Performer
 
-  /// Runs a plan as an operator's command, from its first event to its last.
+  /// Runs a plan on behalf of a command, and emits the events that mark the start and the end of
+  /// the run.
   package static func run(
     _ plan: Plan, of cluster: String, within limits: ParallelSpec, as command: String,
     _ context: ForgeContext, _ perform: @escaping Performer
@@ -54,7 +56,7 @@ package struct Engine: Sendable {
     return report
   }
 
-  /// Runs a plan to its end: every step ends as changed, unchanged, failed, skipped or stopped.
+  /// Runs a plan until every step has an outcome: changed, unchanged, failed, skipped or stopped.
   func run(_ plan: Plan) async -> [StepRecord] {
     var scheduler = Scheduler(plan: plan, limits: limits)
     return await withTaskGroup(of: (Int, StepRecord).self) { group in
@@ -74,14 +76,15 @@ package struct Engine: Sendable {
 
   private var elapsed: Duration { context.clock.now.since(context.start) }
 
-  /// Reports steps that ended without having begun.
+  /// Emits a `stepFinished` event for each of the given steps, which never started.
   private func announce(_ records: ArraySlice<StepRecord>) {
     for record in records { context.emit(.stepFinished(record.step.id, record.outcome)) }
   }
 
-  /// Tries a step until it succeeds, fails for good, or its limit passes.
+  /// Runs a step, with retries, until it succeeds, fails permanently or times out.
   private func attempt(_ step: PlannedStep) async -> StepRecord {
-    // The wait is no part of the step's time, and the operator may withdraw during it.
+    // Waiting for the lease does not count toward the step's time, and the operator may interrupt
+    // the run during that wait.
     try? await LeaseFence.pass()
     guard !context.stop.isRaised, !Task.isCancelled else {
       context.emit(.stepFinished(step.id, .stopped))

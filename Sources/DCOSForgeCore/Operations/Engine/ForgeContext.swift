@@ -2,28 +2,30 @@ package import ForgeEvents
 package import ForgePlanning
 package import ForgePorts
 
-/// The world that an operation works in: every capability it has, in one value.
+/// Bundles the dependencies through which an operation reaches the outside world, such as
+/// hypervisors, SSH and the clock.
 package struct ForgeContext: Sendable {
   package var hypervisors: Hypervisors
-  /// The way onto nodes.
   package var shell: any RemoteShell
   package var clock: any ForgeClock
-  /// Makes seed images.
   package var buildSeed: SeedBuilder
-  /// Where events go; called from many tasks, in the order in which things happened.
+  /// Receives the run's events in the order in which they occurred.
+  ///
+  /// It is called from many tasks.
   package var sink: @Sendable (Event) -> Void
-  /// The operator's wish to end the run.
   package var stop: StopSignal
-  /// The seed of retry pauses.
+  /// Seeds the random jitter of the delays between retries.
   package var jitterSeed: UInt64
-  /// The folder for backups; nil keeps none.
+  /// Backups are written to this directory.
+  ///
+  /// If it is nil, no backup is kept.
   package var backups: String?
-  /// Downloads an input file once a plan turns out to read it.
+  /// Downloads an input file once a plan is known to need that file.
   package var download: InputFile.Downloader?
-  /// When the run began.
+  /// The elapsed time of every event is measured from this moment, at which the run started.
   package var start: Moment
 
-  /// Makes a context; the run begins now.
+  /// Creates a context, and takes the clock's current time as the start of the run.
   package init(
     hypervisors: Hypervisors, shell: any RemoteShell, clock: any ForgeClock,
     buildSeed: @escaping SeedBuilder, sink: @escaping @Sendable (Event) -> Void,
@@ -40,7 +42,7 @@ package struct ForgeContext: Sendable {
     self.start = clock.now
   }
 
-  /// Sends an event with the time of now.
+  /// Sends an event that is stamped with the current time.
   package func emit(_ kind: Event.Kind, idle: Duration = .zero) {
     var event = Event(
       elapsed: clock.now.since(start), wallMilliseconds: clock.wallMilliseconds, kind: kind)

@@ -2,24 +2,29 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// The result of one check of a condition.
 package enum PollResult<Value> {
   case done(Value)
-  /// Not met yet: the current status, and the error to throw if this was the last check.
+  /// The condition is not met yet.
+  ///
+  /// The values are the current status text and the error to throw if the poll times out.
   case pending(String, ForgeError)
-  /// Waiting cannot help.
+  /// The check failed in a way that waiting cannot fix, so the poll ends at once.
   case failed(ForgeError)
 }
 
-/// The interval between two checks.
 package enum PollInterval: Sendable {
   case fixed(Duration)
-  /// No shorter than the last check took, so that a slow node keeps half of its time for its work.
+  /// The interval is at least as long as the previous check took, so that a slow node spends no
+  /// more than half of its time on checks.
   case atLeast(Duration)
-  /// As ``atLeast(_:)``, and grows to a tenth of the time for which the status is unchanged.
+  /// The interval is at least as long as the previous check took, and grows to a tenth of the time
+  /// for which the status has been unchanged.
   case backoff(from: Duration, upTo: Duration?)
 
-  /// A short wait checks more often, or it would end long before its timeout.
+  /// Returns the delay before the next check.
+  ///
+  /// Except with `backoff`, a poll with a short `total` checks more often, because it would
+  /// otherwise give up long before its timeout.
   fileprivate func next(checkTook: Duration, unchangedFor: Duration, total: Duration) -> Duration {
     switch self {
     case .fixed(let interval): return min(interval, total / 10)
@@ -31,7 +36,8 @@ package enum PollInterval: Sendable {
   }
 }
 
-/// For how long the polls of a step may have overlooked that their condition was met.
+/// Accumulates the longest time that a step's polls may have slept after their conditions were
+/// already met.
 enum PollLag {
   @TaskLocal static var total: Locked<Duration>?
 }
@@ -40,8 +46,8 @@ extension ForgeContext {
   /// Repeats `check` until it is done or fails, the run is interrupted, or the next check would
   /// start after the deadline.
   ///
-  /// `onChange` gets each status that differs from the previous one. If the deadline cuts a check
-  /// or a pause short, the error is that of the last complete check.
+  /// `onChange` receives each status that differs from the previous one. If the deadline interrupts
+  /// a check or a pause, the error of the last completed check is thrown.
   package func poll<Value>(
     until deadline: Moment, every interval: PollInterval,
     onChange: (String, ForgeError) -> Void = { _, _ in },

@@ -2,21 +2,25 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// How long a run probably takes.
+/// Estimates how long a plan will take to run, by simulating it many times.
 package struct RunEstimate: Hashable, Sendable {
-  /// Half of all such runs take no longer.
+  /// This is the median duration of the simulated runs.
   package let likely: Duration
-  /// Eight of ten take so long.
+  /// Eight out of ten simulated runs have a duration within this range.
   package let range: ClosedRange<Duration>
-  /// How long the last run took that did the same steps; nil without one.
+  /// This is the duration of the most recent run that had the same steps, or nil if there was no
+  /// such run.
   package let last: Duration?
-  /// Whether all times are the usual ones, since no run was recorded.
+  /// This is true if no earlier run was recorded, so that the estimate uses only each step kind's
+  /// default duration.
   private let isGuessed: Bool
 
-  /// Steps that take about equally long.
+  /// Identifies a group of steps that take about the same time.
   private struct Work: Hashable {
     let kind: StepKind
-    /// Gates pass at once unless the run starts masters, which takes most of its time.
+    /// This is true for a `quorum` or `health` gate in a run that starts no masters.
+    ///
+    /// Such a gate passes at once, whereas waiting for starting masters takes most of a run's time.
     let isOnlyVerified: Bool
 
     init(_ step: PlannedStep, startsMasters: Bool) {
@@ -31,21 +35,24 @@ package struct RunEstimate: Hashable, Sendable {
 
   private typealias Times = [Work: [Duration]]
 
-  /// How many runs are played through; fewer of large plans.
+  /// At most this many runs are simulated.
+  ///
+  /// Large plans get fewer simulations.
   private static let draws = 100
   private static let steps = 50_000
-  /// How much faster or slower a whole run may be than those before, in per cent: the machines are
-  /// not always equally busy.
+  /// A whole run may be this many percent faster or slower than earlier runs, because the load on
+  /// the machines varies.
   private static let spread = 22
   private static let usualVerification = Duration.seconds(10)
-  /// No step counts for more.
+  /// Recorded durations are capped at this value.
   private static let longest = Duration.seconds(7 * 24 * 3600)
 
-  /// Plays the plan through many times with durations that its kinds of steps had in `runs`, the
-  /// records of earlier ones.
+  /// Simulates the plan many times, using the durations that each kind of step had in the `past`
+  /// runs.
   ///
-  /// A kind that none of them had takes its usual time, scaled by how fast they were. Nil when the
-  /// plan changes nothing, and for the first run of emulated machines, whose speed is the host's.
+  /// A kind of step that no past run had gets its default duration, scaled by the speed of the past
+  /// runs. Returns nil if the plan changes nothing. Also returns nil for the first run on emulated
+  /// VMs, whose speed depends on the host.
   package init?(_ plan: Plan, _ limits: ParallelSpec, from past: [[StepRecord]]) {
     let runs = past.map(Self.times).filter { !$0.isEmpty }
     let all = runs.reduce(into: Times()) { $0.merge($1, uniquingKeysWith: +) }
@@ -61,7 +68,8 @@ package struct RunEstimate: Hashable, Sendable {
     let count = min(Self.draws, max(5, Self.steps / plan.steps.count))
     let beginning = Scheduler(plan: plan, limits: limits)
     let lengths = (0..<count).map { draw in
-      // Each run and each speed has its turn: drawn by chance, they would blur the range.
+      // The past runs and the speeds are used in turn, because random sampling would add noise to
+      // the range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
       let speed = 100 - Self.spread + (2 * draw + 1) * Self.spread / count
       return Self.length(of: plan, from: beginning) { step in
@@ -80,7 +88,7 @@ package struct RunEstimate: Hashable, Sendable {
     return records.reduce(into: Times()) { times, record in
       switch record.outcome {
       case .changed, .unchanged:
-        // The journal may hold any number.
+        // The duration is clamped, because the journal may contain any number.
         let time = min(max(record.ended - record.started, .zero), longest)
         times[Work(record.step, startsMasters: startsMasters), default: []].append(time)
       case .failed, .skipped, .stopped: break
@@ -88,9 +96,10 @@ package struct RunEstimate: Hashable, Sendable {
     }
   }
 
-  /// The recorded time as a multiple of the usual time.
+  /// Returns the ratio of the recorded step durations to the default durations.
   ///
-  /// The quorum follows timers, not the host.
+  /// The `quorum` step is excluded, because its duration depends on timers and not on the host's
+  /// speed.
   private static func pace(of times: Times) -> Double {
     var recorded = Duration.zero
     var usual = Duration.zero
@@ -101,7 +110,7 @@ package struct RunEstimate: Hashable, Sendable {
     return usual > .zero ? min(recorded / usual, 100) : 1
   }
 
-  /// A step that runs: when it ends.
+  /// Records when a running step of the simulation will finish.
   private struct End: Comparable {
     var time: Duration
     var index: Int
@@ -109,7 +118,8 @@ package struct RunEstimate: Hashable, Sendable {
     static func < (one: Self, other: Self) -> Bool { one.time < other.time }
   }
 
-  /// The length of a run in which steps begin as in a real one, and take so long.
+  /// Returns the length of a simulated run, in which steps are scheduled as in a real run and each
+  /// step takes the time that `duration` returns.
   private static func length(
     of plan: Plan, from beginning: Scheduler, _ duration: (PlannedStep) -> Duration
   ) -> Duration {
@@ -129,7 +139,7 @@ package struct RunEstimate: Hashable, Sendable {
     }
   }
 
-  /// A line for people, such as `Takes about 14 min (11 to 19)`.
+  /// Returns the estimate as a line for the operator, such as `Takes about 14 min (11 to 19)`.
   package var text: String {
     let isShort = range.upperBound < .seconds(180)
     func number(_ time: Duration) -> Int64 {

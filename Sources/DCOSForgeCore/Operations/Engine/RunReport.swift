@@ -2,26 +2,28 @@ package import ForgeHealth
 package import ForgeModel
 package import ForgePlanning
 
-/// What a run came to.
 package struct RunReport: Sendable {
-  /// The plan that was run.
   package var plan: Plan
-  /// How each step went, in the order in which they ended.
+  /// The records are in the order in which the steps finished.
   package var records: [StepRecord]
-  /// How long it took.
   package var elapsed: Duration
-  /// The losses that have happened.
+  /// This lists the losses that actually occurred during the run.
   package var losses: [Loss] = []
-  /// The reading that found all nodes healthy, if there was one.
+  /// This is the health reading that found all nodes healthy, or nil if the run had no such
+  /// reading.
   package var health: ClusterHealth?
 
-  /// Throws what ended the run, for commands that report no more than that.
+  /// Throws if the run was interrupted or a step failed.
+  ///
+  /// It is meant for commands that report only the first error.
   package func check() throws(ForgeError) {
     if status == .interrupted { throw .stopped }
     if let failure = records.lazy.compactMap(\.failure).first { throw failure }
   }
 
-  /// The exit code: an interruption, else that of the first failure, else success.
+  /// Returns the run's exit status.
+  ///
+  /// An interruption takes precedence, followed by the status of the first step that failed.
   package var status: ExitStatus {
     if records.contains(where: { $0.outcome == .stopped }) { return .interrupted }
     return records.lazy.compactMap(\.failure).first?.exitStatus ?? .success

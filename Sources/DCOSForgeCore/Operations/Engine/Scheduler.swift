@@ -2,9 +2,10 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Decides which steps of a plan may start, within their dependencies and the parallel limits.
+/// Decides which steps of a plan may start, given their dependencies and the limits on parallelism.
 ///
-/// A value without side effects. Steps are identified by their index in the plan.
+/// The scheduler is a value type without side effects. Steps are identified by their index in the
+/// plan.
 struct Scheduler: Sendable {
   private let steps: [PlannedStep]
   private let lanes: [Int]
@@ -12,27 +13,31 @@ struct Scheduler: Sendable {
   private let nodes: [NodeName?]
   private let waits: StepWaits
   private let limits: ParallelSpec
-  /// Whether a step has neither started nor finished.
+  /// An element is true while the step with that index has neither started nor finished.
   private var isWaiting: [Bool]
   private var pendingDependencies: [Int]
-  /// Waiting steps without pending dependencies.
+  /// These queues contain the waiting steps whose dependencies have all finished.
   private var ready: [Queue: Heap<Int>] = [:]
-  /// Steps that require one that did not succeed.
+  /// These steps will be skipped, because a step that they require did not succeed.
   private var skipped: [(index: Int, outcome: StepOutcome)] = []
   private var running = 0
-  /// By lane.
+  /// The array is indexed by lane.
   private var freeSlots: [Int]
-  /// The nodes that count against `parallel.preparations`.
+  /// These nodes currently count against the `parallel.preparations` limit.
   private var preparing: Set<NodeName> = []
   private(set) var records: [StepRecord] = []
 
-  /// Ready steps that compete for the same slots; only the first of each queue is a candidate.
+  /// Identifies a queue of ready steps that compete for the same slots.
+  ///
+  /// Only the first step of each queue is a candidate to start.
   private struct Queue: Hashable {
     let lane: Int
-    /// True if its steps start to prepare a node, false if they continue that; nil for other steps.
+    /// This is true if the queue's steps start preparing a node, false if they continue preparing
+    /// one, and nil if they need no preparation slot.
     let startsNode: Bool?
 
-    /// In scan order: demoted continuations are requeued before new nodes are scanned.
+    /// The queues are scanned in this order, so that a step whose node lost its preparation slot is
+    /// moved to the queue for new nodes before that queue is scanned.
     static let all = Lane.allCases.indices.flatMap { lane in
       ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
     }
@@ -61,8 +66,8 @@ struct Scheduler: Sendable {
     return Queue(lane: lanes[index], startsNode: node.map { !preparing.contains($0) })
   }
 
-  /// Finishes the waiting steps that will never run: a dependency did not succeed, or the run is
-  /// stopping.
+  /// Finishes the waiting steps that will never run, because a dependency did not succeed or the
+  /// run is stopping.
   mutating func skipSteps(isStopping: Bool, at now: Duration) -> ArraySlice<StepRecord> {
     let first = records.count
     if isStopping { skipped = steps.indices.map { ($0, .stopped) } }
@@ -76,8 +81,9 @@ struct Scheduler: Sendable {
     return records[first...]
   }
 
-  /// Fails the steps that still wait although nothing runs: they depend on a step that is not in
-  /// the plan.
+  /// Fails the steps that are still waiting although no step is running.
+  ///
+  /// Such steps depend on a step that is not in the plan.
   mutating func failBlockedSteps(at now: Duration) -> ArraySlice<StepRecord> {
     let first = records.count
     let finished = Set(records.map(\.step.id))
@@ -99,7 +105,7 @@ struct Scheduler: Sendable {
     record(index, StepRecord(step: steps[index], outcome: outcome, started: now, ended: now))
   }
 
-  /// Starts every step that may run now, in plan order.
+  /// Marks every step that may run as started, and returns their indices in plan order.
   mutating func start() -> [Int] {
     var started: [Int] = []
     while running < limits.steps, let index = dequeue() {
@@ -112,7 +118,7 @@ struct Scheduler: Sendable {
     return started
   }
 
-  /// Takes the first ready step that has a free slot.
+  /// Removes and returns the first ready step that has a free slot.
   private mutating func dequeue() -> Int? {
     var first: (index: Int, queue: Queue)?
     for queue in Queue.all {
@@ -127,7 +133,8 @@ struct Scheduler: Sendable {
     return first.flatMap { ready[$0.queue]?.removeFirst() }
   }
 
-  /// Whether a step was queued to continue with a node that has since lost its preparation slot.
+  /// Returns true if the step was queued to continue preparing a node that has since lost its
+  /// preparation slot.
   private func isDemoted(_ index: Int, from queue: Queue) -> Bool {
     queue.startsNode == false && self.queue(of: index) != queue
   }
@@ -143,7 +150,7 @@ struct Scheduler: Sendable {
     return preparing.count < most || preparing.contains(node)
   }
 
-  /// Takes the record of a step that ran.
+  /// Records the outcome of a step that ran, and frees the step's slot.
   mutating func finish(_ index: Int, _ record: StepRecord) {
     running -= 1
     freeSlots[lanes[index]] += 1
@@ -152,13 +159,15 @@ struct Scheduler: Sendable {
 
   private mutating func record(_ index: Int, _ record: StepRecord) {
     records.append(record)
-    // A started VM boots whether or not the step that awaits it has started: it keeps its slot.
+    // A started VM keeps booting even before the step that waits for it starts, so the node keeps
+    // its preparation slot.
     var keepsSlot = false
     for follower in waits.followers[index] where isWaiting[follower] {
       pendingDependencies[follower] -= 1
       if pendingDependencies[follower] == 0 {
         enqueue(follower)
-        keepsSlot = keepsSlot || prepares[follower] && nodes[follower] == nodes[index]
+        let preparesSameNode = prepares[follower] && nodes[follower] == nodes[index]
+        keepsSlot = keepsSlot || preparesSameNode
       }
     }
     if let outcome = record.outcome.forDependents(of: record.step.id) {
@@ -171,9 +180,9 @@ struct Scheduler: Sendable {
 }
 
 extension StepOutcome {
-  /// The outcome of the steps that require this one; nil if they may run.
+  /// Returns the outcome for the steps that require this step, or nil if they may run.
   ///
-  /// They name the first failure in the chain, never another skipped step.
+  /// A skipped step always names the first failure in the chain, never another skipped step.
   fileprivate func forDependents(of id: StepID) -> StepOutcome? {
     switch self {
     case .failed(let error): .skipped(because: id, error.description)

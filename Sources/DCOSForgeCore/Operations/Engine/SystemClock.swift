@@ -1,7 +1,7 @@
 package import ForgePorts
 internal import FoundationEssentials
 
-/// A clock of this host that starts at zero when it is created.
+/// Reads the workstation's real time, measured from the moment at which the clock is created.
 package struct HostClock<Base: Clock<Duration>>: ForgeClock {
   private let base: Base
   private let origin: Base.Instant
@@ -20,10 +20,12 @@ package struct HostClock<Base: Clock<Duration>>: ForgeClock {
   }
 }
 
-/// Stops during suspend, so that a closed laptop does not time out a step.
+/// This clock stops while the workstation is suspended, so that closing a laptop does not make a
+/// step time out.
 package typealias SystemClock = HostClock<SuspendingClock>
 
-/// Keeps counting during suspend, as the clocks of those who wait for our lease do.
+/// This clock keeps counting while the workstation is suspended, as do the clocks of other runs
+/// that wait for this run's lease to expire.
 package typealias ContinuousSystemClock = HostClock<ContinuousClock>
 
 extension SystemClock {

@@ -2,7 +2,8 @@ package import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// The cluster in one line: name, number of nodes, how many of each role.
+  /// Returns a one-line description with the cluster's name, its number of nodes, and the number of
+  /// nodes in each role.
   package var summary: String {
     let roles = NodeRole.allCases.compactMap { role in
       let count = nodes(role).count
@@ -11,7 +12,7 @@ extension ClusterSpec {
     return "\(name) with \(nodes.count) nodes: \(roles.joined(separator: ", "))"
   }
 
-  /// A table of the nodes as they are wanted, a line each below the header.
+  /// Returns the lines of a table that lists the nodes as the cluster file defines them.
   package var nodeTable: [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "MAC", "MEMORY", "VCPUS", "DISK"])
     for node in nodes {

@@ -2,24 +2,27 @@ package import ForgeEngine
 package import ForgePlanning
 import ForgeSupport
 
-/// The chain of steps that decided how long a run took: from the step that ended last, back through
-/// the one that each waited for last.
+/// Describes the chain of steps that determined how long a run took.
 ///
-/// Planning, the steps and their waits for a free slot add up to the run.
+/// The chain is traced backward from the step that finished last, each time to the dependency that
+/// finished last. The planning time, the steps and their waits for a free slot add up to the run's
+/// duration.
 package struct CriticalPath: Hashable, Sendable {
-  /// The chain, first step first; steps that neither took time nor waited are left out.
+  /// The steps are in execution order.
+  ///
+  /// Steps that neither took time nor waited are omitted.
   package let steps: [StepID]
-  /// The sum of the steps' times.
+  /// This is the sum of the steps' durations, excluding planning and waits.
   package let duration: Duration
-  /// The time before the first step of the run.
+  /// This is the time that passed before the run's first step started.
   package let planning: Duration
-  /// How long a step was ready while a limit under `parallel` held it back.
+  /// Each value is how long the step was ready but held back by a `parallel` limit of the cluster
+  /// file.
   package let waits: [StepID: Duration]
 
-  /// Shorter waits are the scheduler's own latency, and are not shown.
+  /// Waits shorter than this are only the scheduler's own latency, and are not shown.
   private static let shortestWait = Duration.milliseconds(500)
 
-  /// Finds the path in the records of a run.
   package init(_ records: [StepRecord]) {
     var byID = Dictionary(records.map { ($0.step.id, $0) }) { first, _ in first }
     let planning = records.map(\.started).min() ?? .zero
@@ -27,7 +30,7 @@ package struct CriticalPath: Hashable, Sendable {
     var waits: [StepID: Duration] = [:]
     var current = records.filter { $0.ended > $0.started }.max { $0.ended < $1.ended }
     while let record = current {
-      // A journal may hold a cycle.
+      // Each step is visited only once, because the dependencies in a journal may form a cycle.
       byID[record.step.id] = nil
       current = record.step.waits.compactMap { byID[$0] }.max { $0.ended < $1.ended }
       let wait = record.started - (current?.ended ?? planning)
@@ -42,12 +45,13 @@ package struct CriticalPath: Hashable, Sendable {
 
   package var total: Duration { waits.values.reduce(planning + duration, +) }
 
-  /// The wait before a step, unless it is too short to show.
+  /// Returns how long the step waited for a slot, or nil if the wait is too short to show.
   package func shownWait(before step: StepID) -> Duration? {
     waits[step].flatMap { $0 < Self.shortestWait ? nil : $0 }
   }
 
-  /// Such as `plan → pool → wait for a slot (2m03s) → machine lxb001`.
+  /// Returns the path as one line, such as `plan → pool → wait for a slot (2m03s) → machine
+  /// lxb001`.
   package var text: String {
     let parts = steps.flatMap { step in
       (shownWait(before: step).map { ["wait for a slot (\($0.brief))"] } ?? []) + [step.description]

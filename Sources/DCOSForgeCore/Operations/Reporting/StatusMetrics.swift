@@ -3,17 +3,19 @@ package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A cluster's state in Prometheus's text format, for a node exporter's textfile collector.
+/// Formats a cluster's health as Prometheus metrics, for the node exporter's textfile collector.
 ///
-/// Source: Prometheus's exposition formats, version 0.0.4: each metric's HELP and TYPE once, before
-/// its samples, label values with backslash, quote and line feed escaped, a line feed at the end.
+/// The output follows version 0.0.4 of Prometheus's text exposition format. Each metric's HELP and
+/// TYPE lines appear once, before its samples. Backslashes, quotes and line feeds in label values
+/// are escaped, and the text ends with a line feed.
 package struct StatusMetrics: Sendable {
   private let cluster: String
   private let health: ClusterHealth
   private let time: Int64
   private let toleratesMasterFailure: Bool
 
-  /// Makes the text of a reading that was taken at `time`, in milliseconds since 1970.
+  /// Creates the metrics for a health reading that was taken at `time`, in milliseconds since the
+  /// Unix epoch.
   package init(_ spec: ClusterSpec, _ health: ClusterHealth, at time: Int64) {
     cluster = spec.name
     self.health = health
@@ -23,7 +25,6 @@ package struct StatusMetrics: Sendable {
 
   private typealias Label = (name: String, value: String)
 
-  /// The whole text.
   package var text: String {
     let verdicts: [ClusterHealth.Verdict] = [.healthy, .degraded, .down, .unknown]
     return metric(
@@ -75,7 +76,9 @@ package struct StatusMetrics: Sendable {
     [("node", node.node.description), ("role", node.role.rawValue)]
   }
 
-  /// Nil where no domain belongs, and where the hypervisor did not answer.
+  /// Returns whether the node's VM is running.
+  ///
+  /// Returns nil if the node is an existing machine, or if its hypervisor did not respond.
   private static func runs(_ machine: NodeObservation.Machine) -> Bool? {
     switch machine {
     case .domain(let state): state == .running

@@ -1,34 +1,36 @@
 package import ForgeEngine
 package import ForgePlanning
 
-/// When each step of a run worked, and how much time it had left.
+/// Describes when each step of a run was active, and how much slack it had.
 package struct Timeline: Sendable {
-  /// A step that worked.
+  /// Represents a step that took time or failed.
   package struct Bar: Sendable {
     package let record: StepRecord
-    /// How much later it could have ended without the run's end being later.
+    /// This is how much later the step could have finished without delaying the end of the run.
     package let slack: Duration
-    /// Whether it is on the critical path.
+    /// This is true if the step is on the run's critical path.
     package let isCritical: Bool
 
     package var id: StepID { record.step.id }
     package var duration: Duration { record.ended - record.started }
   }
 
-  /// The steps that took time or failed, in the order in which they began.
+  /// The bars are in the order in which their steps started.
   package let bars: [Bar]
   package let path: CriticalPath
-  /// When the last step ended.
+  /// This is the time at which the last step finished, measured from the start of the run.
   package let end: Duration
 
-  /// Takes the records of a run, in the order in which the steps ended.
+  /// Creates the timeline of a run.
+  ///
+  /// `records` must be in the order in which the steps finished.
   package init(_ records: [StepRecord]) {
     let end = records.map(\.ended).max() ?? .zero
     let path = CriticalPath(records)
     let critical = Set(path.steps)
     let followers = StepWaits(records.map(\.step)).followers
     var slack = Array(repeating: Duration.zero, count: records.count)
-    // What waited for a step ended after it.
+    // A step's dependents finished after it, so iterating in reverse computes their slack first.
     for place in records.indices.reversed() {
       let ended = records[place].ended
       slack[place] = followers[place].reduce(end - ended) { least, follower in
@@ -50,7 +52,6 @@ package struct Timeline: Sendable {
     self.end = end
   }
 
-  /// How long each step took.
   package var durations: [StepID: Duration] {
     Dictionary(bars.map { ($0.id, $0.duration) }) { first, _ in first }
   }

@@ -2,20 +2,23 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// One kind of step; its stored properties are its inputs and outputs.
+/// Implements one kind of step, whose stored properties are its inputs and outputs.
 ///
-/// A step may be killed at any point and run again, so every step is idempotent. Its order,
-/// timeout and retry policy are in its row of `StepCatalog`.
+/// Every step must be idempotent, because it may be killed at any point and run again. Its order,
+/// timeout and retry policy are defined in its row of `StepCatalog`.
 protocol Step: Sendable {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome
 }
 
-/// A value that one step produces for later steps of the same run.
+/// Passes a value from the step that produces it to later steps of the same run.
 struct StepOutput<Value: Sendable>: Sendable {
   let name: StepValue
   private let stored: Locked<Value?>
 
-  /// `observed` is the value that planning found, for runs that skip the producing step.
+  /// Creates the output.
+  ///
+  /// `observed` is the value that planning found, which is used if the run skips the producing
+  /// step.
   init(_ name: StepValue, observed: Value? = nil) {
     self.name = name
     stored = Locked(observed)
@@ -23,11 +26,11 @@ struct StepOutput<Value: Sendable>: Sendable {
 
   func set(_ value: Value) { stored.withLock { $0 = value } }
 
-  /// The read-only side, for the consuming steps.
+  /// Returns a read-only view of the value for the steps that consume it.
   var input: StepInput<Value> { StepInput(name: name, stored: stored) }
 }
 
-/// The ``StepOutput`` of an earlier step.
+/// Reads the ``StepOutput`` of an earlier step.
 struct StepInput<Value: Sendable>: Sendable {
   let name: StepValue
   fileprivate let stored: Locked<Value?>

@@ -9,7 +9,7 @@ import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// Everything that one attempt of a step works with.
+/// Provides the dependencies and the deadline for one attempt of a step.
 struct StepContext: Sendable {
   let id: StepID
   /// The engine cancels the step at this moment.
@@ -20,10 +20,12 @@ struct StepContext: Sendable {
   let mesos: MesosClient
   let machines: Provisioner
   let gate: LossGate
-  /// What a run without a backup restores: ``SaveSurvivorStep`` adds the archive.
+  /// Describes the restore that a rebuild of the masters performs without a backup.
+  ///
+  /// ``SaveSurvivorStep`` adds the surviving master's archive to it.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
-  /// The reading of all nodes that the run's verdict rests on.
+  /// The `health` step stores here the reading in which all nodes were healthy.
   let verdict: Locked<ClusterHealth?>
 
   private static let pollInterval = Duration.milliseconds(250)
@@ -32,7 +34,7 @@ struct StepContext: Sendable {
   var limits: LimitSpec { spec.limits }
   var now: Moment { forge.clock.now }
 
-  /// The same context for a part of the step that has a timeout of its own.
+  /// Returns a copy of the context whose deadline is at most `timeout` from now.
   func limited(to timeout: Duration) -> StepContext {
     var context = self
     context.deadline = min(deadline, now.advanced(by: timeout))
@@ -41,7 +43,8 @@ struct StepContext: Sendable {
 
   func progress(_ detail: String) { forge.emit(.stepProgress(id, detail: detail)) }
 
-  /// A callback for a transfer that reports each tenth once, such as `base.qcow2 40%`.
+  /// Returns a callback that reports a transfer's progress once per 10 percent, such as `base.qcow2
+  /// 40%`.
   func transferProgress(of total: Int64, name: String = "") -> @Sendable (Int64) -> Void {
     let reported = Locked<Int64>(0)
     return { sent in
@@ -76,7 +79,9 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Uploads a file with progress, unless the node already has it; true if it was sent.
+  /// Uploads a file and reports the progress, unless the node already has the file.
+  ///
+  /// Returns true if the file was uploaded.
   @discardableResult
   func upload(
     _ file: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec
@@ -89,8 +94,8 @@ struct StepContext: Sendable {
 
   /// Polls a condition until the deadline, and reports its status as progress.
   ///
-  /// A check that the deadline cut short proves nothing: the error is then that of the previous
-  /// check, or `timeout` if there was none.
+  /// A check that the deadline interrupted is inconclusive, so the error of the previous check is
+  /// thrown instead, or `timeout` if there was no previous check.
   func wait<Value>(
     timeout: ForgeError, maxInterval: Duration? = nil, for check: () async -> PollResult<Value>
   ) async throws(ForgeError) -> Value {
@@ -107,7 +112,8 @@ struct StepContext: Sendable {
       })
   }
 
-  /// The error with its cause, if libvirt knows why one of these nodes does not respond.
+  /// Returns the error with its cause added, if libvirt reports why one of these nodes does not
+  /// respond.
   func addingVMFault(of nodes: [NodeSpec], to error: ForgeError) async -> ForgeError {
     guard [.nodeSilent, .portsSilent].contains(error.code) else { return error }
     for node in nodes where node.existing == nil {
@@ -124,7 +130,9 @@ struct StepContext: Sendable {
 
   var faultWatch: FaultWatch { FaultWatch(spec, connections: connections, clock: forge.clock) }
 
-  /// A reader of these nodes' health, DC/OS's own checks included.
+  /// Returns a health reader for the given nodes, or for all nodes if `nodes` is nil.
+  ///
+  /// The reader also runs DC/OS's own checks.
   func healthReader(for nodes: [NodeSpec]? = nil) -> HealthReader {
     var spec = spec
     if let nodes { spec.nodes = nodes }
@@ -138,7 +146,7 @@ struct StepContext: Sendable {
 }
 
 extension NodeTask {
-  /// What the task certainly takes away on a node.
+  /// Returns the losses that running this task on the node is certain to cause.
   fileprivate func losses(on node: NodeName) -> [Loss.Key] {
     let interruption = Loss.Key(.interrupt, .services, of: node)
     return switch self {

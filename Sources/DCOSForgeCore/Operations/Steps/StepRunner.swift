@@ -24,7 +24,9 @@ package struct StepRunner: Sendable {
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// `hosts` and `servedInstaller` are what planning observed.
+  /// Creates a runner.
+  ///
+  /// `hosts` and `servedInstaller` are the values that were observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
     hosts: [String: HostFacts], servedInstaller: SHA256Sum?
@@ -47,10 +49,10 @@ package struct StepRunner: Sendable {
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// The plan's losses that have happened so far.
+  /// Returns the plan's losses that have occurred so far.
   package var incurredLosses: [Loss] { gate.incurred }
 
-  /// Nil unless a `health` step has found all nodes healthy.
+  /// This is nil unless a `health` step has found all nodes healthy.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
 
   /// Runs one attempt of a step.
@@ -58,7 +60,8 @@ package struct StepRunner: Sendable {
     _ planned: PlannedStep, until deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {
     let id = planned.id
-    // A failed attempt may have changed something too.
+    // The cached inventory is invalidated even after a failure, because a failed attempt may have
+    // changed something.
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
@@ -79,6 +82,8 @@ package struct StepRunner: Sendable {
     }
   }
 
+  /// Adds advice about the hypervisor's firewall to an error that blocked VM traffic could explain.
+  ///
   /// Docker sets the host's forwarding policy to drop, which libvirt's nftables rules cannot
   /// override (moby/moby issue 52612).
   static func addingHostFirewall(
@@ -87,7 +92,8 @@ package struct StepRunner: Sendable {
     let outbound = [
       "clock-unsynchronised", "repositories", "yum-failed", "proxy-unreachable", "pull-unreachable",
     ]
-    // On a bridge, br_netfilter subjects the traffic between VMs to that policy too.
+    // On a bridge, br_netfilter also applies the host's forwarding policy to the traffic between
+    // VMs.
     let isBetweenVMs = mode == .bridge && [.reachPeers, .fetch].contains(step)
     guard mode != .isolated, node.existing == nil,
       isBetweenVMs || outbound.contains(KnownFaults.of(error)?.id ?? "")

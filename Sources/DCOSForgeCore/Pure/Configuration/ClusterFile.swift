@@ -2,12 +2,11 @@ import ForgeDCOS
 import ForgeModel
 import SystemPackage
 
-/// The cluster file as it is written: defaults filled in, node sets not yet expanded.
+/// Represents the decoded cluster file, with defaults filled in but node sets not yet expanded.
 package struct ClusterFile: Hashable, Sendable {
-  /// The version of the format that this reads.
   static let supportedVersion = 1
 
-  /// The name of the file that is looked for, and that `init` writes.
+  /// Commands look for a file with this name by default, and `init` writes it.
   static let usualName = "dcosforge.yaml"
 
   var version = supportedVersion
@@ -32,7 +31,6 @@ package struct ClusterFile: Hashable, Sendable {
 }
 
 extension ClusterFile {
-  /// The network section, whose gateway follows from the range when it is not given.
   struct Network: Hashable, Sendable {
     var name = "dcosforge"
     var mode = NetworkSpec.Mode.nat
@@ -41,26 +39,23 @@ extension ClusterFile {
     var resolvers: [IPv4Address] = []
     var domain: String?
 
-    /// The gateway given, or the first address of the range.
+    /// Returns the configured gateway, or else the subnet's first host address.
     var effectiveGateway: IPv4Address { gateway ?? cidr.address.advanced(by: 1) ?? cidr.address }
   }
 
-  /// The imported section.
   struct Imported: Hashable, Sendable {
-    /// Nil for a cluster that is not imported.
+    /// This is nil unless the cluster is imported.
     var clusterID: String?
     var variant: ImportedSpec.Variant?
     var bootstrapURL: String?
     var login = OperatorLogin()
   }
 
-  /// The proxy section.
   struct Proxy: Hashable, Sendable {
     var url: String?
     var exceptions: [String] = []
   }
 
-  /// The dcos section.
   struct DCOS: Hashable, Sendable {
     var version = DCOSVersion.default
     var installer = ArtifactSource("dcos_generate_config.sh")
@@ -71,21 +66,23 @@ extension ClusterFile {
     var nginx = Nginx()
   }
 
-  /// The container that serves the installation.
+  /// Configures the nginx container that serves the DC/OS installation files.
   struct Nginx: Hashable, Sendable {
     var image = "nginx:1.25"
     var archive: String?
     var archiveSHA256: SHA256Sum?
   }
 
-  /// The parts of a size that a role or node sets itself.
+  /// Contains the VM size settings that a role or a node overrides.
+  ///
+  /// A nil value is inherited.
   struct SizeOverride: Hashable, Sendable {
     var memory: ByteCount?
     var vcpus: Int?
     var disk: ByteCount?
     var dataDisks: [DataDisk]?
 
-    /// The size with these parts replaced.
+    /// Returns `size` with the overridden values replaced.
     func applied(to size: MachineSize) -> MachineSize {
       var applied = MachineSize(
         memory: memory ?? size.memory, vcpus: vcpus ?? size.vcpus, disk: disk ?? size.disk)
@@ -93,18 +90,17 @@ extension ClusterFile {
       return applied
     }
 
-    /// The override that sets every part.
+    /// Creates an override that has all the values of `size`.
     init(_ size: MachineSize) {
       memory = size.memory
       vcpus = size.vcpus
       disk = size.disk
       dataDisks = size.dataDisks.isEmpty ? nil : size.dataDisks
     }
-    /// The override that sets nothing.
+    /// Creates an override that changes nothing.
     init() {}
   }
 
-  /// The sizes section.
   struct Sizes: Hashable, Sendable {
     var standard = MachineSize.standard
     var bootstrap = SizeOverride()
@@ -112,7 +108,7 @@ extension ClusterFile {
     var agent = SizeOverride()
     var publicAgent = SizeOverride()
 
-    /// The size of a role's machines.
+    /// Returns the default size with the role's overrides applied.
     func size(of role: NodeRole) -> MachineSize {
       let override =
         switch role {
@@ -125,16 +121,18 @@ extension ClusterFile {
     }
   }
 
-  /// What is known of a machine that exists already.
+  /// Describes how to log in to an existing machine, which dcosforge does not create.
   struct Existing: Hashable, Sendable {
-    /// The line of its `.pub` file; nil where dcosforge makes the machine.
+    /// This is the line from the host key's `.pub` file.
+    ///
+    /// It is nil if dcosforge creates the node's VM.
     var hostKey: String?
     var host: String?
     var user: String?
     var port: Int?
   }
 
-  /// One entry of the list of nodes.
+  /// Represents one entry under `nodes`, which may describe several nodes.
   struct Nodes: Hashable, Sendable {
     var names: NodeSet?
     var role = NodeRole.agent
@@ -145,7 +143,7 @@ extension ClusterFile {
     var hypervisor: String?
     var existing = Existing()
 
-    /// The seven nodes of the built-in cluster.
+    /// These are the seven nodes of the built-in cluster, which is used if the file has no `nodes`.
     static let defaults: [Nodes] = [
       group("lxcm02", .bootstrap, 0x0A01_0108),
       group("lxzk0[1-3]", .master, 0x0A01_0131),
@@ -161,7 +159,7 @@ extension ClusterFile {
     }
   }
 
-  /// The file with every local path made absolute from a folder.
+  /// Returns the file with every local path made absolute, relative to `directory`.
   func resolvingPaths(from directory: String, locate: (String) -> String) -> ClusterFile {
     func absolute(_ location: String) -> String {
       guard !location.contains("://") else { return location }
@@ -169,7 +167,8 @@ extension ClusterFile {
     }
     var file = self
     file.image.source.location = absolute(image.source.location)
-    // A source of the operator's choice is never replaced by a download.
+    // Only the default image path falls back on a download. A source that the operator chose is
+    // never replaced.
     if let published = image.name?.source,
       file.image.source.location == absolute(ClusterFile().image.source.location)
     {
@@ -188,10 +187,13 @@ extension ClusterFile {
     return file
   }
 
-  /// The file with the defaults that depend on which keys are `given`.
+  /// Returns the file with the defaults applied that depend on which keys the operator set.
+  ///
+  /// `given` reports whether a key path is set.
   func deriving(given: (String) -> Bool) -> ClusterFile {
     var file = self
-    // The last of the newest series that DC/OS lists; Docker's repository for el8 has no older one.
+    // 19.03.15 is the last release of the newest Docker series that DC/OS supports. Docker's
+    // repository for el8 has no older series.
     if packages.el8DockerVersion == nil, !given("packages.docker.version"),
       packages.repositories.isEmpty, !dcos.version.misreadsDockerVersion
     {
@@ -200,7 +202,8 @@ extension ClusterFile {
     return file
   }
 
-  /// The file with every value that follows from another one written out.
+  /// Returns the file with every derived value set explicitly, such as the gateway and each role's
+  /// size.
   var filledIn: ClusterFile {
     var file = self
     file.network.gateway = network.effectiveGateway
@@ -213,7 +216,6 @@ extension ClusterFile {
 }
 
 extension IPv4Network {
-  /// The network of the built-in cluster, 10.1.1.0/24.
   static let `default`: IPv4Network = {
     guard let network = IPv4Network("10.1.1.0/24") else { preconditionFailure("a constant") }
     return network

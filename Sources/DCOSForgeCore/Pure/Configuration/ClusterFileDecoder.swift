@@ -2,28 +2,29 @@ import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// Reads a tree into values by a table of keys and collects every finding.
+/// Decodes a YAML tree according to a table of keys, and collects all errors and warnings instead
+/// of stopping at the first.
 struct ClusterFileDecoder {
-  /// The most findings that are kept; one more says that there were others.
+  /// At most this many findings are kept, followed by one that says that more were omitted.
   static let maximumFindings = 200
 
   private var references: EnvironmentReferences
-  /// What was found, in the order it was met.
+  /// The findings are in the order in which they were encountered.
   private(set) var findings: [Finding] = []
-  /// Where each key that was given has its value, by path: `network.cidr`, `nodes[2].address`.
+  /// Maps the path of each key in the file, such as `network.cidr` or `nodes[2].address`, to the
+  /// position of its value.
   private(set) var places: [String: SourcePosition] = [:]
-  /// The keys whose value began with `~/`.
+  /// The values of these keys started with `~/` before they were expanded.
   private(set) var homePaths: Set<String> = []
-  /// The paths whose value could not be used.
+  /// The values at these paths are invalid.
   private var broken: Set<String> = []
-  /// The paths that hold one of these.
+  /// Each of these paths is an ancestor of a path with an invalid value.
   private var tainted: Set<String> = []
 
   init(environment: [String: String]) {
     references = EnvironmentReferences(environment: environment)
   }
 
-  /// Records a finding.
   mutating func report(_ finding: Finding) {
     if !isFull {
       findings.append(finding)
@@ -34,10 +35,11 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Whether no more findings are kept, so that none need be worded.
+  /// This is true once no more findings are kept, so that the work of composing their hints can be
+  /// skipped.
   private var isFull: Bool { findings.count >= Self.maximumFindings }
 
-  /// Records that the value at a path is of no use.
+  /// Reports an error, and marks the value at `path` as invalid.
   private mutating func refuse(
     _ path: String, _ id: String, _ message: String, hint: String = "", at position: SourcePosition
   ) {
@@ -50,13 +52,17 @@ struct ClusterFileDecoder {
     tainted.formUnion(Self.ancestors(of: path))
   }
 
-  /// Whether a path, all above it and all below it could be used, so that rules over it make sense.
+  /// Returns true if the value at `path` is valid, and so are its ancestors and descendants.
+  ///
+  /// Rules should check only such values.
   func isSound(_ path: String) -> Bool {
     !broken.contains(path) && !tainted.contains(path)
       && broken.isDisjoint(with: Self.ancestors(of: path))
   }
 
-  /// The paths above one: `nodes[2]`, `nodes` and the root for `nodes[2].address`.
+  /// Returns the ancestors of a path.
+  ///
+  /// For `nodes[2].address`, they are the root, `nodes` and `nodes[2]`.
   private static func ancestors(of path: String) -> [String] {
     guard !path.isEmpty else { return [] }
     return [""]
@@ -65,7 +71,9 @@ struct ClusterFileDecoder {
 
   // MARK: mappings
 
-  /// Reads a mapping; an empty value counts as a mapping without keys.
+  /// Decodes a YAML mapping into `root`.
+  ///
+  /// An empty value counts as a mapping without keys.
   mutating func section<Root>(
     _ node: YAMLNode, _ keys: [Key<Root>], at path: String, into root: inout Root
   ) {
@@ -96,8 +104,10 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// The values by key; unknown and repeated keys are reported, and the known keys that unknown
-  /// ones probably stand for are returned.
+  /// Returns a mapping's values by key, and reports unknown and duplicate keys.
+  ///
+  /// The `guessed` result contains the known keys of which an unknown key is probably a
+  /// misspelling.
   private mutating func index(_ pairs: [YAMLPair], known: [String], at path: String) -> (
     values: [String: YAMLNode], guessed: Set<String>
   ) {
@@ -131,13 +141,15 @@ struct ClusterFileDecoder {
         merges = pair.value
         continue
       }
-      // A place for anchors, as in Compose files.
+      // Top-level keys that start with `x-` are ignored, so that they can hold YAML anchors, as in
+      // Docker Compose files.
       if path.isEmpty, name.hasPrefix("x-") { continue }
       let guess = isFull ? nil : guess(name, pair.value, among: known.filter { values[$0] == nil })
       guess.map { _ = guessed.insert($0) }
       report(unknown(pair.key, name, guess: guess, known: known, at: path))
     }
-    // https://yaml.org/type/merge.html: own keys win, then those of earlier mappings.
+    // A mapping's own keys take precedence over merged keys, and earlier merged mappings over later
+    // ones (https://yaml.org/type/merge.html).
     for mapping in merges.map({ mappings(toMerge: $0) }) ?? [] {
       let merged = index(mapping, known: known, at: path)
       values.merge(merged.values) { own, _ in own }
@@ -159,7 +171,10 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// `disks: [...]` means `data_disks`, although `disk` is spelled more like it.
+  /// Returns the known key that the unknown key `name` probably means.
+  ///
+  /// For a list, a matching suffix wins, so `disks: [...]` suggests `data_disks` although `disk` is
+  /// spelled more similarly.
   private func guess(_ name: String, _ value: YAMLNode, among known: [String]) -> String? {
     if case .sequence = value.content, let key = known.first(where: { $0.hasSuffix("_\(name)") }) {
       return key
@@ -186,7 +201,9 @@ struct ClusterFileDecoder {
 
   // MARK: sequences
 
-  /// Reads a sequence of mappings; nil when the value is no sequence.
+  /// Decodes a sequence of mappings.
+  ///
+  /// Returns nil if the value is not a sequence.
   mutating func sections<Part>(
     _ node: YAMLNode, of blank: Part, _ keys: [Key<Part>], at path: String
   ) -> [Part]? {
@@ -200,7 +217,9 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Reads a sequence of scalars; nil when the value is of no use.
+  /// Decodes a sequence of scalars, or also a single scalar if `orOne` is true.
+  ///
+  /// Returns nil if the value as a whole is invalid.
   mutating func list<Value>(
     _ node: YAMLNode, of type: ScalarType<Value>, orOne: Bool, at path: String
   ) -> [Value]? {
@@ -231,7 +250,9 @@ struct ClusterFileDecoder {
 
   // MARK: scalars
 
-  /// Reads a scalar; nil after a finding.
+  /// Decodes a scalar.
+  ///
+  /// If the value is invalid, reports a finding and returns nil.
   mutating func scalar<Value>(
     _ node: YAMLNode, as type: ScalarType<Value>, at path: String
   ) -> Value? {
@@ -268,7 +289,7 @@ struct ClusterFileDecoder {
     position: SourcePosition
   ) -> Value? {
     var text = text
-    // A block ends with a line break that nobody means.
+    // A YAML block scalar ends with a line break that is not meant as part of the value.
     if style == .literal || style == .folded, text.hasSuffix("\n") { text.removeLast() }
     guard !text.unicodeScalars.contains(where: { $0.properties.generalCategory == .control }) else {
       refuse(
@@ -282,7 +303,8 @@ struct ClusterFileDecoder {
     }
     do throws(ScalarFault) {
       let value = try type.read(text)
-      // A path may have such a character, but it rarely does on purpose.
+      // An invisible character is only a warning, because a path may legitimately contain one,
+      // although that is rarely intended.
       if let name = text.unicodeScalars.lazy.filter(\.isBlankLike).compactMap(SavedText.name).first
       {
         report(
@@ -292,7 +314,8 @@ struct ClusterFileDecoder {
       }
       return value
     } catch {
-      // The text may come from a variable, which no line of the file shows.
+      // The message quotes the value, because it may come from an environment variable and so not
+      // appear in the file.
       let shown = Redaction().text(text).withoutURLPassword.excerpt
       refuse(
         path, "bad-value", "\(label(path)) must be \(type.name), not \"\(shown)\"",
@@ -313,13 +336,13 @@ struct ClusterFileDecoder {
 }
 
 extension YAMLNode {
-  /// Whether the node is YAML's null: empty, `~` or `null` without quotes.
+  /// This is true if the node is YAML's null, which is an empty value or an unquoted `~` or `null`.
   var isNull: Bool {
     guard case .scalar(let text, .plain) = content else { return false }
     return ["", "~", "null", "Null", "NULL"].contains(text)
   }
 
-  /// What it is called in messages.
+  /// Returns the name for this kind of node in error messages.
   var kindName: String {
     switch content {
     case .scalar where isNull: "empty"

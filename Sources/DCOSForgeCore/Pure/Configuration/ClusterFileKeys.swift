@@ -2,10 +2,8 @@ import ForgeDCOS
 import ForgeModel
 import ForgeSupport
 
-// The table of all keys.
-
 extension ClusterFile {
-  /// The keys of the file, in the order in which they are shown.
+  /// Defines all keys of the cluster file, in the order in which they are printed.
   static let keys: [Key<ClusterFile>] = [
     .value(
       "version", \.version, .integer(1...999), "Version of the cluster file format", required: true,
@@ -49,10 +47,11 @@ extension ClusterFile {
     .sections("nodes", \.nodes, of: Nodes(), nodeKeys, "The cluster's nodes"),
   ]
 
-  /// Every key with its default.
+  /// Describes every key with its default value.
   static let description = keys.map { $0.describe(ClusterFile()) }
 
-  /// The sections below a path that have this key, such as `hypervisor` and `nodes[]`.
+  /// Returns the sections under `path` that accept a key called `name`, such as `hypervisor` and
+  /// `nodes[]`.
   static func sections(with name: String, below path: String) -> [String] {
     func search(_ keys: [KeyDescription], prefix: String) -> [String] {
       keys.flatMap { key in
@@ -345,7 +344,7 @@ extension ClusterFile {
     let list = Key<[DataDisk]>.sections(
       "data_disks", \.self, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
       minor: true, example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
-    // An empty list differs from none: it overrides that of the role.
+    // An empty list differs from a missing key, because it overrides the role's data disks.
     return Key(name: list.name, isRequired: false) { node, path, decoder, root in
       var disks: [DataDisk] = []
       list.decode(node, path, &decoder, &disks)

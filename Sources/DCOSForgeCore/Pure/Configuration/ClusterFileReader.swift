@@ -1,35 +1,42 @@
 package import ForgeModel
 package import ForgeSupport
 
-/// Reads the operator's cluster file.
+/// Parses and validates the cluster file.
 ///
-/// Any bytes are accepted: what is wrong with them comes back as findings, all in one run,
-/// sorted by place. Reading touches neither files nor environment; both come in as values.
+/// The reader accepts any bytes, and returns all their problems at once as findings sorted by
+/// position. It accesses neither the file system nor the process environment, because both are
+/// passed in as values.
 package struct ClusterFileReader: Sendable {
-  /// What was read.
+  /// Contains the result of reading a cluster file.
   package struct Reading: Sendable {
-    /// The cluster; nil when there are errors.
+    /// This is nil if the file has errors.
     package var cluster: ClusterSpec?
-    /// Every finding, sorted by place.
+    /// The findings are sorted by their position in the file.
     package var findings: [Finding]
-    /// The file with its defaults filled in, as `config show` prints it; nil when there are errors.
+    /// These are the file's settings with defaults filled in, as `config show` prints them.
+    ///
+    /// The value is nil if the file has errors.
     package var settings: JSONValue?
-    /// Where `dcos.version` stands; nil when the file leaves it out, or has errors.
+    /// This is the position of `dcos.version` in the file.
+    ///
+    /// It is nil if the file omits that key or has errors.
     package var releasePlace: SourcePosition?
   }
 
-  /// The built-in cluster, used when there is no cluster file.
+  /// This minimal file describes the built-in cluster, and is used when there is no cluster file.
   package static let emptyFile = Array("version: \(ClusterFile.supportedVersion)\n".utf8)
-  /// The file that is looked for when none is named.
+  /// Commands look for a file with this name unless another file is given.
   package static let usualName = ClusterFile.usualName
 
-  /// The variables that `${env:NAME}` stands for.
+  /// These variables are substituted for `${env:NAME}` references.
   private let environment: [String: String]
 
   package init(environment: [String: String]) { self.environment = environment }
 
-  /// Reads a file's bytes; `file` is the name in findings, `baseDirectory` the absolute folder
-  /// that relative paths begin at, and `locate` normalizes each local path.
+  /// Parses and validates the bytes of a cluster file.
+  ///
+  /// `file` is the name to show in findings. Relative paths are resolved against the absolute path
+  /// `baseDirectory`, and `locate` normalizes each local path.
   package func read(
     _ bytes: [UInt8], file: String, baseDirectory: String,
     locate: (String) -> String = { $0.normalizedPath }
@@ -57,7 +64,8 @@ package struct ClusterFileReader: Sendable {
     guard document.isUsable else {
       return finish(nil, decoder.findings, bytes, file)
     }
-    // The nodes' logins are made from it.
+    // The paths in the `imported` section are resolved early, because the nodes' logins are derived
+    // from that section.
     decoded.imported = decoded.resolvingPaths(from: baseDirectory, locate: locate).imported
     var rules = ClusterRules(file: decoded, decoder: decoder, start: start)
     let nodes = rules.check()
@@ -74,7 +82,8 @@ package struct ClusterFileReader: Sendable {
     return reading
   }
 
-  /// Sorts the findings and shows the lines they point to.
+  /// Builds the reading, with the findings sorted by position and annotated with their source
+  /// lines.
   private func finish(
     _ result: (cluster: ClusterSpec, settings: JSONValue)?, _ findings: [Finding],
     _ bytes: [UInt8], _ file: String
@@ -84,7 +93,7 @@ package struct ClusterFileReader: Sendable {
     let source = SourceText(bytes)
     let findings = CommentedParents.explaining(findings, in: source, file: file)
     guard !findings.isEmpty else { return reading }
-    // The sort is made stable by the order of discovery.
+    // Findings at the same position keep the order in which they were discovered.
     let sorted = findings.enumerated().sorted { one, other in
       switch (one.element.position, other.element.position) {
       case (let left?, let right?) where left != right: left < right
@@ -104,7 +113,7 @@ package struct ClusterFileReader: Sendable {
 }
 
 extension YAMLNode {
-  /// Whether the node can be a cluster file at all.
+  /// This is true if the node is a mapping without a tag, as the root of a cluster file must be.
   fileprivate var isUsable: Bool {
     if case .mapping = content { tag == nil } else { false }
   }

@@ -1,8 +1,8 @@
 package import ForgeSupport
 
-/// The JSON Schema (draft 2020-12) of the cluster file, for editors and other tools.
+/// Provides the JSON Schema (draft 2020-12) of the cluster file, for editors and other tools.
 ///
-/// It holds what one key alone can break; `validate` checks the rest.
+/// The schema covers only constraints on individual keys. `dcosforge validate` checks the rest.
 package enum ClusterFileSchema {
   package static var value: JSONValue {
     let file = JSONValue.section(ClusterFile.description)

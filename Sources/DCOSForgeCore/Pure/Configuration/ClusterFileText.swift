@@ -1,16 +1,17 @@
 package import ForgeSupport
 import FoundationEssentials
 
-/// The cluster file as text: the starter that `init` writes, and settings as `config show` prints
-/// them.
+/// Renders a cluster file as YAML text, both for the template that `init` writes and for the output
+/// of `config show`.
 package enum ClusterFileText {
-  /// The widest line of the starter, in characters.
+  /// The template's lines are laid out for this width, in characters.
   static let width = 100
 
-  /// A commented file that shows every key.
+  /// Returns a template of the cluster file that shows every key with a comment.
   ///
-  /// A line that begins with `#` directly before a key or two blanks is a key at its default (or,
-  /// where there is none, an example); the `#` removed, it is in force.
+  /// A line that starts with `#` directly followed by a key or by two spaces is a commented-out
+  /// setting. It shows the key's default, or an example if there is no default, and removing the
+  /// `#` enables it.
   static func commented(_ keys: [KeyDescription]) -> String {
     let head = """
       # A DC/OS cluster on libvirt. Every key except version is optional.
@@ -29,7 +30,7 @@ package enum ClusterFileText {
       + lines.joined(separator: "\n") + "\n"
   }
 
-  /// The lines of a key and all below it.
+  /// Returns the lines for a key and all keys nested under it.
   private static func entry(_ key: KeyDescription, indent: String) -> [String] {
     let marker = key.isMinor ? "#" : ""
     if key.isList {
@@ -43,7 +44,7 @@ package enum ClusterFileText {
       return ["\(marker)\(indent)\(key.name):"]
         + key.children.flatMap { entry($0, indent: indent + "  ") }
     }
-    // What has no default, or an empty list, is shown by an example.
+    // An example is shown for a key that has no default, or whose default is an empty list.
     var value = key.value
     if value == nil || value == .array([]) { value = key.example }
     let line = "\(marker)\(indent)\(key.name): \(value.map(flow) ?? "")"
@@ -54,7 +55,7 @@ package enum ClusterFileText {
     return short.count <= width ? [short] : ["\(marker)\(indent)\(comment)", line]
   }
 
-  /// Settings as YAML that reads back to the same cluster.
+  /// Formats settings as YAML that parses back to the same cluster.
   package static func yaml(_ settings: JSONValue) -> String {
     lines(settings, indent: "").joined(separator: "\n") + "\n"
   }
@@ -71,7 +72,7 @@ package enum ClusterFileText {
     }
   }
 
-  /// A value on one line.
+  /// Formats a value on one line, in YAML's flow style.
   static func flow(_ value: JSONValue) -> String {
     switch value {
     case .string(let text): scalar(text)
@@ -85,8 +86,8 @@ package enum ClusterFileText {
     }
   }
 
-  /// A text as a plain scalar where every YAML reader takes it for a text, in double quotes
-  /// otherwise.
+  /// Formats a string as a plain YAML scalar if every YAML parser would read it as a string, and in
+  /// double quotes otherwise.
   private static func scalar(_ text: String) -> String {
     let escaped = text.replacing("${", with: "$${")
     let words = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"]
@@ -102,7 +103,8 @@ package enum ClusterFileText {
     (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
   }
 
-  /// JSON's strings are YAML's double-quoted scalars.
+  /// Quotes a string with the JSON encoder, because every JSON string is a valid double-quoted YAML
+  /// scalar.
   private static func quoted(_ text: String) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .withoutEscapingSlashes

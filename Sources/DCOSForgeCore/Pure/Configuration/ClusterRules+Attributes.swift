@@ -1,6 +1,7 @@
-/// Attributes that Mesos accepts, and that placement constraints do not match as they are written.
+/// These rules warn about attributes that Mesos accepts, but that Marathon's placement constraints
+/// would not match as they are written.
 ///
-/// Source: Constraints.scala in Marathon.
+/// They follow Constraints.scala in Marathon.
 extension ClusterRules {
   mutating func checkAttributes(_ attributes: [String], at path: String) {
     guard decoder.isSound(path) else { return }

@@ -5,7 +5,7 @@ extension ClusterFile {
 }
 
 extension ClusterFile.Existing {
-  /// The machine at an address; nil where dcosforge makes one.
+  /// Returns the existing machine at `address`, or nil if dcosforge creates a VM for the node.
   func machine(at address: IPv4Address, in file: ClusterFile) -> ExistingMachine? {
     guard !file.isImported else {
       return ExistingMachine(
@@ -17,7 +17,7 @@ extension ClusterFile.Existing {
   }
 }
 
-/// Rules over machines that are there already.
+/// These rules validate existing machines and imported clusters.
 extension ClusterRules {
   mutating func checkExisting(_ set: ClusterFile.Nodes, count: Int, at path: String) {
     guard decoder.isSound("imported.cluster_id") else { return }
@@ -49,7 +49,7 @@ extension ClusterRules {
     refuse(Self.machineKeys, at: path, "for an existing machine")
   }
 
-  /// Settings that an imported cluster would silently ignore.
+  /// Rejects settings that an imported cluster would silently ignore.
   mutating func checkImported() {
     guard file.isImported else { return }
     let standard = ClusterFile()
@@ -66,7 +66,7 @@ extension ClusterRules {
     }
   }
 
-  /// The keys of a node that describe a VM.
+  /// These keys of a node apply only to a VM.
   private static let machineKeys = ["hypervisor", "mac", "memory", "vcpus", "disk", "data_disks"]
 
   private mutating func refuse(_ keys: [String], at path: String, _ condition: String) {

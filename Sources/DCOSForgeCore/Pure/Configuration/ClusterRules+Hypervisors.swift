@@ -1,14 +1,15 @@
 import ForgeModel
 
-/// Rules over the hypervisors and the nodes that are bound to one.
+/// These rules validate the hypervisors and the nodes that are pinned to them.
 extension ClusterRules {
   mutating func checkHypervisor(_ hypervisor: HypervisorSpec, at path: String) {
     let uri = hypervisor.uri
     let mode = file.network.mode
     guard decoder.isSound("\(path).uri") else { return }
     let place = place("\(path).uri", path)
-    // libvirt.org/uri.html: driver[+transport]://[user@][host]/path[?parameters]. The domains that
-    // we write are QEMU's; libvirt's own test driver takes any.
+    // A URI has the form driver[+transport]://[user@][host]/path[?parameters]
+    // (libvirt.org/uri.html). dcosforge defines QEMU domains, and libvirt's test driver accepts
+    // domains of any type.
     let driver = uri.prefix { $0 != "+" && $0 != ":" }
     if driver != "qemu", driver != "test" {
       error(
@@ -17,7 +18,8 @@ extension ClusterRules {
     } else if driver == "qemu", uri.prefix(while: { $0 != "?" }).hasSuffix("/session"),
       mode != .bridge, decoder.isSound("network.mode")
     {
-      // libvirt.org/drvqemu.html: a session driver has the rights of its account.
+      // The session driver has only the privileges of the user's account
+      // (libvirt.org/drvqemu.html).
       warn(
         "hypervisor-session",
         "\(uri) is unprivileged and cannot create a network",
@@ -38,7 +40,8 @@ extension ClusterRules {
     }
   }
 
-  /// What libvirt would refuse when it connects (libvirt.org/uri.html, drvqemu.html).
+  /// Returns the reason why libvirt would reject the URI when connecting, or nil if the URI is
+  /// valid (libvirt.org/uri.html, drvqemu.html).
   private static func fault(inQEMUURI uri: String) -> (summary: String, hint: String)? {
     let transport = uri.prefix { $0 != ":" }.dropFirst("qemu+".count)
     guard ["", "unix", "ssh", "tls", "tcp", "ext"].contains(transport) else {
@@ -60,7 +63,7 @@ extension ClusterRules {
     return ("the URI must end with /system or /session", "for example qemu:///system")
   }
 
-  /// What several hypervisors must keep to.
+  /// Validates the `hypervisors` list as a whole, including duplicates and the network mode.
   mutating func checkHypervisors() {
     let all = file.hypervisors
     guard !all.isEmpty, decoder.isSound("hypervisors") else { return }
@@ -98,7 +101,10 @@ extension ClusterRules {
     }
   }
 
-  /// The region is noted on the machines that dcosforge makes, so that a change is noticed.
+  /// Validates `dcos.region`.
+  ///
+  /// It requires masters that dcosforge creates, because the region is recorded on their VMs so
+  /// that a change can be detected.
   mutating func checkRegion() {
     guard file.dcos.region != nil else { return }
     guard !file.nodes.contains(where: { $0.role == .master && $0.existing.hostKey != nil }) else {
@@ -111,7 +117,7 @@ extension ClusterRules {
       hint: "the agent attribute host can also spread tasks", at: place("dcos.region"))
   }
 
-  /// A node may be bound to a hypervisor that there is.
+  /// Verifies that the hypervisor to which a node set is pinned is listed in the cluster file.
   mutating func checkHypervisor(of set: ClusterFile.Nodes, at path: String) {
     let names = file.hypervisors.map(\.name)
     guard let wanted = set.hypervisor, !names.contains(wanted), decoder.isSound("hypervisors")

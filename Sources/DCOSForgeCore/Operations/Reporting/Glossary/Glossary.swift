@@ -1,8 +1,8 @@
 package import ForgeHealth
 
-/// The IDs that commands print, for `explain`.
+/// Defines the IDs that commands print, so that `dcosforge explain` can describe them.
 ///
-/// One ID may name things of several kinds.
+/// One ID may have several meanings, each of a different kind.
 package enum Glossary {
   package struct Term: Encodable, Sendable {
     package var id: String
@@ -16,7 +16,7 @@ package enum Glossary {
     let kind: String
     let rows: [(ids: [String], meaning: String)]
 
-    /// Each line is `ID, ID: meaning`.
+    /// Parses `lines`, in which each line has the form `ID, ID: meaning`.
     init(_ kind: String, _ lines: String) {
       self.kind = kind
       rows = lines.split(separator: "\n").map { line in
@@ -35,7 +35,7 @@ package enum Glossary {
     warnings, genconf,
   ].flatMap(\.terms)
 
-  /// The problems that `diagnose` knows under another ID.
+  /// Maps a problem ID to the ID of the known fault that `diagnose` reports for the same problem.
   private static let aliases = [
     "machine-stopped": "machine-off", "machine-missing": "machine-gone",
     "half-installed": "leftovers", "foreign-object": "machine-foreign",

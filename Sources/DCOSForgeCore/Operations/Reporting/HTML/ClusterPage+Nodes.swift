@@ -7,7 +7,9 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension ClusterPage {
-  /// So many nodes stand on the page; of more, those that are not well come first.
+  /// The page shows at most this many nodes.
+  ///
+  /// In a larger cluster, the least healthy nodes are chosen.
   static let nodeLimit = 200
 
   private var shown: [NodeHealth] {
@@ -28,7 +30,7 @@ extension ClusterPage {
 
   // MARK: the map
 
-  /// The hosts with their nodes.
+  /// Renders the "Nodes" section, which groups the nodes by hypervisor.
   var nodes: HTML {
     let byHost = Dictionary(grouping: shown, by: hypervisor)
     let hosts = spec.hypervisors.compactMap { host -> HTML? in
@@ -42,7 +44,8 @@ extension ClusterPage {
     return section("Nodes", survival + hosts + elsewhere + rest)
   }
 
-  /// Where a node's machine is; nil where it is an existing one, or there is none.
+  /// Returns the name of the node's hypervisor, or nil if the node is an existing machine or its
+  /// hypervisor is unknown.
   private func hypervisor(of node: NodeHealth) -> String? {
     if node.machine == .existing { return nil }
     guard spec.hypervisors.count > 1 else { return spec.hypervisors.first?.name }
@@ -84,7 +87,10 @@ extension ClusterPage {
       ] + (links.map { $0.isEmpty ? [] : [HTML.tag("div", [:], $0)] } ?? []))
   }
 
-  /// The worst state of what stands for itself: a node that only waits for another is no fault.
+  /// Returns the worst state among the node's components, disregarding those that are ignored or
+  /// blocked by another failure.
+  ///
+  /// A node that is only blocked is shown as unknown, not as failed.
   private static func state(of node: NodeHealth) -> HealthState {
     let own =
       node.components.filter { $0.waitsOn == nil && $0.state != .ignored }
@@ -114,7 +120,8 @@ extension ClusterPage {
 
   // MARK: the checks
 
-  /// The matrix of checks, then what is not well in words.
+  /// Renders the "Checks" section: a matrix of nodes and health checks, followed by a description
+  /// of each problem.
   var checks: HTML {
     let components = HealthComponent.allCases.filter { component in
       shown.contains { $0[component] != nil }

@@ -6,18 +6,21 @@ import ForgeState
 import ForgeSupport
 
 extension ClusterPage {
-  /// So many steps stand in the table, and so many runs.
+  /// The page's tables list at most `stepLimit` steps and `runLimit` runs.
   private static let stepLimit = 2000
   private static let runLimit = 20
-  /// So many steps that took longer or shorter than before are named.
+  /// The comparison with the previous run lists at most this many steps.
   private static let differenceLimit = 10
 
-  /// The last run that changed something or failed: one that found all well says little.
+  /// Returns the most recent run that changed something or failed, because a run without changes is
+  /// of little interest.
+  ///
+  /// If there is none, it returns the most recent run.
   private var lastRun: PastRun? {
     history.runs.last { $0.changes > 0 || $0.status != .success } ?? history.runs.last
   }
 
-  /// How the cluster became what it is.
+  /// Renders the sections about the last run, followed by the table of recent runs.
   var run: [HTML] {
     guard let run = lastRun else { return [] }
     let timeline = Timeline(run.records)
@@ -77,7 +80,9 @@ extension ClusterPage {
     ]
   }
 
-  /// How wide the drawing is: the style sheet reads what is chosen.
+  /// Renders the radio buttons that zoom the timeline.
+  ///
+  /// The style sheet sets the timeline's width according to the checked button.
   private var widths: HTML {
     let widths: [(HTML, HTML)] = [
       ("once", "1×"), ("twice", "2×"), ("fourfold", "4×"), ("tenfold", "10×"),
@@ -129,7 +134,7 @@ extension ClusterPage {
     return gates.isEmpty ? [] : [section("Quorum evidence", gates)]
   }
 
-  /// The steps that took most longer or shorter than in the run before.
+  /// Renders a table of the steps whose duration changed most since the previous run.
   private func differences(_ timeline: Timeline, _ before: PastRun?) -> [HTML] {
     guard let before else { return [] }
     let durations = Timeline(before.records).durations

@@ -8,9 +8,9 @@ package import ForgeRedaction
 package import ForgeState
 import ForgeSupport
 
-/// A cluster on one page for a browser: what it is, how it is, how its last run went.
+/// Renders a single HTML page with a cluster's nodes, health and last run.
 ///
-/// The page loads nothing, runs nothing, and holds no secrets.
+/// The page loads no resources, runs no scripts and contains no secrets.
 package struct ClusterPage: Sendable {
   let spec: ClusterSpec
   let diagnosis: Diagnosis
@@ -19,7 +19,9 @@ package struct ClusterPage: Sendable {
   private let secrets: Redaction
   private let isSimulated: Bool
 
-  /// `time` is when the cluster was read, in milliseconds since 1970-01-01 00:00 UTC.
+  /// Creates the page.
+  ///
+  /// `time` is when the cluster's state was read, in milliseconds since the Unix epoch.
   package init(
     _ spec: ClusterSpec, _ diagnosis: Diagnosis, _ history: RunHistory, at time: Int64,
     without secrets: Redaction, isSimulated: Bool = false
@@ -32,7 +34,6 @@ package struct ClusterPage: Sendable {
     self.secrets = secrets
   }
 
-  /// The whole page.
   package var document: String {
     let title = "\(spec.name) is \(diagnosis.health.verdict.rawValue)"
     let head = HTML.tag(
@@ -51,9 +52,9 @@ package struct ClusterPage: Sendable {
     return "<!doctype html>\n" + HTML.tag("html", ["lang": "en"], [head, body]).markup + "\n"
   }
 
-  /// Writes the page with mode 0600; a file that is there is replaced once it is whole.
+  /// Writes the page with mode 0600, atomically replacing any existing file, and returns `path`.
   ///
-  /// Gives the path. Throws category `configuration`.
+  /// Throws an error of category `configuration` if the file cannot be written.
   package func write(to path: String) throws(ForgeError) -> String {
     let file = try AtomicFile(at: path)
     try file.write(Array(document.utf8))
@@ -63,14 +64,16 @@ package struct ClusterPage: Sendable {
 
   private var sections: [HTML] { cause + [nodes, checks] + run }
 
-  /// A text from anywhere.
+  /// Converts untrusted text to HTML by escaping it and redacting secrets.
   func text(_ text: String) -> HTML { HTML(text, without: secrets) }
 
   func section(_ title: HTML, _ content: [HTML]) -> HTML {
     HTML.tag("section", [:], [HTML.tag("h2", [:], [title])] + content)
   }
 
-  /// A table whose columns of numbers are aligned on the right; its part of the page scrolls.
+  /// Renders a table that scrolls horizontally.
+  ///
+  /// The columns in `numbers` are right-aligned.
   func table(_ header: [HTML], numbers: Range<Int> = 0..<0, _ rows: [[HTML]]) -> HTML {
     func row(_ name: StaticString, _ cells: [HTML]) -> HTML {
       HTML.tag(
@@ -88,7 +91,8 @@ package struct ClusterPage: Sendable {
     return scrolling(table)
   }
 
-  /// The keyboard can scroll it, too.
+  /// Wraps `content` in a scrolling container, which is focusable so that it can be scrolled with
+  /// the keyboard.
   func scrolling(_ content: HTML) -> HTML {
     HTML.tag("div", ["class": "scroll", "tabindex": "0"], [content])
   }
@@ -142,7 +146,9 @@ package struct ClusterPage: Sendable {
       ])
   }
 
-  /// Where to look first, what proves it, and what to do.
+  /// Renders the "Root cause" section, with the evidence and the remedy.
+  ///
+  /// The result is empty if nothing has failed.
   private var cause: [HTML] {
     guard let cause = diagnosis.health.firstCause else { return [] }
     var facts: [(HTML, HTML)] = []

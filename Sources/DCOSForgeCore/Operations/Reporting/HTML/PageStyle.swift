@@ -1,9 +1,10 @@
 import ForgeSupport
 internal import FoundationEssentials
 
-/// How a page of ours looks: light and dark, narrow and wide, on the screen and on paper.
+/// Defines the style of the HTML report for light and dark mode, narrow and wide screens, and
+/// print.
 enum PageStyle {
-  /// What the page allows the browser: this style sheet, nothing else.
+  /// Returns the page's Content Security Policy, which allows only this style sheet.
   static var policy: String {
     let sum = Data(SHA256.digest(of: Array("\(sheet)".utf8))).base64EncodedString()
     return "default-src 'none'; style-src 'sha256-\(sum)'; base-uri 'none'; form-action 'none'"

@@ -3,16 +3,16 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// The timeline of a run as a drawing: a lane for each node, a bar for each step.
+/// Draws the timeline of a run as SVG, with a lane for each node and a bar for each step.
 ///
-/// Places along the time are shares of the width, so that the page can widen it.
+/// Horizontal positions are percentages of the width, so that the page can zoom the drawing.
 struct TimelineDrawing {
-  /// The bars of a node; those in a track do not overlap.
+  /// Arranges the bars of one node in tracks, so that the bars within a track do not overlap.
   private struct Lane {
     var node: NodeName?
     var tracks: [[Timeline.Bar]] = []
 
-    /// Whether something in it decided how the run went.
+    /// This is true if the lane contains a step that failed or is on the critical path.
     var decided: Bool {
       tracks.contains { $0.contains { $0.isCritical || $0.record.failure != nil } }
     }
@@ -26,11 +26,11 @@ struct TimelineDrawing {
   private let timeline: Timeline
   private let text: (String) -> HTML
   private let lanes: [Lane]
-  /// How many nodes have no lane because there are too many.
+  /// This is the number of nodes that were omitted because the number of lanes is limited.
   let hidden: Int
 
   private static let laneLimit = 60
-  /// In pixels, as all heights.
+  /// This height and the sizes below are in pixels.
   private static let trackHeight = 20
   private static let laneGap = 8
   private static let axisHeight = 24
@@ -40,7 +40,9 @@ struct TimelineDrawing {
     1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 86400, 604_800,
   ]
 
-  /// `text` makes HTML of a text from anywhere.
+  /// Creates the drawing.
+  ///
+  /// The `text` closure converts untrusted text to HTML.
   init(_ timeline: Timeline, of spec: ClusterSpec, text: @escaping (String) -> HTML) {
     self.timeline = timeline
     self.text = text
@@ -63,7 +65,10 @@ struct TimelineDrawing {
     }
   }
 
-  /// The whole cluster first, then the nodes as in the cluster file, then those that left it.
+  /// Returns a lane's sort key.
+  ///
+  /// The lane for cluster-wide steps comes first, then the nodes in the order of the cluster file,
+  /// then nodes that the file does not list.
   private static func place(_ node: NodeName?, _ order: [NodeName: Int]) -> (Int, String) {
     guard let node else { return (0, "") }
     return (order[node] ?? .max, node.description)
@@ -73,7 +78,7 @@ struct TimelineDrawing {
     lane.tracks.count * Self.trackHeight + Self.laneGap
   }
 
-  /// The lanes with the place of each from above.
+  /// Returns each lane with its offset from the top of the drawing, in pixels.
   private var placed: [(lane: Lane, top: Int)] {
     var top = Self.axisHeight
     return lanes.map { lane in
@@ -86,7 +91,7 @@ struct TimelineDrawing {
     HTML(Double(lanes.reduce(Self.axisHeight) { $0 + height($1) }))
   }
 
-  /// The names of the nodes, then the bars in a part that scrolls.
+  /// Renders the node names on the left, and the bars in a scrolling area beside them.
   var html: HTML {
     let labels = placed.map { lane, top in
       HTML.tag(
@@ -119,7 +124,7 @@ struct TimelineDrawing {
     return stride(from: 0, through: end, by: step).flatMap { second -> [HTML] in
       let place = HTML(share(.seconds(second)), "%")
       let line = HTML.tag("line", ["x1": place, "x2": place, "y1": "18", "y2": total])
-      // The last one would be cut.
+      // A label this close to the right edge would be cut off.
       guard share(.seconds(second)) < 96 else { return [line] }
       let name = text(Duration.seconds(second).fileForm)
       return [line, HTML.tag("text", ["class": "axis", "x": place, "y": "12", "dx": "2"], [name])]

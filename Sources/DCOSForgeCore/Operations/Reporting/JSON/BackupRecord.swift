@@ -1,7 +1,7 @@
 import ForgeModel
 package import ForgePlanning
 
-/// The archive that `backup` wrote as a JSON value, schema 1.
+/// Describes the archive that `backup` wrote, for JSON output.
 package struct BackupRecord: Encodable, Sendable {
   var schema = 1
   var cluster: String
@@ -9,11 +9,12 @@ package struct BackupRecord: Encodable, Sendable {
   var bytes: Int64
   var sha256: String
   var version: String
-  /// ISO 8601 in UTC.
+  /// The time is in ISO 8601 format, in UTC.
   var created: String?
-  /// The files that a scheduler or database did not provide.
+  /// The archive lacks these files, because a scheduler or database did not provide them.
   var missing: [String]
-  /// Whether the databases' files have a known format, and were read back.
+  /// This is true if the archive's database files have a known format and were read back
+  /// successfully.
   var verified: Bool
 
   package init(cluster: String, _ archive: BackupArchive, missing: String) {

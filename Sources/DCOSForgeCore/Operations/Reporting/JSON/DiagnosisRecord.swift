@@ -4,39 +4,38 @@ package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A diagnosis as a JSON value, schema 1.
+/// Describes the result of `diagnose`, for JSON output.
 package struct DiagnosisRecord: Codable, Sendable {
-  /// A known fault.
   package struct Fault: Codable, Sendable {
     package var id: String
-    /// One line.
     package var title: String
-    /// Why it happens.
     package var cause: String
-    /// What to do.
     package var fix: String
-    /// A command that says more or puts it right; absent when none does.
+    /// This command fixes the fault or shows more about it.
+    ///
+    /// The field is absent if there is no such command.
     package var command: String?
   }
 
   package struct TrialEntry: Codable, Sendable {
     package var node: String
-    /// `passed`, `failed` or `not-tested`.
+    /// The value is `passed`, `failed` or `not-tested`.
     package var outcome: String
     package var reason: String
   }
 
-  /// The version of this form.
   package var schema = 1
-  /// How everything is; `status -o json` prints the same.
+  /// This is the same record that `status -o json` prints.
   package var status: StatusRecord
-  /// The entry that fits the cause; absent when none does.
+  /// This is the known fault that matches the root cause.
+  ///
+  /// The field is absent if none matches.
   package var fault: Fault?
-  /// Lines of the journal that prove it.
+  /// These lines from the node's systemd journal are the evidence for the diagnosis.
   package var journal: [String]
-  /// The end of the machine's console.
+  /// These are the last lines of the VM's console output.
   package var console: [String]
-  /// Absent without `--trial`.
+  /// The field is absent unless `--trial` was given.
   package var trial: [TrialEntry]?
   package var nextRemedies: [RemedyRecord]
 
@@ -67,16 +66,18 @@ package struct DiagnosisRecord: Codable, Sendable {
   }
 }
 
-/// Known faults as a JSON value, schema 1.
+/// Describes known faults and glossary terms, for the JSON output of `explain`.
 package struct KnownFaultsRecord: Encodable, Sendable {
   package struct Fault: Encodable, Sendable {
     package var id: String
     package var title: String
-    /// How it is recognised; any of these.
+    /// Any one of these symptoms identifies the fault.
     package var signs: [String]
     package var cause: String
     package var fix: String
-    /// A command that says more or puts it right; absent when none does.
+    /// This command fixes the fault or shows more about it.
+    ///
+    /// The field is absent if there is no such command.
     package var command: String?
     package var source: String
     package var nextRemedies: [RemedyRecord]
@@ -87,10 +88,9 @@ package struct KnownFaultsRecord: Encodable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var faults: [Fault]
-  /// What else has the ID.
+  /// These glossary terms have the ID that was looked up.
   package var terms: [Glossary.Term]
 
   package init(_ faults: [KnownFault], terms: [Glossary.Term] = []) {

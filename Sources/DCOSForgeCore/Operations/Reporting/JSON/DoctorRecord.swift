@@ -1,22 +1,23 @@
 package import DCOSForgeCore
 import ForgeHealth
 
-/// What `doctor` found, as a JSON value, schema 1.
+/// Describes the results of `doctor`, for JSON output.
 package struct DoctorRecord: Codable, Sendable {
   package struct Check: Codable, Sendable {
-    /// What was looked at.
+    /// This is the name of the check.
     package var check: String
-    /// On what.
+    /// This names the subject of the check, such as a hypervisor.
     package var on: String
-    /// `ok`, `warn`, `fail` or `unknown`.
+    /// The value is `ok`, `warn`, `fail` or `unknown`.
     package var state: String
-    /// What was seen.
     package var evidence: String
-    /// What to do; empty where nothing is wrong.
+    /// The advice is empty if nothing is wrong.
     package var fix: String
-    /// The lines for a shell that do it.
+    /// These shell commands apply the fix.
     package var commands: [String]
-    /// The id that `explain` takes; absent when no known fault fits.
+    /// This ID can be passed to `dcosforge explain`.
+    ///
+    /// The field is absent if no known fault matches.
     package var knownFault: String?
 
     enum CodingKeys: String, CodingKey {
@@ -25,10 +26,9 @@ package struct DoctorRecord: Codable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// Whether nothing was found that stands in the way.
+  /// This is true if no check failed.
   package var ready: Bool
   package var checks: [Check]
 

@@ -1,21 +1,25 @@
-/// The cluster's web pages as a JSON value, schema 1.
+/// Lists the cluster's web UIs, for JSON output.
 package struct EndpointRecord: Encodable, Sendable {
   package struct Page: Encodable, Sendable {
-    /// `dashboard`, `exhibitor`, `marathon` or `mesos`.
+    /// The value is `dashboard`, `exhibitor`, `marathon` or `mesos`.
     package var service: String
-    /// The master.
+    /// This is the name of the master that serves the page.
     package var node: String
-    /// The address of the page.
     package var url: String
-    /// Whether it answers; absent when it was not asked.
+    /// This is true if the page responded.
+    ///
+    /// The field is absent if the page was not probed.
     package var answers: Bool?
-    /// The HTTP status; absent without an answer.
+    /// This is the HTTP status code.
+    ///
+    /// The field is absent if there was no response.
     package var http: Int?
-    /// What was seen; absent when it was not asked.
+    /// This describes the result of the probe.
+    ///
+    /// The field is absent if the page was not probed.
     package var seen: String?
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
   package var endpoints: [Page]

@@ -2,36 +2,44 @@ package import DCOSForgeCore
 import ForgeHealth
 package import ForgeModel
 
-/// What a command did on several nodes as a JSON value, schema 1.
+/// Describes the results of running a command on several nodes with `exec`, for JSON output.
 package struct ExecRecord: Encodable, Sendable {
   package struct Node: Encodable, Sendable {
     package var node: String
-    /// `exited`, `signalled`, or why it has no result: `unreachable`, `timeout`, `interrupted`.
+    /// The value is `exited` or `signalled` if the command finished.
+    ///
+    /// Otherwise it gives the reason, such as `unreachable`, `timeout` or `interrupted`.
     package var outcome: String
-    /// The exit status; absent unless it exited.
+    /// This is the command's exit status.
+    ///
+    /// The field is absent unless the command exited.
     package var status: Int32?
-    /// The signal; absent unless one ended it.
+    /// The field is absent unless a signal terminated the command.
     package var signal: String?
-    /// Its standard output.
     package var output: String?
-    /// Its standard error.
     package var errorOutput: String?
-    /// How many bytes of both came after the first MiB and are left out; absent when none.
+    /// This counts the bytes of standard output and standard error that were dropped after the
+    /// first MiB.
+    ///
+    /// The field is absent if none were dropped.
     package var omittedBytes: Int?
-    /// Why it has no result.
+    /// This is the error message if the command produced no result.
     package var fault: String?
-    /// The id that `explain` takes; absent when no known fault fits.
+    /// This ID can be passed to `dcosforge explain`.
+    ///
+    /// The field is absent if no known fault matches.
     package var knownFault: String?
   }
 
-  /// The version of this form.
   package var schema = 1
-  /// The line that the nodes' shells ran.
+  /// This is the command line that each node's shell ran.
   package var command: String
-  /// The nodes in file order.
+  /// The nodes are in the order of the cluster file.
   package var nodes: [Node]
 
-  /// Flattens results that stand in the order of the nodes.
+  /// Creates the record.
+  ///
+  /// `results` must be in the same order as `nodes`.
   package init(
     _ command: String, _ nodes: [NodeSpec], _ results: [Result<CommandResult, ForgeError>]
   ) {
@@ -60,26 +68,31 @@ package struct ExecRecord: Encodable, Sendable {
   }
 }
 
-/// What a copy did as a JSON value, schema 1.
+/// Describes the results of `cp`, for JSON output.
 package struct CopyRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
     package var node: String
-    /// Where the copy is; absent when it failed.
+    /// This is the destination path.
+    ///
+    /// The field is absent if the copy failed.
     package var path: String?
-    /// How many bytes it has; absent when it failed.
+    /// The field is absent if the copy failed.
     package var bytes: Int64?
-    /// Why it failed.
+    /// This is the error message if the copy failed.
     package var fault: String?
-    /// The id that `explain` takes; absent when no known fault fits.
+    /// This ID can be passed to `dcosforge explain`.
+    ///
+    /// The field is absent if no known fault matches.
     package var knownFault: String?
   }
 
-  /// The version of this form.
   package var schema = 1
-  /// The files in the order of the nodes.
+  /// There is one entry per node, in the order in which the nodes were given.
   package var files: [File]
 
-  /// Flattens results that stand in the order of the nodes.
+  /// Creates the record.
+  ///
+  /// `results` must be in the same order as `nodes`.
   package init(_ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]) {
     files = zip(nodes, results).map { node, result in
       switch result {

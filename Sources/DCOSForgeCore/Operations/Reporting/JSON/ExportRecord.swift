@@ -2,28 +2,31 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// The result of `export` as a JSON value, schema 1.
+/// Describes the result of `export`, for JSON output.
 package struct ExportRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
-    /// `app`, `pod`, `group` or `job`.
+    /// The value is `app`, `pod`, `group` or `job`.
     package var kind: String
     package var id: String
-    /// Relative to the directory.
+    /// The path is relative to the export directory.
     package var path: String
-    /// The package's name and version; absent unless Cosmos installed it.
+    /// This is the package's name and version.
+    ///
+    /// The field is absent unless Cosmos, the DC/OS package manager, installed the workload.
     package var packageName: String?
-    /// The vendor's hosts that it names and that are known to be gone.
+    /// The workload refers to these servers of DC/OS's former vendor, which are known to have been
+    /// shut down.
     package var goneHosts: [String]
-    /// Those that are probably gone.
+    /// The workload refers to these servers of DC/OS's former vendor, which have probably been shut
+    /// down.
     package var probablyGoneHosts: [String]
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
   package var directory: String
   package var files: [File]
-  /// The kinds that were not exported, with the reason.
+  /// Maps each kind of workload that could not be exported to the reason.
   package var missing: [String: String] = [:]
 
   package init(_ spec: ClusterSpec, _ workloads: Workloads, directory: String) {

@@ -4,28 +4,34 @@ package import ForgeModel
 package import ForgeSupport
 import SystemPackage
 
-/// A finding about input as `validate` prints it for programs.
+/// Describes one error or warning of `validate`, for machine-readable output.
 package struct FindingRecord: Encodable, Sendable {
-  /// The stable name of the rule.
+  /// This is the stable name of the rule that produced the finding.
   package var id: String
-  /// `error` or `warning`.
   package var severity: Finding.Severity
-  /// DC/OS's parameter; empty for a finding about something else.
+  /// This names the DC/OS parameter concerned.
+  ///
+  /// It is empty if the finding is not about a parameter.
   package var parameter: String
-  /// The file; empty when the finding is about none.
+  /// The path is empty if the finding is not about a file.
   package var file: String
-  /// The line, from 1; 0 without a place.
+  /// Lines are numbered from 1.
+  ///
+  /// The value is 0 if the finding has no position.
   package var line: Int
-  /// The column in characters, from 1; 0 without a place.
+  /// Columns are counted in characters from 1.
+  ///
+  /// The value is 0 if the finding has no position.
   package var column: Int
-  /// What is wrong.
   package var message: String
-  /// What to do; empty when the message says it.
+  /// The advice is empty if the message already says what to do.
   package var fix: String
-  /// Who finds it: DC/OS's installer, or only this tool.
+  /// This tells whether DC/OS's installer also reports the finding, or only dcosforge does.
   package var source: GenconfFinding.Source
 
-  /// A finding about DC/OS's configuration in a file; about what is missing it has no line.
+  /// Creates a record for a finding in the DC/OS configuration file `file`.
+  ///
+  /// A finding about a missing setting has no line number.
   package init(_ finding: GenconfFinding, in file: String) {
     self.init(
       finding.id, finding.severity, finding.position, finding.message, fix: finding.fix,
@@ -33,7 +39,7 @@ package struct FindingRecord: Encodable, Sendable {
     if finding.position == nil { self.file = file }
   }
 
-  /// A finding about the cluster file.
+  /// Creates a record for a finding in the cluster file.
   package init(_ finding: Finding) {
     self.init(
       finding.id, finding.severity, finding.position, finding.message,
@@ -56,11 +62,12 @@ package struct FindingRecord: Encodable, Sendable {
   }
 }
 
-/// All findings of a `validate`, in the forms that programs read.
+/// Formats all findings of `validate` as JSON, SARIF or GitHub Actions annotations.
 package struct FindingReport: Encodable, Sendable {
-  /// The version of this form.
   package let schema = 1
-  /// DC/OS's own answer alone; nil when its configuration could not be evaluated.
+  /// This is the verdict of DC/OS's own validation rules, without dcosforge's additional checks.
+  ///
+  /// It is nil if the DC/OS configuration could not be evaluated.
   package var verdict: GenconfEvaluation.Verdict?
   package var findings: [FindingRecord]
 
@@ -79,8 +86,8 @@ package struct FindingReport: Encodable, Sendable {
     try container.encode(findings, forKey: .findings)
   }
 
-  /// The report with paths relative to a directory, where they are below it: code hosts know files
-  /// by their path in the checkout.
+  /// Returns the report with the paths under `directory` made relative to it, because code hosting
+  /// services identify files by their path in the repository.
   package func relative(to directory: String) -> FindingReport {
     var report = self
     for index in findings.indices {
@@ -91,8 +98,9 @@ package struct FindingReport: Encodable, Sendable {
     return report
   }
 
-  /// The findings as annotations of GitHub Actions, a line each
-  /// (docs.github.com, "Workflow commands for GitHub Actions").
+  /// Returns one GitHub Actions annotation per finding.
+  ///
+  /// The format is described in "Workflow commands for GitHub Actions" on docs.github.com.
   package var gitHubLines: [String] {
     findings.map { finding in
       let file = finding.file.isEmpty ? "" : "file=\(Self.property(finding.file)),"
@@ -112,7 +120,7 @@ package struct FindingReport: Encodable, Sendable {
     data(text).replacing(":", with: "%3A").replacing(",", with: "%2C")
   }
 
-  /// The findings as a log in SARIF 2.1.0 (OASIS), which code hosts take in.
+  /// Returns the findings as a SARIF 2.1.0 (OASIS) log, which code hosting services can import.
   package var sarif: JSONValue {
     .object([
       "$schema": .string("https://json.schemastore.org/sarif-2.1.0.json"),
@@ -132,7 +140,9 @@ package struct FindingReport: Encodable, Sendable {
     ])
   }
 
-  /// A path as a URI reference (RFC 3986): all but the unreserved characters are percent-encoded.
+  /// Returns a path as a URI reference (RFC 3986).
+  ///
+  /// Everything except unreserved characters and slashes is percent-encoded.
   private static func uri(of path: String) -> String {
     let text = path.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))

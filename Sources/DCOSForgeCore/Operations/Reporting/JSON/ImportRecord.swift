@@ -1,14 +1,16 @@
 package import DCOSForgeCore
 package import ForgeModel
 
-/// What `import` found and wrote as a JSON value, schema 1.
+/// Describes what `import` found and which files it wrote, for JSON output.
 package struct ImportRecord: Encodable, Sendable {
   struct Node: Encodable, Sendable {
     var name: String
     var role: String
     var address: String
     var attributes: [String]
-    /// Why it could not be inspected.
+    /// This is the reason why the node could not be inspected.
+    ///
+    /// The field is absent if the node was reachable.
     var unreachable: String?
   }
 
@@ -19,7 +21,7 @@ package struct ImportRecord: Encodable, Sendable {
   var nodes: [Node]
   var files: [String]
   var warnings: [String]
-  /// What an import into existing files has changed in them.
+  /// This lists the changes that the import made to existing files, if it updated any.
   var changes: [String]?
 
   package init(

@@ -2,7 +2,7 @@ package import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The file that `recover-installer` wrote as a JSON value, schema 1.
+/// Describes the installer file that `recover-installer` wrote, for JSON output.
 package struct InstallerRecord: Encodable, Sendable {
   var schema = 1
   var cluster: String
@@ -14,9 +14,11 @@ package struct InstallerRecord: Encodable, Sendable {
   var node: String
   var comparedWith: String?
   var packages: [String]
-  /// The files that differ between the two nodes or were changed on both, as `PACKAGE/PATH`.
+  /// These files differ between the two compared nodes, or were modified on both.
+  ///
+  /// Each entry has the form `PACKAGE/PATH`.
   var changed: [String]
-  /// The files that the node has written for itself.
+  /// These files were omitted from the installer, because the node generated them for itself.
   var leftOut: [String]
 
   package init(cluster: String, _ outcome: RecoverInstaller.Outcome) {

@@ -2,23 +2,28 @@ import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// The kept disks of a cluster as a JSON value, schema 1.
+/// Lists a cluster's kept disks and unused prepared layers, for JSON output.
 package struct KeptDisksRecord: Encodable, Sendable {
   package struct Disk: Codable, Sendable {
     package var name: String
     package var pool: String
-    /// Absent with only one.
+    /// The field is absent if the cluster has only one hypervisor.
     package var hypervisor: String?
     package var node: String
     package var generation: Int
-    /// `system disk`, or `data disk` with its mount point if that is known.
+    /// The value is `system disk`, or `data disk` followed by the mount point if that is known.
     package var origin: String
-    /// The virtual size, and the space on the host.
+    /// `size` is the disk's virtual size, and `used` is the space that the disk occupies on the
+    /// hypervisor.
+    ///
+    /// Both are in bytes.
     package var size: Int64
     package var used: Int64
-    /// When it was last written, ISO 8601 in UTC; absent if libvirt does not say.
+    /// This is the time of the last write, in ISO 8601 format in UTC.
+    ///
+    /// The field is absent if libvirt does not report the time.
     package var modified: String?
-    /// For a copy that a migration left: the hypervisor of the VM.
+    /// If a migration left this disk behind, this names the hypervisor to which the VM moved.
     package var supersededOn: String?
 
     init(_ disk: KeptDisk) {
@@ -40,18 +45,17 @@ package struct KeptDisksRecord: Encodable, Sendable {
     }
   }
 
-  /// A prepared layer that backs no disk in its pool.
+  /// Describes a prepared layer that no disk in its pool uses as a backing file.
   package struct Layer: Codable, Sendable {
     package var name: String
     package var pool: String
-    /// Absent with only one.
+    /// The field is absent if the cluster has only one hypervisor.
     package var hypervisor: String?
     package var used: Int64
 
     enum CodingKeys: String, CodingKey { case name, pool, hypervisor, used = "used_bytes" }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
   package var disks: [Disk]

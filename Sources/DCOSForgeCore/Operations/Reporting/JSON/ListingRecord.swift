@@ -2,34 +2,37 @@ package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgeSupport
 
-/// The members of the cluster as a JSON value, schema 1.
+/// Lists the masters and agents that the cluster reports, for JSON output.
 package struct NodeListingRecord: Encodable, Sendable {
   package struct Member: Encodable, Sendable {
-    /// The host name as Mesos or Mesos-DNS has it.
+    /// This is the host name that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// The id that Mesos gave it; absent where Mesos says none.
+    /// This is the node's Mesos ID.
+    ///
+    /// The field is absent if Mesos reports none.
     package var id: String?
-    /// `agent`, `agent (public)`, `master` or `master (leader)`.
+    /// The value is `agent`, `agent (public)`, `master` or `master (leader)`.
     package var type: String
-    /// Whether Mesos counts the agent as active; absent for masters.
+    /// This is true if Mesos considers the agent active.
+    ///
+    /// The field is absent for masters.
     package var active: Bool?
-    /// The region; absent when none is set.
     package var region: String?
-    /// The zone; absent when none is set.
     package var zone: String?
-    /// The node of the cluster file with this address; absent when there is none.
+    /// This names the node in the cluster file that has this address.
+    ///
+    /// The field is absent if there is no such node.
     package var node: String?
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// The address of the leading Mesos master.
+  /// This is the address of the leading Mesos master.
   package var leader: String
-  /// The agents, then the masters.
+  /// The agents are listed before the masters.
   package var nodes: [Member]
-  /// The agents of the cluster file that Mesos does not list as active.
+  /// These agents are in the cluster file, but Mesos does not list them as active.
   package var missing: [String]
 
   package init(_ spec: ClusterSpec, _ listing: NodesReport) {
@@ -46,32 +49,32 @@ package struct NodeListingRecord: Encodable, Sendable {
   }
 }
 
-/// The services as a JSON value, schema 1.
+/// Lists the cluster's services (Mesos frameworks), for JSON output.
 package struct ServiceListingRecord: Encodable, Sendable {
   package struct Service: Encodable, Sendable {
     package var name: String
-    /// Where its scheduler runs.
+    /// This is the host on which the service's scheduler runs.
     package var host: String
-    /// Whether it gets offers.
+    /// This is true if the service receives Mesos resource offers.
     package var active: Bool
-    /// How many tasks it has that have not ended; this and the next are absent where Mesos gives
-    /// no such number.
+    /// This counts the service's tasks that have not terminated.
+    ///
+    /// This field and the resource fields are absent if Mesos does not report them.
     package var tasks: Int?
-    /// The CPUs that its tasks use.
+    /// This is the number of CPUs that the service's tasks use.
     package var cpus: Double?
-    /// The memory that its tasks use, in MiB.
+    /// This is the memory that the service's tasks use, in MiB.
     package var mem: Double?
-    /// The disk space that its tasks use, in MiB.
+    /// This is the disk space that the service's tasks use, in MiB.
     package var disk: Double?
     package var id: String
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// The address of the leading Mesos master.
+  /// This is the address of the leading Mesos master.
   package var leader: String
-  /// The services by name.
+  /// The services are sorted by name.
   package var services: [Service]
 
   package init(_ spec: ClusterSpec, _ listing: ServicesReport) {
@@ -85,12 +88,11 @@ package struct ServiceListingRecord: Encodable, Sendable {
   }
 }
 
-/// What Marathon says of itself as a JSON value, schema 1.
+/// Wraps the information that Marathon reports about itself, for JSON output.
 package struct MarathonRecord: Encodable, Sendable {
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// Marathon's own answer.
+  /// This is the response as Marathon returned it.
   package var marathon: JSONValue
 
   package init(_ spec: ClusterSpec, _ info: MarathonReport) {

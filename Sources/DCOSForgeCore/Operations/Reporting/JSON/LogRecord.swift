@@ -2,21 +2,20 @@ import ForgeModel
 package import ForgeNodeProtocol
 internal import FoundationEssentials
 
-/// A log entry as one flat JSON object: a line of `logs --output json`, schema 1.
+/// Represents a log entry as a flat JSON object, which is one line of `logs --output json`.
 package struct LogRecord: Codable, Hashable, Sendable {
-  /// The version of this form.
   package var schema = 1
   package var node: String
-  /// The time, ISO 8601 in UTC with microseconds.
+  /// The time is in ISO 8601 format, in UTC, with microseconds.
   package var time: String
-  /// Microseconds since 1970-01-01 00:00 UTC.
+  /// The timestamp is measured from the Unix epoch.
   package var timestampMicroseconds: Int64
-  /// The unit with its suffix, or the container.
+  /// This is the name of the systemd unit, including its suffix, or the name of the container.
   package var unit: String
   package var pid: Int?
-  /// syslog's priority, 0 to 7.
+  /// This is the syslog priority, from 0 to 7.
   package var priority: Int?
-  /// What the program calls itself.
+  /// This is the syslog identifier, which is the name that the program logs under.
   package var identifier: String?
   package var message: String
 
@@ -37,7 +36,7 @@ package struct LogRecord: Codable, Hashable, Sendable {
     message = entry.message
   }
 
-  /// The object on one line.
+  /// Returns the record as a single line of JSON.
   package var json: String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -45,7 +44,7 @@ package struct LogRecord: Codable, Hashable, Sendable {
     return data.map { String(decoding: $0, as: UTF8.self) } ?? "{}"
   }
 
-  /// A time with all its digits.
+  /// Formats microseconds since the Unix epoch as an ISO 8601 time with six fractional digits.
   static func iso(_ microseconds: Int64) -> String {
     let (seconds, micro) = microseconds.quotientAndRemainder(dividingBy: 1_000_000)
     let rest = String(micro)

@@ -1,16 +1,18 @@
-/// What is known of a parameter of DC/OS's configuration as a JSON value, schema 1.
+/// Describes a DC/OS configuration parameter, for JSON output.
 package struct ParameterRecord: Encodable, Sendable {
-  /// The version of this form.
   package var schema = 1
   package var parameter: String
   package var meaning: String
   package var type: String
-  /// What a value must be; absent when anything of the type is good.
+  /// This is the constraint that a value must satisfy.
+  ///
+  /// The field is absent if any value of the parameter's type is valid.
   package var rule: String?
-  /// What holds without a value, branch by branch where that differs.
+  /// This lists the parameter's default value, separately for each DC/OS release series if the
+  /// default differs between them.
   package var values: [String]
   package var releases: String
-  /// What another value means for nodes that run.
+  /// This describes how a change to the parameter affects running nodes.
   package var change: String
   package var advice: String?
 }

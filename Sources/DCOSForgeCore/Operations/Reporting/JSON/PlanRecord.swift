@@ -4,25 +4,24 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// A plan as a JSON value, schema 1.
+/// Describes a plan, for JSON output.
 package struct PlanRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
-    /// The kind.
+    /// This is the kind of step, such as `install-master`.
     package var step: String
-    /// The node; absent for a step of the whole cluster.
+    /// The field is absent for a cluster-wide step.
     package var node: String?
-    /// The hypervisor; absent unless the step is for one of several.
+    /// The field is present only if the step applies to one of several hypervisors.
     package var hypervisor: String?
     package var stage: String
-    /// Why it is planned.
     package var reason: String
-    /// Whether it is known to change something.
+    /// This is true if the step is known to change something.
     package var changes: Bool
-    /// The names of the steps that must have succeeded.
+    /// These steps must succeed before this step starts.
     package var requires: [String]
-    /// The names of the steps that must have ended.
+    /// These steps must finish, successfully or not, before this step starts.
     package var after: [String]
-    /// The longest it may take, in milliseconds.
+    /// This is the step's timeout.
     package var limitMilliseconds: Int64
 
     enum CodingKeys: String, CodingKey {
@@ -32,23 +31,26 @@ package struct PlanRecord: Codable, Sendable {
   }
 
   package struct Loss: Codable, Sendable {
-    /// `erase`, `detach`, `mark-gone`, `power-off` or `interrupt`.
+    /// The value is `erase`, `detach`, `mark-gone`, `power-off` or `interrupt`.
     package var kind: String
-    /// Its kind, and the name of one that has a name: `vm`, `disk NAME`.
+    /// This is the kind of object that is lost, followed by its name if it has one, such as `vm` or
+    /// `disk NAME`.
     package var object: String
     package var node: String?
     package var detail: String
-    /// For a persistent volume: its Marathon app and its size in bytes, if they are known.
+    /// For a persistent volume, `app` is its Marathon app and `size` is its size in bytes.
+    ///
+    /// Each is absent if unknown.
     package var app: String?
     package var size: Int64?
 
     enum CodingKeys: String, CodingKey { case kind, object, node, detail, app, size = "size_bytes" }
   }
 
-  /// How long the run probably takes, in milliseconds.
+  /// Gives the estimated duration of the run, in milliseconds.
   package struct Estimate: Codable, Sendable {
     package var likely: Int64
-    /// Between these lie eight of ten runs.
+    /// Eight out of ten runs are expected to take between `least` and `most`.
     package var least: Int64
     package var most: Int64
 
@@ -63,26 +65,24 @@ package struct PlanRecord: Codable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// Whether anything is known that would be changed.
+  /// This is true if the plan is known to change something.
   package var changes: Bool
-  /// The nodes that did not answer: what they need is not known.
+  /// These nodes did not respond, so it is unknown which steps they need.
   package var unseen: [String]
-  /// The steps in order.
   package var steps: [Step]
-  /// What the steps take away.
   package var losses: [Loss]
-  /// The disks that no VM has.
+  /// This lists the kept disks, which are not attached to any VM.
   package var kept: [KeptDisksRecord.Disk]
-  /// What stands in the way.
+  /// Any of these errors prevents the plan from running.
   package var refusals: [EventRecord.Failure]
-  /// Doubts that do not stop the run.
   package var warnings: [String]
-  /// The hypervisor of each node; absent with only one.
+  /// Maps each node to its hypervisor.
+  ///
+  /// The field is absent if the cluster has only one hypervisor.
   package var placement: [String: String]?
-  /// Absent where no earlier run had such steps.
+  /// The field is absent if the run's duration cannot be estimated.
   package var estimate: Estimate?
 
   package init(_ spec: ClusterSpec, _ plan: Plan) {

@@ -2,18 +2,18 @@ package import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// What `repair --report` found, as a JSON value, schema 1.
+/// Lists the problems that `repair --report` found, for JSON output.
 package struct ProblemsRecord: Codable, Sendable {
   package struct Problem: Codable, Sendable {
-    /// The kind.
+    /// This is the kind of problem, such as `machine-stopped`.
     package var problem: String
-    /// The node; absent for what all share.
+    /// The field is absent for a problem that affects the whole cluster.
     package var node: String?
-    /// What was seen.
+    /// This describes the symptom that was observed.
     package var seen: String
-    /// What repairs it.
+    /// This names the action that repairs the problem, such as `start`.
     package var resolution: String
-    /// What to do where dcosforge does nothing by itself.
+    /// This tells the operator what to do if dcosforge cannot repair the problem automatically.
     package var advice: String
     package var nextRemedies: [RemedyRecord]
 
@@ -23,7 +23,6 @@ package struct ProblemsRecord: Codable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
   package var problems: [Problem]

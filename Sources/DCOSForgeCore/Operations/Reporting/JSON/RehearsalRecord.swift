@@ -7,21 +7,18 @@ import ForgeSimulation
 import ForgeSupport
 internal import FoundationEssentials
 
-/// A rehearsed simulation run as a JSON value, schema 1.
+/// Describes one simulation run of `rehearse`, for JSON output.
 package struct RehearsalRecord: Codable, Sendable {
-  /// One step of a run.
   package struct Step: Codable, Sendable {
-    /// The kind.
+    /// This is the kind of step, such as `install-master`.
     package var step: String
-    /// The node; absent for a step of the whole cluster.
+    /// The field is absent for a cluster-wide step.
     package var node: String?
-    /// `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
+    /// The value is `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
     package var outcome: String
-    /// Milliseconds since the run's beginning.
+    /// The start and end times are measured from the start of the run.
     package var startedMilliseconds: Int64
-    /// Milliseconds since the run's beginning.
     package var endedMilliseconds: Int64
-    /// Why it failed.
     package var error: EventRecord.Failure?
 
     enum CodingKeys: String, CodingKey {
@@ -31,24 +28,24 @@ package struct RehearsalRecord: Codable, Sendable {
     }
   }
 
-  /// One run of dcosforge.
+  /// Describes one invocation of dcosforge within the simulation.
   package struct Run: Codable, Sendable {
     package var command: String
-    /// `ended`, `failed` or `killed`.
+    /// The value is `ended`, `failed` or `killed`.
     package var end: String
-    /// The exit code; absent for a killed run.
+    /// This is the exit code.
+    ///
+    /// The field is absent if the run was killed.
     package var exit: Int32?
-    /// Why it failed.
     package var error: EventRecord.Failure?
-    /// How long it took, in virtual milliseconds.
+    /// The duration is measured in simulated time.
     package var elapsedMilliseconds: Int64
-    /// How many changes it made.
+    /// This is the number of changes that the run made.
     package var changes: Int
-    /// How many records it wrote to the journal.
+    /// This is the number of records that the run wrote to the journal.
     package var records: Int
-    /// The steps of an `up`, in the order in which they ended.
+    /// These are the steps of an `up`, in the order in which they finished.
     package var steps: [Step]
-    /// The steps that decided how long it took.
     package var criticalPath: [String]
 
     enum CodingKeys: String, CodingKey {
@@ -58,27 +55,29 @@ package struct RehearsalRecord: Codable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
   package var seed: UInt64
-  /// What there is when it begins: `nothing` or `healthy`.
+  /// This is the initial state of the simulated cluster: `nothing` or `healthy`.
   package var beginning: String
-  /// What goes wrong, in words.
+  /// Each entry describes one injected fault.
   package var faults: [String]
-  /// How the first run is cut short, in words.
+  /// This describes how the first run is interrupted.
+  ///
+  /// The field is absent if that run is not interrupted.
   package var interruption: String?
-  /// The runs, in order.
   package var runs: [Run]
-  /// Virtual milliseconds until the cluster was healthy.
+  /// This is the simulated time that passed until the cluster was healthy.
   package var healthyAfterMilliseconds: Int64?
-  /// The broken invariant; absent when every invariant held.
+  /// This describes the violated invariant.
+  ///
+  /// The field is absent if every invariant held.
   package var broken: String?
-  /// How often an invariant was checked.
+  /// This is the number of invariant checks that were performed.
   package var checks: Int
-  /// The digest of everything that happened, in hexadecimal.
+  /// This is a hexadecimal digest of every event in the simulation.
   package var digest: String
-  /// The command that repeats it.
+  /// This command line reproduces the simulation run.
   package var `repeat`: String
 
   enum CodingKeys: String, CodingKey {
@@ -130,35 +129,34 @@ extension RehearsalRecord.Run {
   }
 }
 
-/// Many rehearsed simulation runs as a JSON value, schema 1.
+/// Summarizes the simulation runs of `rehearse` over many seeds, for JSON output.
 package struct SeedSummaryRecord: Codable, Sendable {
-  /// A simulation run that broke an invariant.
+  /// Describes a simulation run that violated an invariant.
   package struct Broken: Codable, Sendable {
     package var seed: UInt64
     package var invariant: String
-    /// The same, under its name in 96dbb5d.
+    /// This duplicates `invariant`, for compatibility with the output of commit 96dbb5d.
     package var law: String
-    /// The command that repeats it.
+    /// This command line reproduces the simulation run.
     package var `repeat`: String
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// How many simulation runs there were.
   package var simulationRuns: Int
-  /// The same, under its name in 96dbb5d.
+  /// This duplicates `simulationRuns`, for compatibility with the output of commit 96dbb5d.
   package var lives: Int
-  /// How many kept every invariant.
+  /// This is the number of simulation runs in which every invariant held.
   package var well: Int
-  /// How many runs of dcosforge there were.
+  /// This is the total number of dcosforge invocations in all simulation runs.
   package var runs: Int
-  /// How often an invariant was checked.
+  /// This is the total number of invariant checks that were performed.
   package var checks: Int
-  /// Virtual milliseconds until the cluster was healthy, by what there was at first (`nothing`,
-  /// `healthy`): `p50`, `p95`, `max`.
+  /// Gives the simulated time until the cluster was healthy.
+  ///
+  /// The outer key is the initial state (`nothing` or `healthy`), and the inner key is the
+  /// statistic (`p50`, `p95` or `max`).
   package var healthyAfterMilliseconds: [String: [String: Int64]]
-  /// The simulation runs that broke an invariant.
   package var broken: [Broken]
 
   enum CodingKeys: String, CodingKey {
@@ -189,7 +187,7 @@ package struct SeedSummaryRecord: Codable, Sendable {
 }
 
 extension StepOutcome {
-  /// Its name in records.
+  /// Returns the outcome's name in JSON output.
   var word: String {
     switch self {
     case .changed: "changed"

@@ -5,24 +5,25 @@ import ForgePlanning
 package import ForgeState
 import ForgeSupport
 
-/// All runs as a JSON value, schema 1.
+/// Lists all runs in the journal, for JSON output.
 package struct HistoryRecord: Codable, Sendable {
-  /// A run.
   package struct Run: Codable, Sendable {
-    /// Its place in the journal, from 1.
+    /// This is the run's position in the journal, counted from 1.
     package var run: Int
     package var command: String
     package var cluster: String
-    /// When it began, ISO 8601 in UTC.
+    /// The start time is in ISO 8601 format, in UTC.
     package var began: String
-    /// `ended`, `running` or `killed`.
+    /// The value is `ended`, `running` or `killed`.
     package var end: String
-    /// The exit code; absent unless it ended.
+    /// This is the exit code.
+    ///
+    /// The field is absent if the run was killed or is still running.
     package var exit: Int32?
     package var elapsedMilliseconds: Int64
-    /// How many steps were planned.
+    /// This is the number of steps that were planned.
     package var steps: Int
-    /// How many steps changed something.
+    /// This is the number of steps that changed something.
     package var changes: Int
 
     enum CodingKeys: String, CodingKey {
@@ -48,10 +49,9 @@ package struct HistoryRecord: Codable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var runs: [Run]
-  /// What could not be read, in words.
+  /// Each entry describes a part of the journal that could not be read.
   package var gaps: [String]
 
   package init(_ history: RunHistory) {
@@ -60,26 +60,29 @@ package struct HistoryRecord: Codable, Sendable {
   }
 }
 
-/// The timeline of a run as a JSON value, schema 1.
+/// Describes the timeline of a run, for JSON output.
 package struct TimelineRecord: Codable, Sendable {
-  /// A step that took time or failed.
+  /// Describes a step that took time or failed.
+  ///
+  /// Other steps are omitted from the timeline.
   package struct Step: Codable, Sendable {
     package var step: String
-    /// Absent for a step of the whole cluster.
+    /// The field is absent for a cluster-wide step.
     package var node: String?
-    /// The step's hypervisor, where the cluster has several.
+    /// The field is present only if the step applies to one of several hypervisors.
     package var hypervisor: String?
-    /// `changed`, `unchanged`, `failed` or `stopped`.
+    /// The value is `changed`, `unchanged`, `failed` or `stopped`.
     package var outcome: String
-    /// Since the run's beginning.
+    /// The start and end times are measured from the start of the run.
     package var startedMilliseconds: Int64
-    /// Since the run's beginning.
     package var endedMilliseconds: Int64
-    /// How much later it could have ended without the run's end being later.
+    /// This is how much later the step could have finished without delaying the end of the run.
     package var slackMilliseconds: Int64
-    /// Whether it is on the critical path.
+    /// This is true if the step is on the critical path.
     package var critical: Bool
-    /// How much longer it took than in the other run; absent without one, or when it is not there.
+    /// This is how much longer the step took than in the compared run.
+    ///
+    /// The field is absent if there is no compared run, or if that run did not have this step.
     package var differenceMilliseconds: Int64?
 
     enum CodingKeys: String, CodingKey {
@@ -91,12 +94,10 @@ package struct TimelineRecord: Codable, Sendable {
     }
   }
 
-  /// The version of this form.
   package var schema = 1
   package var run: HistoryRecord.Run
-  /// The run that it is compared with.
   package var comparedWith: HistoryRecord.Run?
-  /// In the order in which they began.
+  /// The steps are in the order in which they started.
   package var steps: [Step]
 
   enum CodingKeys: String, CodingKey {

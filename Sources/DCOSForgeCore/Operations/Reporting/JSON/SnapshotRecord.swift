@@ -2,22 +2,23 @@ import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// The snapshots of a cluster as a JSON value, schema 1.
+/// Lists the snapshots of a cluster, for JSON output.
 package struct SnapshotsRecord: Encodable, Sendable {
   package struct Snapshot: Encodable, Sendable {
     package var name: String
-    /// When it was made, ISO 8601 in UTC.
+    /// The creation time is in ISO 8601 format, in UTC.
     package var made: String
-    /// The nodes whose machines it holds.
+    /// The snapshot includes the VMs of these nodes.
     package var nodes: [String]
-    /// The nodes whose machines it does not hold: it cannot be restored.
+    /// The snapshot does not include the VMs of these nodes.
+    ///
+    /// It cannot be restored unless this list is empty.
     package var missing: [String]
   }
 
-  /// The version of this form.
   package var schema = 1
   package var cluster: String
-  /// The oldest first.
+  /// The oldest snapshot comes first.
   package var snapshots: [Snapshot]
 
   package init(cluster: String, _ snapshots: [SnapshotCatalog.Snapshot]) {

@@ -3,15 +3,17 @@ package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A cluster's state as a JSON value, schema 2.
+/// Describes the health of a cluster, for the JSON output of `status`.
 package struct StatusRecord: Codable, Sendable {
   package struct Component: Codable, Sendable {
     package var name: String
-    /// `ok`, `warn`, `fail`, `unknown`, or `ignored` where the cluster file says so.
+    /// The value is `ok`, `warn`, `fail` or `unknown`, or `ignored` if the cluster file ignores the
+    /// component.
     package var state: String
-    /// What was seen.
     package var evidence: String
-    /// What it only waits on; absent when it is a fault of its own.
+    /// This names the failure elsewhere that blocks this component.
+    ///
+    /// The field is absent if the component is not blocked by another one.
     package var waitsOn: String?
   }
 
@@ -19,55 +21,75 @@ package struct StatusRecord: Codable, Sendable {
     package var name: String
     package var role: String
     package var address: String
-    /// `running`, `paused`, `shutoff`, `crashed`, `absent`, `foreign` or `unknown`.
+    /// This is the state of the node's VM: `running`, `paused`, `shutoff`, `crashed`, `absent`,
+    /// `foreign` or `unknown`.
     package var machine: String
-    /// `leader`, `follower` or `standalone`; absent on agents and where ZooKeeper does not serve.
+    /// The value is `leader`, `follower` or `standalone`.
+    ///
+    /// The field is absent on agents, and on masters whose ZooKeeper is not serving.
     package var zookeeper: String?
-    /// The release of DC/OS and the id of its configuration; absent where none is known.
+    /// This gives the node's DC/OS version and configuration ID.
+    ///
+    /// The field is absent if they are unknown.
     package var dcos: String?
-    /// How long it took to answer, in seconds; absent when it did not.
+    /// This is the node's response time.
+    ///
+    /// The field is absent if the node did not respond.
     package var seconds: Double?
-    /// The worst state of its components.
+    /// This is the worst state among the node's components.
     package var health: String
     package var components: [Component]
   }
 
-  /// Where to look first.
+  /// Identifies the component that is the most likely root cause.
   package struct Cause: Codable, Sendable {
     package var node: String
     package var component: String
-    /// What was seen.
     package var evidence: String
   }
 
-  /// Whether every quorum would survive the loss of any one master.
+  /// Reports whether every quorum would survive the loss of any one master.
   package struct MasterFailure: Codable, Sendable {
     package var tolerated: Bool
-    /// Why not; absent if it would.
+    /// This explains why the loss of a master would not be tolerated.
+    ///
+    /// The field is absent if it would be.
     package var reason: String?
   }
 
-  /// The version of this form.
   package var schema = 2
   package var cluster: String
-  /// When it was read, in milliseconds since 1970.
+  /// This is when the status was read, in milliseconds since the Unix epoch.
   package var time: Int64
-  /// `healthy`, `degraded`, `down` or `unknown`.
+  /// The value is `healthy`, `degraded`, `down` or `unknown`.
   package var verdict: String
-  /// Where to look first; absent when nothing failed.
+  /// This is the most likely root cause.
+  ///
+  /// The field is absent if nothing has failed.
   package var cause: Cause?
-  /// What the loss of one host would do; absent unless there are several and all answered.
+  /// This describes the effect of losing one hypervisor.
+  ///
+  /// The field is present only if the cluster has several hypervisors and all of them responded.
   package var survival: String?
   package var masterFailure: MasterFailure?
-  /// Which paths between nodes were probed; absent if all were.
+  /// This describes which network paths between nodes were probed.
+  ///
+  /// The field is absent if all paths were probed.
   package var sampling: String?
-  /// What was changed on nodes outside dcosforge; absent without any.
+  /// This lists the changes that were made on nodes outside dcosforge.
+  ///
+  /// The field is absent if there are none.
   package var drift: [Drift]?
-  /// The addresses of agents that Mesos has and the cluster file lacks; absent without any.
+  /// These are the addresses of agents that are registered with Mesos but missing from the cluster
+  /// file.
+  ///
+  /// The field is absent if there are none.
   package var unlistedAgents: [String]?
-  /// The nodes whose wipe has begun and not ended; absent without any.
+  /// These nodes have a wipe that started but did not finish.
+  ///
+  /// The field is absent if there are none.
   package var unfinishedWipes: [String]?
-  /// The nodes: masters, agents, bootstrap.
+  /// The masters come first, then the agents, then the bootstrap node.
   package var nodes: [Node]
 
   package init(_ spec: ClusterSpec, _ health: ClusterHealth, at time: Int64) {

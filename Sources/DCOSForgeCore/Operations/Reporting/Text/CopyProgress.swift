@@ -1,6 +1,6 @@
-/// How far a copy is, in one line.
 package enum CopyProgress {
-  /// The line: `45 %, 123.4 of 273.0 MiB`, or `123.4 MiB` when the whole is not known.
+  /// Returns a progress line such as `45 %, 123.4 of 273.0 MiB`, or `123.4 MiB` if the total size
+  /// is unknown.
   package static func line(nodes: Int, done: Int64, total: Int64) -> String {
     let place = nodes > 1 ? " on \(nodes) nodes" : ""
     guard total > 0 else { return "\(mebibytes(done)) MiB\(place)" }

@@ -6,8 +6,8 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// A diagnosis in words: the walk through the checks in order, then the cause with its proof and
-/// what to do.
+/// Formats the output of `diagnose`: the results of the health checks in order, followed by the
+/// root cause, its evidence and the remedy.
 package struct DiagnosisText: Sendable {
   private let spec: ClusterSpec
   private let diagnosis: Diagnosis
@@ -55,7 +55,9 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// One line for each check: how many are well, and what the others show.
+  /// Returns a table with one row per health check.
+  ///
+  /// A row shows how many of `nodes` passed, or what was observed on the nodes that did not.
   private func walk(_ title: String, _ nodes: [NodeHealth]) -> [String] {
     var table = Table(header: [title.uppercased(), "", ""])
     for component in HealthComponent.allCases {
@@ -114,19 +116,21 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// The command that mends the cause, or else one that helps with a manual fix.
+  /// Returns the command that fixes the cause, or else a command that helps to fix it manually.
   func next(_ cause: HealthCause) -> String {
     if let remedy = diagnosis.next.first, !remedy.command.isEmpty { return remedy.command.advised }
     let command = diagnosis.fault?.command ?? ""
-    return command.isEmpty
-      ? (LogSource.names.contains(cause.component.rawValue)
-        ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
-        : "dcosforge doctor").advised
-      : command
+    guard command.isEmpty else { return command }
+    let hasLogs = LogSource.names.contains(cause.component.rawValue)
+    let fallback: String =
+      hasLogs
+      ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
+      : "dcosforge doctor"
+    return fallback.advised
   }
 }
 
-/// What is known of a fault, for `explain`.
+/// Formats the description of a known fault for `explain`.
 package struct KnownFaultText: Sendable {
   private let fault: KnownFault
 

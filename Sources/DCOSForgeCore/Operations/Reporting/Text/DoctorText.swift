@@ -2,7 +2,7 @@ package import DCOSForgeCore
 import ForgeHealth
 import ForgeSupport
 
-/// What `doctor` found, for a person and as lines for a shell.
+/// Formats the results of `doctor` as a readable report or as a shell script.
 package struct DoctorText: Sendable {
   private let cluster: String
   private let checks: [DoctorCheck]
@@ -12,7 +12,8 @@ package struct DoctorText: Sendable {
     self.checks = checks
   }
 
-  /// What was looked at under where it is, each fix under what it is for, and the count.
+  /// Returns the report, which groups the checks by subject, prints each fix below its check, and
+  /// ends with a count of the problems.
   package var lines: [String] {
     let width = checks.map(\.name.count).max() ?? 0
     var lines: [String] = []
@@ -45,7 +46,9 @@ package struct DoctorText: Sendable {
         : "\(blocking.of("blocking problem")) found") + rest
   }
 
-  /// The commands that repair what was found; what only the operator can choose is a comment.
+  /// Returns the shell commands that fix the problems found.
+  ///
+  /// A fix that needs the operator's decision appears as a comment.
   package var script: [String] {
     checks.filter { !$0.fix.isEmpty || !$0.commands.isEmpty }.flatMap { check in
       let text = "\(check.name) on \(check.subject): \(check.evidence)"

@@ -4,12 +4,16 @@ import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The cluster's web pages in words: a table, with whether each answers when that was asked.
+/// Formats the cluster's web UIs as a table.
+///
+/// If the UIs were probed, the table also shows whether each one is reachable.
 package struct EndpointText: Sendable {
   private let rows: [(endpoint: Endpoint, reading: HTTPReading?)]
 
-  /// Makes the text; `readings` stand in the order of the endpoints, and are empty when none was
-  /// asked.
+  /// Creates the text.
+  ///
+  /// `readings` must be in the same order as `endpoints`, or empty if the endpoints were not
+  /// probed.
   package init(_ endpoints: [Endpoint], _ readings: [HTTPReading]) {
     rows = endpoints.enumerated().map { index, endpoint in
       (endpoint, index < readings.count ? readings[index] : nil)
@@ -31,7 +35,6 @@ package struct EndpointText: Sendable {
     reading.isAnswer ? "yes" : "no: \(reading.observation)"
   }
 
-  /// The JSON value, schema 1.
   package func record(cluster: String) -> EndpointRecord {
     EndpointRecord(
       cluster: cluster,

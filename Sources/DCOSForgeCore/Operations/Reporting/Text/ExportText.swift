@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The result of `export` in words.
+/// Formats the result of `export` for the terminal.
 package struct ExportText: Sendable {
   private let workloads: Workloads
   private let directory: String
@@ -12,7 +12,7 @@ package struct ExportText: Sendable {
     self.directory = directory
   }
 
-  /// For standard error, in every output format.
+  /// This note is printed to standard error, whatever the output format.
   package static let secretsNote =
     "note: the files may contain secrets, so they have mode 0600 and their directories 0700"
 

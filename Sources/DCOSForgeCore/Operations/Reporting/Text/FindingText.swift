@@ -2,15 +2,18 @@ import ForgeEvents
 package import ForgeModel
 package import ForgeSupport
 
-/// Findings for a terminal: `file:line:column: error: message [id]`, the source line, a caret, a
-/// hint.
+/// Formats findings for a terminal.
+///
+/// Each finding is shown as `file:line:column: error: message [id]`, followed by the source line, a
+/// caret and a hint.
 package struct FindingText: Sendable {
   private let style: TextStyle
 
-  /// Makes a form with or without colours.
   package init(usesColor: Bool) { style = TextStyle(isColoured: usesColor) }
 
-  /// All findings and a line that counts them; empty without findings.
+  /// Returns all findings, followed by a line that counts them.
+  ///
+  /// The text is empty if there are no findings.
   package func render(_ findings: [Finding]) -> TerminalText {
     guard !findings.isEmpty else { return "" }
     let errors = findings.count { $0.severity == .error }
@@ -30,12 +33,13 @@ package struct FindingText: Sendable {
     return [head] + quote(finding, colour) + hint
   }
 
-  /// The source line and the caret below the column.
+  /// Returns the finding's source line, and a second line with a caret under the finding's column.
   private func quote(_ finding: Finding, _ colour: String) -> [TerminalText] {
     guard let position = finding.position, let line = finding.sourceLine else { return [] }
     let number = String(position.line)
     let margin = String(repeating: " ", count: number.count)
-    // Columns count scalars, a terminal counts cells.
+    // The column is counted in Unicode scalars, but the caret's indentation must be counted in
+    // terminal cells.
     let before = String(String.UnicodeScalarView(line.unicodeScalars.prefix(position.column - 1)))
     let indent = String(repeating: " ", count: before.printable.terminalWidth)
     return [

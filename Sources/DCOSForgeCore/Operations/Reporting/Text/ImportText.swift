@@ -4,7 +4,7 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// What `import` found: the nodes, and what needs the operator's attention.
+/// Formats the result of `import` as a table of nodes and a list of warnings.
 package struct ImportText: Sendable {
   private let spec: ClusterSpec
   private let cluster: ImportedCluster

@@ -3,7 +3,7 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// The kept disks of a cluster as a table.
+/// Formats a cluster's kept disks and unused prepared layers as tables.
 package struct KeptDiskText: Sendable {
   private let cluster: String
   private let disks: [KeptDisk]

@@ -2,7 +2,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The members of the cluster in words: the table of `dcos node`.
+/// Formats the cluster's masters and agents in the same table as the DC/OS CLI's `dcos node`.
 package struct NodeListingText: Sendable {
   private let spec: ClusterSpec
   private let listing: NodesReport
@@ -15,7 +15,8 @@ package struct NodeListingText: Sendable {
   package var lines: [String] {
     var table = Table(header: ["HOSTNAME", "IP", "ID", "TYPE", "REGION", "ZONE"])
     for member in listing.members {
-      // As `dcos` prints them: N/A is what is not asked, None what is not set.
+      // As in the output of `dcos`, "N/A" marks a value that was not queried, and "None" marks one
+      // that is not set.
       let unset = member.kind == .master ? "N/A" : "None"
       table.add(
         [
@@ -26,7 +27,8 @@ package struct NodeListingText: Sendable {
     return table.lines
   }
 
-  /// What the table does not show and an operator would want to know.
+  /// Returns notes on problems that the table cannot show, such as agents that are missing from
+  /// Mesos.
   package var notes: [String] {
     var notes: [String] = []
     if !listing.members.contains(where: { $0.kind == .agent || $0.kind == .publicAgent }) {
@@ -45,13 +47,12 @@ package struct NodeListingText: Sendable {
   }
 }
 
-/// The services in words: the table of `dcos service`.
+/// Formats the cluster's services in the same table as the DC/OS CLI's `dcos service`.
 package struct ServiceListingText: Sendable {
   private let listing: ServicesReport
 
   package init(_ listing: ServicesReport) { self.listing = listing }
 
-  /// The table, or that there is nothing to list.
   package var lines: [String] {
     guard !listing.services.isEmpty else {
       return ["No services are registered with the Mesos master at \(listing.leader)."]
@@ -73,7 +74,8 @@ package struct ServiceListingText: Sendable {
 
   private static let unknown = "?"
 
-  /// At most three decimals: sums of tenths are not exact.
+  /// Formats a number with at most three decimals, because floating-point sums of fractional
+  /// resources are inexact.
   private static func number(_ value: Double?) -> String {
     value.map { String(($0 * 1000).rounded() / 1000) } ?? unknown
   }

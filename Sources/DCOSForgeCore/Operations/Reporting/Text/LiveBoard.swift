@@ -3,12 +3,13 @@ package import ForgeModel
 package import ForgePlanning
 package import ForgeSupport
 
-/// What a terminal shows during a run: a row for each node, a column for each stage, and below them
-/// the last words of what works; redrawn in place.
+/// Models the live terminal display of a run, which is redrawn in place.
 ///
-/// A value fed with events; ``lines(width:height:elapsed:style:)`` is a pure function of it.
+/// The board has a row for each node and a column for each stage, followed by the latest progress
+/// messages of the running steps. It is a value that events update, and
+/// ``lines(width:height:elapsed:style:)`` renders it without side effects.
 package struct LiveBoard: Sendable {
-  /// How far a stage is on a node.
+  /// Shows the progress of one stage on one node.
   private enum Symbol: String {
     case nothing = " "
     case waits = "·"
@@ -21,23 +22,25 @@ package struct LiveBoard: Sendable {
   private struct Row {
     var label: String
     var role: NodeRole?
-    /// How many nodes share the row.
+    /// This is the number of nodes that share the row.
     var count = 1
     var running: [StepID: (started: Duration, limit: Duration)] = [:]
     var failed: (id: StepID, summary: String)?
-    /// The steps that have not ended.
+    /// Each value is the number of the stage's steps that have not finished.
     var left: [Stage: Int]
-    /// The stages of which a step was not begun because of another, or cut short.
+    /// Each of these stages has a step that was skipped or interrupted.
     var skipped: Set<Stage> = []
 
-    /// The place in a queue for too little room.
+    /// Ranks the row for when not all rows fit on the screen.
+    ///
+    /// Rows with a lower value are shown first.
     var urgency: Int {
       if failed != nil { return 0 }
       if !running.isEmpty { return 1 }
       return left.values.contains { $0 > 0 } ? 2 : 3
     }
 
-    /// The step that has worked longest.
+    /// Returns the running step that started earliest.
     var oldest: (id: StepID, started: Duration, limit: Duration)? {
       running.min { one, other in
         (one.value.started, one.key.description) < (other.value.started, other.key.description)
@@ -48,7 +51,8 @@ package struct LiveBoard: Sendable {
       if failed?.id.kind.stage == stage { return .failed }
       if running.keys.contains(where: { $0.kind.stage == stage }) { return .works }
       guard let left = left[stage] else { return .nothing }
-      return left > 0 ? .waits : skipped.contains(stage) ? .skipped : .done
+      if left > 0 { return .waits }
+      return skipped.contains(stage) ? .skipped : .done
     }
   }
 
@@ -56,21 +60,24 @@ package struct LiveBoard: Sendable {
   private var rows: [NodeName?: Row] = [:]
   private let order: [NodeName?]
   private let stages: [Stage]
-  /// The place of each step in the plan, where the one with the longest path after it is first.
+  /// Maps each step to its index in the plan.
+  ///
+  /// The plan lists the step with the longest remaining path first.
   private let places: [StepID: Int]
   private var total = 0
   private var ended = 0
   private var isStopping = false
-  /// What the running steps said last, the newest at the end.
+  /// Contains the latest progress message of each running step, with the newest message last.
   private var words: [(id: StepID, text: String)] = []
-  /// How long the run probably takes; nil when nobody said.
+  /// This is the estimated duration of the run, or nil if there is no estimate.
   private let expected: Duration?
 
-  /// A lower terminal has no room for the names of the stages.
+  /// A terminal with fewer lines than this has no room for the header that names the stages.
   private static let headerHeight = 6
-  /// The most lines of words.
+  /// At most this many progress messages are shown.
   private static let wordLimit = 8
-  /// The lines that words keep for themselves where there are that many four times.
+  /// This many lines are reserved for progress messages, if the terminal has at least four times as
+  /// many lines.
   private static let wordRoom = 4
 
   package init(_ spec: ClusterSpec, plan: Plan, expected: Duration? = nil) {
@@ -90,7 +97,6 @@ package struct LiveBoard: Sendable {
     rows[nil] = Row(label: "cluster", left: left[nil] ?? [:])
   }
 
-  /// Takes an event in.
   package mutating func apply(_ event: Event) {
     switch event.kind {
     case .runStarted(let command, let cluster, _): title = "\(cluster)  \(command)"
@@ -123,11 +129,11 @@ package struct LiveBoard: Sendable {
 
   // MARK: drawing
 
-  /// The board's lines at a moment, none wider and all together no higher than the terminal: a
-  /// line that has scrolled away cannot be redrawn.
+  /// Renders the board so that it fits the terminal's width and height, because a line that has
+  /// scrolled away cannot be redrawn.
   ///
-  /// Where there is not enough room, nodes that are equally far share a row; then those that failed
-  /// come first, and those with a running step.
+  /// If there is not enough room, nodes with the same progress share a row. If the rows still do
+  /// not fit, failed nodes take priority, followed by nodes with a running step.
   package func lines(
     width columns: Int, height: Int, elapsed: Duration, style: TextStyle
   ) -> [TerminalText] {
@@ -155,7 +161,8 @@ package struct LiveBoard: Sendable {
     return minutes > 0 ? "  about \(minutes) min left" : "  longer than expected"
   }
 
-  /// What the critical path waits on, and the last words of what works.
+  /// Renders the running step that is on the critical path, followed by the latest progress
+  /// messages, in at most `room` lines.
   private func said(_ room: Int, _ columns: Int, _ style: TextStyle) -> [TerminalText] {
     let shown = words.suffix(max(0, min(Self.wordLimit, room - 1)))
     let running = rows.values.flatMap(\.running.keys)
@@ -168,7 +175,9 @@ package struct LiveBoard: Sendable {
       }
   }
 
-  /// One row for all nodes of a role that are equally far, at the place of the first.
+  /// Merges the rows of nodes that have the same role and the same progress.
+  ///
+  /// A merged row takes the position of its first node.
   private func grouped(_ rows: [Row]) -> [Row] {
     var places: [String: Int] = [:]
     var groups: [Row] = []
@@ -190,7 +199,9 @@ package struct LiveBoard: Sendable {
     return groups
   }
 
-  /// The rows that fit, in their order; one line is left for the number of the others.
+  /// Returns the most urgent rows that fit into `room` lines, in their original order.
+  ///
+  /// One line is left free for the count of omitted rows.
   private static func chosen(_ rows: [Row], room: Int) -> [Row] {
     guard rows.count > room else { return rows }
     let places = rows.indices.sorted { one, other in
@@ -199,7 +210,7 @@ package struct LiveBoard: Sendable {
     return places.prefix(max(1, room - 1)).sorted().map { rows[$0] }
   }
 
-  /// The columns of a board: as many and as wide as the terminal has room for.
+  /// Fits the board's columns to the width of the terminal.
   private struct Layout {
     let label: Int
     let columns: [(stage: Stage, name: String)]
@@ -208,7 +219,8 @@ package struct LiveBoard: Sendable {
     init(_ rows: [Row], _ stages: [Stage], columns: Int) {
       let label = min(rows.map(\.label.count).max() ?? 0, columns / 3)
       self.label = label
-      // What works needs some room, too.
+      // Stage names are shortened to four letters, or the stage columns are dropped, to leave room
+      // for the name of the running step.
       let forms = [Int.max, 4].map { letters in
         stages.map { (stage: $0, name: String($0.rawValue.prefix(letters))) }
       }
@@ -249,7 +261,7 @@ package struct LiveBoard: Sendable {
   }
 }
 
-/// Colours, or none.
+/// Applies terminal colors to text, or leaves the text plain if colors are disabled.
 package struct TextStyle: Sendable {
   private let isColoured: Bool
 
@@ -259,12 +271,14 @@ package struct TextStyle: Sendable {
   func dim(_ text: String) -> TerminalText { paint(text, "2") }
   func red(_ text: String) -> TerminalText { paint(text, "31") }
   func green(_ text: String) -> TerminalText { paint(text, "32") }
-  /// One of six colours, the same for the same number.
+  /// Colors the text with one of six colors.
+  ///
+  /// The same `number` always selects the same color.
   func tinted(_ text: String, _ number: Int) -> TerminalText {
     paint(text, ["36", "32", "33", "35", "34", "96"][number % 6])
   }
 
-  /// The text in a style, as ``TerminalText/init(_:style:)`` takes it.
+  /// Applies an ANSI style code such as `1;31` to the text, if colors are enabled.
   package func paint(_ text: String, _ style: String) -> TerminalText {
     isColoured && !text.isEmpty ? TerminalText(text, style: style) : TerminalText(text)
   }

@@ -3,18 +3,18 @@ package import ForgeNodeProtocol
 package import ForgeSupport
 internal import FoundationEssentials
 
-/// Log entries as lines for people: node, time, unit, message.
+/// Formats log entries as lines with the node, time, unit and message.
 package struct LogText: Sendable {
-  /// The number of each node, which gives it a colour.
+  /// Each node's index selects the color of its name.
   private let numbers: [NodeName: Int]
   private let nodeWidth: Int
   private let unitWidth: Int
   private let style: TextStyle
 
-  /// The widest that the column of units becomes, in characters.
+  /// The unit column is at most this many characters wide.
   static let widestUnit = 22
 
-  /// Makes a form whose columns fit the nodes and units that are read.
+  /// Creates a formatter whose columns are wide enough for the given nodes and units.
   package init(nodes: [NodeName], units: [String], style: TextStyle) {
     numbers = Dictionary(zip(nodes, 0...)) { first, _ in first }
     self.style = style
@@ -22,7 +22,7 @@ package struct LogText: Sendable {
     unitWidth = min(Self.widestUnit, units.map { Self.brief($0).count }.max() ?? 0)
   }
 
-  /// The lines of an entry: one for each line of its message.
+  /// Returns one output line for each line of the entry's message.
   package func lines(_ entry: LogEntry) -> [TerminalText] {
     let name = entry.node.description.padded(to: nodeWidth)
     let head =
@@ -35,7 +35,7 @@ package struct LogText: Sendable {
     return lines.map { head + (isBad ? style.red($0) : TerminalText($0)) }
   }
 
-  /// The unit without what all have.
+  /// Returns the unit's name without its `.service` suffix.
   private static func brief(_ unit: String) -> String {
     (unit.hasSuffix(".service") ? String(unit.dropLast(".service".count)) : unit).printable
   }

@@ -2,16 +2,20 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Losses in words: a line for each, with all the nodes that have it.
+/// Formats losses as text, with one line per distinct loss that lists all affected nodes.
 package struct LossText: Sendable {
   private let losses: [Loss]
 
   package init(_ losses: [Loss]) { self.losses = losses }
 
-  /// What a run will take away; empty for nothing.
+  /// Returns the lines that list what a run will lose.
+  ///
+  /// The result is empty if there are no losses.
   package var planned: [String] { lines("Losses:", losses) }
 
-  /// What a run has taken away for good; empty for nothing.
+  /// Returns the lines that list a finished run's permanent losses.
+  ///
+  /// The result is empty if there are none.
   package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isLasting)) }
 
   private func lines(_ title: String, _ losses: [Loss]) -> [String] {

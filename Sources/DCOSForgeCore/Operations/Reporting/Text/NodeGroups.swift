@@ -2,14 +2,17 @@ import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// The text with `NODE` and `ADDRESS` for those of a node: what nodes that fail alike share.
+  /// Replaces the node's name and address in `text` with `NODE` and `ADDRESS`, so that messages
+  /// from different nodes can be compared.
   func generalized(_ text: String, of name: NodeName?) -> String {
     guard let name else { return text }
     let address = node(name).map { text.replacingWord("\($0.address)", with: "ADDRESS") }
     return (address ?? text).replacingWord(name.description, with: "NODE")
   }
 
-  /// What nodes say alike, once: as it is where they say the same, else generalized.
+  /// Groups the nodes whose messages differ only in the node's name and address.
+  ///
+  /// A group's text has `NODE` and `ADDRESS` placeholders unless all of its messages are identical.
   func folded(_ texts: [(node: NodeName, text: String)]) -> [(nodes: [NodeName], text: String)] {
     texts.gathered { generalized($0.text, of: $0.node) }.map { group in
       let (node, text) = group[0]
@@ -21,7 +24,8 @@ extension ClusterSpec {
 }
 
 extension String {
-  /// Leaves `n10` alone for `n1`, and `10.0.0.13` for `10.0.0.1`.
+  /// Replaces whole words only, so that `n1` does not match within `n10`, nor `10.0.0.1` within
+  /// `10.0.0.13`.
   fileprivate func replacingWord(_ word: String, with other: String) -> String {
     var text = ""
     var rest = self[...]

@@ -2,13 +2,13 @@ import ForgeDCOS
 package import ForgeGenconf
 import ForgeModel
 
-/// What is known of a parameter of DC/OS's configuration, for people.
+/// Formats the description of a DC/OS configuration parameter.
 package struct ParameterText: Sendable {
   private let parameter: GenconfParameter
 
   package init(_ parameter: GenconfParameter) { self.parameter = parameter }
 
-  /// The lines that `explain` prints.
+  /// Returns the lines that `dcosforge explain` prints for the parameter.
   package var lines: [String] {
     var lines = ["\(parameter.name): \(parameter.meaning)", ""]
     lines.append("  type      \(parameter.kind.rawValue)")
@@ -22,7 +22,7 @@ package struct ParameterText: Sendable {
     return lines
   }
 
-  /// The same for programs.
+  /// Returns the parameter's description for JSON output.
   package var record: ParameterRecord {
     ParameterRecord(
       parameter: parameter.name, meaning: parameter.meaning, type: parameter.kind.rawValue,
@@ -31,7 +31,7 @@ package struct ParameterText: Sendable {
       advice: parameter.advice.isEmpty ? nil : parameter.advice)
   }
 
-  /// The row of the reference page.
+  /// Returns the parameter's row of the Markdown table in the parameter reference.
   var row: String {
     let cells = [
       "`\(parameter.name)`", parameter.meaning, parameter.kind.rawValue, parameter.ruleText,
@@ -42,7 +42,8 @@ package struct ParameterText: Sendable {
       .joined(separator: " | ") + " |"
   }
 
-  /// What holds without a value, branch by branch where that differs.
+  /// Describes the parameter's default value, separately for each DC/OS release series if the
+  /// default differs between them.
   private var standings: [String] {
     var found: [(text: String, from: String)] = []
     for version in DCOSVersion.newest where parameter.span.contains(version) {
@@ -53,7 +54,7 @@ package struct ParameterText: Sendable {
     return found.map { "from \($0.from): \($0.text)" }
   }
 
-  /// What a changed value means for nodes that run.
+  /// Describes whether and how a changed value can be applied to running nodes.
   private var change: String {
     switch ParameterChange.of(parameter.name) {
     case .documented: "in place"

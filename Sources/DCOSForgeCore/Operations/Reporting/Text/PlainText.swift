@@ -4,18 +4,20 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Events as lines for logs and pipes: elapsed time, node, step, what happened.
+/// Formats events as plain lines for logs and pipes.
+///
+/// Each line has the elapsed time, the node, the step and what happened.
 package struct PlainText: Sendable {
   private let nodeWidth: Int
 
-  /// Makes a form whose node column fits the cluster's names.
+  /// Creates a formatter whose node column is wide enough for the given names.
   package init(nodes: [NodeName]) {
     nodeWidth = nodes.map(\.description.count).max().map { max($0, 7) } ?? 7
   }
 
-  /// The lines of an event; none for those that only a live view needs.
+  /// Returns the lines for an event.
   ///
-  /// With `sameAs`, its error is not told again: the lines of that node have it.
+  /// If `sameAs` names a node, the lines refer to that node's error instead of repeating it.
   package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
     let head =
       "[" + String(repeating: " ", count: max(0, 6 - event.elapsed.brief.count))
@@ -69,21 +71,25 @@ package struct PlainText: Sendable {
   }
 }
 
-/// Chooses the events that are worth a line where nobody asked for all: of what a step says while
-/// it works, the last thing once a minute; and of an error that nodes share, the first.
+/// Reduces the output of a run that is not verbose.
+///
+/// It lets through at most one progress message per step per minute, and reports an error that
+/// several nodes share only for the first node.
 package struct PlainFilter: Sendable {
   private static let pause = Duration.seconds(60)
   private let spec: ClusterSpec
-  /// When each running step was last shown.
+  /// Each value is the elapsed time at which a line was last printed for the running step.
   private var shown: [StepID: Duration] = [:]
-  /// The node whose lines told each error of this run.
+  /// Maps each distinct error of this run to the first node for which it was printed.
   private var told: [[String]: NodeName] = [:]
-  /// The failures that were not told again.
+  /// These failures were not printed in full, because they repeat the failure of the step `first`.
   private var repeats: [(node: NodeName, first: StepID)] = []
 
   package init(_ spec: ClusterSpec) { self.spec = spec }
 
-  /// Whether the event gets its line; takes every event, in order.
+  /// Returns true if the event should be printed.
+  ///
+  /// Call this with every event, in order.
   package mutating func shows(_ event: Event) -> Bool {
     switch event.kind {
     case .runStarted:
@@ -99,7 +105,9 @@ package struct PlainFilter: Sendable {
     return true
   }
 
-  /// The node on which the event's error was told already; takes every event, in order.
+  /// Returns the node for which the event's error was already printed, or nil if the error is new.
+  ///
+  /// Call this with every event, in order.
   package mutating func firstToTell(_ event: Event) -> NodeName? {
     switch event.kind {
     case .stepRetrying(let id, let error, _): return firstToTell(error, in: id, as: "retry")
@@ -125,7 +133,8 @@ package struct PlainFilter: Sendable {
     return nil
   }
 
-  /// A line for each failure that more nodes had than the one on which it was told.
+  /// Returns one line for each shared failure, which lists the further nodes that had the same
+  /// failure.
   package var repeatLines: [String] {
     repeats.gathered(by: \.first).map { same in
       "\(same[0].first.kind.rawValue) \(same.map(\.node).nodeSet) FAILED: same as on "
@@ -135,12 +144,14 @@ package struct PlainFilter: Sendable {
 }
 
 extension ForgeError {
-  /// What was seen, what to do, and the known fault, a line each.
+  /// Returns the lines that follow the error's summary: the observed output, the advice and the
+  /// known fault.
   package var detailLines: [String] {
     observed.split(whereSeparator: \.isNewline).map(String.init) + adviceLines
   }
 
-  /// What to do, and the known fault.
+  /// Returns the lines with the error's advice, followed by the matching known fault if there is
+  /// one.
   var adviceLines: [String] {
     let (choices, rest) = next.isEmpty ? (note, "") : (next.text, note)
     return choices.advised.alternatives(after: "→ ", note: rest.advised)
@@ -149,9 +160,10 @@ extension ForgeError {
 }
 
 extension String {
-  /// Advice with each alternative on a line of its own, aligned after the label.
+  /// Splits advice at "; or " into one line per alternative, each aligned after `label`.
   ///
-  /// Further lines are for pasting, and stay as they are.
+  /// Line breaks within an alternative are left unindented, because they introduce text that is
+  /// meant to be pasted.
   func alternatives(after label: String, note: String = "") -> [String] {
     let choices = split(separator: "; or ").enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
     return (choices + (note.isEmpty ? [] : [note])).enumerated().map { index, line in

@@ -3,7 +3,7 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// A plan in words: what would be done to each node, and why.
+/// Formats a plan as text that shows what would be done to each node, and why.
 package struct PlanText: Sendable {
   private let spec: ClusterSpec
   private let plan: Plan
@@ -15,7 +15,8 @@ package struct PlanText: Sendable {
     self.plan = plan
   }
 
-  /// The lines: refusals first, then the steps by node, warnings, and the count.
+  /// Returns the whole plan: the refusals first, then the steps grouped by node, the warnings and a
+  /// summary.
   package var lines: [String] {
     var lines = overview + refusalLines
     let steps = Dictionary(grouping: plan.steps, by: \.id.node)
@@ -29,8 +30,8 @@ package struct PlanText: Sendable {
     let unseen = unseenReasons
     for node in spec.nodes {
       let hypervisor = plan.placement?[node.name] ?? ""
-      let place =
-        node.existing != nil ? "existing machine" : hypervisor.isEmpty ? "" : "on \(hypervisor)"
+      let vmPlace = hypervisor.isEmpty ? "" : "on \(hypervisor)"
+      let place = node.existing != nil ? "existing machine" : vmPlace
       let title =
         "\(node.name)  \(node.role.rawValue)  \(node.address)"
         + (place.isEmpty ? "" : "  \(place)")
@@ -63,7 +64,9 @@ package struct PlanText: Sendable {
     return lines
   }
 
-  /// What a new cluster consists of; nothing for one that exists.
+  /// Describes the nodes and resources of a new cluster.
+  ///
+  /// The result is empty if the cluster already exists.
   private var overview: [String] {
     guard plan.createsCluster else { return [] }
     let nodes = spec.nodes.filter { !plan.unasked.contains($0.name) }
@@ -89,7 +92,7 @@ package struct PlanText: Sendable {
     return [head] + table.lines + [""]
   }
 
-  /// What stands in the way, each with its advice.
+  /// Returns the reasons why the plan is refused, each followed by its advice.
   package var refusalLines: [String] {
     SharedFailure.all(plan.refusals, in: spec).flatMap { refusal -> [String] in
       var lines = "refused: \(refusal.first)".split(whereSeparator: \.isNewline).map(String.init)
@@ -101,7 +104,9 @@ package struct PlanText: Sendable {
     }
   }
 
-  /// Why each unreachable node is; a reason that several share stands at the first.
+  /// Returns why each unreachable node could not be reached.
+  ///
+  /// A reason that several nodes share is spelled out only for the first of them.
   private var unseenReasons: [NodeName: String] {
     var reasons = plan.unseen
     let seen = spec.nodes.compactMap { node in plan.unseen[node.name].map { (node.name, $0) } }
@@ -111,7 +116,7 @@ package struct PlanText: Sendable {
     return reasons
   }
 
-  /// One line: how much there is to do.
+  /// Returns the plan's last line, which counts its changes and checks, or its refusals.
   package var summary: String {
     guard plan.refusals.isEmpty else {
       let way = plan.reimages.isEmpty || command != "up" ? "will not run" : "offers to reimage"
@@ -145,8 +150,9 @@ package struct PlanText: Sendable {
     guard !steps.isEmpty else { return [] }
     return [title]
       + steps.map { step in
-        let symbol =
-          step.losses.contains(where: \.key.kind.isLasting) ? "-" : step.changes ? "+" : "?"
+        let hasLastingLoss = step.losses.contains(where: \.key.kind.isLasting)
+        let changeSymbol = step.changes ? "+" : "?"
+        let symbol = hasLastingLoss ? "-" : changeSymbol
         return "  \(symbol) \(step.id.kind.rawValue.padded(to: 15)) \(step.reason)"
       } + [""]
   }

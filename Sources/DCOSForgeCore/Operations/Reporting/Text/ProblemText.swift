@@ -3,18 +3,20 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Problems as a table, and as JSON.
+/// Formats the problems that `repair` found as a table.
 package struct ProblemText: Sendable {
   private let spec: ClusterSpec
   private let problems: [Problem]?
 
-  /// Makes the text of what `repair` found; nil for a cluster that does not exist.
+  /// Creates the text.
+  ///
+  /// Pass nil for `problems` if the cluster does not exist.
   package init(_ spec: ClusterSpec, _ problems: [Problem]?) {
     self.spec = spec
     self.problems = problems
   }
 
-  /// The table with the advice under it, or one line when there is nothing to repair.
+  /// Returns the table followed by the advice, or a single line if there is nothing to repair.
   package var lines: [String] {
     guard let problems else {
       return [

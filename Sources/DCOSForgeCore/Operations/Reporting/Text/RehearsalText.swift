@@ -6,25 +6,28 @@ package import ForgeRehearsal
 import ForgeSimulation
 import ForgeSupport
 
-/// A rehearsed simulation run in words: what would happen, how long, and what decides it.
+/// Formats one simulation run of `rehearse`: what would happen, how long it would take, and which
+/// steps determine that time.
 package struct RehearsalText: Sendable {
   private let spec: ClusterSpec
   private let simulationRun: SimulationRun
-  /// The command that repeats it.
+  /// This command line reproduces the simulation run.
   private let command: String
 
-  /// The columns of the timeline's bars.
+  /// The timeline's bars span at most this many terminal columns.
   private static let barWidth = 38
 
-  /// Makes the text of a simulation run; `command` repeats it.
+  /// Creates the text.
+  ///
+  /// `command` is the command line that reproduces the simulation run.
   package init(_ spec: ClusterSpec, _ simulationRun: SimulationRun, command: String) {
     self.spec = spec
     self.simulationRun = simulationRun
     self.command = command
   }
 
-  /// The lines: what is assumed, the first run's timeline and critical path, the further runs, the
-  /// verdict.
+  /// Returns the scenario, the first run's timeline and critical path, a table of all runs if there
+  /// are several, and the verdict.
   package var lines: [String] {
     var lines = head + [""]
     if let first = simulationRun.commandRuns.first {
@@ -76,7 +79,8 @@ package struct RehearsalText: Sendable {
     return [head, ""] + table.lines + [""] + criticalPath(report)
   }
 
-  /// Why steps that took no time did not run, if they did not.
+  /// Explains why the given steps took no time: either they were skipped, or they had nothing to
+  /// do.
   private func waiting(_ records: [StepRecord]) -> String {
     for case .skipped(let because, _) in records.map(\.outcome) { return "skipped: \(because)" }
     return "nothing to do"
@@ -87,7 +91,8 @@ package struct RehearsalText: Sendable {
     return "0" + String(repeating: " ", count: max(1, Self.barWidth - 1 - end.count)) + end
   }
 
-  /// A bar of crosses holds a failure.
+  /// Draws the interval from `from` to `to` as a bar of `symbol` characters, scaled so that `total`
+  /// fills the full width.
   private func bar(
     _ from: Duration, _ to: Duration, _ total: Duration, of symbol: String
   ) -> String {
@@ -155,18 +160,21 @@ package struct RehearsalText: Sendable {
   }
 }
 
-/// Many rehearsed simulation runs in words.
+/// Formats the summary of simulation runs over many seeds.
 package struct SeedSummaryText: Sendable {
   private let summary: SeedSummary
   private let command: @Sendable (UInt64) -> String
 
-  /// Makes the text; `command` gives what repeats a seed.
+  /// Creates the text.
+  ///
+  /// `command` returns the command line that reproduces the run with a given seed.
   package init(_ summary: SeedSummary, command: @escaping @Sendable (UInt64) -> String) {
     self.summary = summary
     self.command = command
   }
 
-  /// The lines: how many ended well, how long they took, the first that broke an invariant.
+  /// Returns lines that say how many simulations kept every invariant, how long they took, and
+  /// which one was the first to violate an invariant.
   package var lines: [String] {
     let entries = summary.entries
     let runs = entries.reduce(0) { $0 + $1.runs }
@@ -189,7 +197,10 @@ package struct SeedSummaryText: Sendable {
 }
 
 extension SeedSummaryText {
-  /// How long it took from there, repeated runs included; nil when no simulation run began there.
+  /// Returns a line with percentiles of the time until the cluster was healthy, including repeated
+  /// runs.
+  ///
+  /// Returns nil if no simulation that started from `beginning` has such a time.
   private func healthy(_ head: String, from beginning: Scenario.Beginning) -> String? {
     let times = [50, 95, 100].compactMap { percent in
       summary.timeToHealthy(percentile: percent, from: beginning).map { time in
@@ -205,7 +216,7 @@ extension SeedSummaryText {
 }
 
 extension SimulationRun.CommandRun {
-  /// How it ended, in a word or two.
+  /// Describes in a word or two how the run ended.
   var phrase: String {
     switch ending {
     case .killed: "killed"
@@ -218,7 +229,7 @@ extension SimulationRun.CommandRun {
 }
 
 extension Scenario.Beginning {
-  /// What there is, as an operator would say it.
+  /// Describes the scenario's initial state for the operator.
   var phrase: String {
     switch self {
     case .nothing: "from scratch"
@@ -228,7 +239,7 @@ extension Scenario.Beginning {
 }
 
 extension Scenario.Interruption {
-  /// What happens, as an operator would say it.
+  /// Describes the interruption for the operator.
   var phrase: String {
     switch self {
     case .killAtChange(let number): "dcosforge is killed at change \(number)"
@@ -241,7 +252,7 @@ extension Scenario.Interruption {
 }
 
 extension Fault {
-  /// What goes wrong, as an operator would say it.
+  /// Describes the injected fault for the operator.
   var phrase: String {
     switch self {
     case .hypervisorSilent(let name): "hypervisor \(name) does not respond"

@@ -5,8 +5,8 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// What is shown at the end of a run: nodes, failures, endpoints, and the time against the critical
-/// path.
+/// Formats the summary at the end of a run: each node's result, the failures, the web UIs, and the
+/// duration with its critical path.
 package struct RunSummary: Sendable {
   private let spec: ClusterSpec
   private let report: RunReport
@@ -16,7 +16,6 @@ package struct RunSummary: Sendable {
     self.report = report
   }
 
-  /// The lines of the whole summary.
   package var lines: [String] {
     let failures = SharedFailure.all(
       report.records.filter { $0.failure?.findings.isEmpty == true }, in: spec)
@@ -40,7 +39,8 @@ package struct RunSummary: Sendable {
     let records = Dictionary(grouping: report.records, by: \.step.id.node)
     let trial = report.records.first { $0.step.id.kind == .trial }
     let verdict = trial ?? report.records.first { $0.step.id.kind == .health }
-    // One step exchanges all masters that were to fetch packages.
+    // A single cluster-wide step upgrades the masters, so its result applies to every master that
+    // has a `fetch-packages` step.
     let exchange = records[nil, default: []].filter { $0.step.id.kind == .upgradeMasters }
     let blamed = Dictionary(grouping: records[nil, default: []]) {
       $0.failure.flatMap(spec.node(blamedBy:))
@@ -58,7 +58,10 @@ package struct RunSummary: Sendable {
     return table.lines
   }
 
-  /// The first failure of a node, else why it was skipped, else what was changed.
+  /// Returns the text of a node's RESULT column.
+  ///
+  /// It shows the node's first failure, or else why the node was skipped, or else the number of
+  /// changes.
   private func result(
     of node: NodeName, _ own: [StepRecord], _ verdict: StepRecord?, isToldBelow: Bool
   )
@@ -89,7 +92,8 @@ package struct RunSummary: Sendable {
     return changes == 0 ? "\(state), unchanged" : "\(state), \(changes.of("change"))"
   }
 
-  /// Each warning once: the nodes of one image have the same.
+  /// Returns one line per distinct warning, because nodes that boot the same image produce the same
+  /// warnings.
   private var warningLines: [String] {
     var steps: [String: [StepID]] = [:]
     for record in report.records {
@@ -109,7 +113,7 @@ package struct RunSummary: Sendable {
     }
   }
 
-  /// The faults of all nodes in one table.
+  /// Returns a single table of the checks that failed on all nodes, followed by their advice.
   private var findingLines: [String] {
     let errors = report.records.compactMap(\.failure).filter { !$0.findings.isEmpty }
     guard !errors.isEmpty else { return [] }

@@ -3,9 +3,10 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// One failure of one or more nodes, to be told once.
+/// Groups the same failure on one or more nodes, so that it is reported only once.
 ///
-/// Errors are one failure if their summary and advice differ only in the node's name and address.
+/// Errors count as the same failure if their summaries and advice differ only in the node's name
+/// and address.
 package struct SharedFailure: Sendable {
   private struct Member {
     var step: StepID?
@@ -16,12 +17,14 @@ package struct SharedFailure: Sendable {
   private let spec: ClusterSpec
   private let members: [Member]
 
-  /// The failures among errors whose subjects may be nodes.
+  /// Groups errors into shared failures.
+  ///
+  /// An error whose subject is not a node forms a group of its own.
   package static func all(_ errors: [ForgeError], in spec: ClusterSpec) -> [SharedFailure] {
     gather(errors.map { Member(error: $0, node: spec.node(blamedBy: $0)) }, in: spec)
   }
 
-  /// The failures of a run's steps.
+  /// Groups the errors of a run's failed steps into shared failures.
   static func all(_ records: [StepRecord], in spec: ClusterSpec) -> [SharedFailure] {
     let members = records.compactMap { record in
       record.failure.map { Member(step: record.step.id, error: $0, node: record.step.id.node) }
@@ -36,37 +39,40 @@ package struct SharedFailure: Sendable {
     }.map { SharedFailure(spec: spec, members: $0.map(\.element)) }
   }
 
-  /// The error of the first node.
   var first: ForgeError { members[0].error }
 
-  /// The nodes that have it; none for a failure of the whole cluster.
+  /// Returns the affected nodes.
+  ///
+  /// The list is empty for a cluster-wide failure.
   var nodes: [NodeName] { members.compactMap(\.node) }
 
-  /// The step with its nodes, such as `time lxb00[1-3]`.
+  /// Returns the step's name with the affected nodes, such as `time lxb00[1-3]`.
   var step: String {
     guard let step = members[0].step else { return "" }
     return members.count > 1 ? "\(step.kind.rawValue) \(nodes.nodeSet)" : step.description
   }
 
-  /// Where the step failed, when its name does not say so.
+  /// Returns the suffix ` on SUBJECT` that says where the step failed, or an empty string if the
+  /// step's name already says so.
   var place: String {
     first.subject.isEmpty || first.subject == members[0].step?.node?.description
       ? "" : " on \(shared(\.subject))"
   }
 
-  /// What failed.
   var summary: String { shared(\.summary) }
 
-  /// On what and what failed, for an error that belongs to no step.
+  /// Returns `subject: summary`, for reporting an error that does not belong to a step.
   package var headline: String {
     let subject = members.count > 1 ? nodes.nodeSet : first.subject
     return subject.isEmpty ? summary : "\(subject): \(summary)"
   }
 
-  /// What was seen, what to do, and the known fault.
+  /// Returns the lines that follow the summary: the observed output, the advice and the known
+  /// fault.
   package var detailLines: [String] { observedLines() + adviceLines }
 
-  /// Each observation once, in the words of the first node that made it.
+  /// Returns each distinct observed output once, as reported by the first node that had it, with at
+  /// most `limit` lines each.
   func observedLines(limit: Int = .max) -> [String] {
     let groups = members.gathered { spec.generalized($0.error.observed, of: $0.node) }
     return groups.flatMap { group -> [String] in
@@ -80,7 +86,8 @@ package struct SharedFailure: Sendable {
     }
   }
 
-  /// The advice for the first node, whose commands run as they are.
+  /// Returns the first node's advice without placeholders, so that its commands can be run as
+  /// printed.
   var adviceLines: [String] {
     let isSame = members.allSatisfy { $0.error.advice == first.advice }
     return (isSame ? first : first.addingAdvice("likewise for \(nodes.dropFirst().nodeSet)"))
@@ -95,14 +102,15 @@ package struct SharedFailure: Sendable {
 }
 
 extension ForgeError {
-  /// What is equal for the errors of one ``SharedFailure``.
+  /// Returns a key that is equal for all errors that belong to the same ``SharedFailure``.
   func likeness(on node: NodeName, in spec: ClusterSpec) -> [String] {
     ([subject, summary] + adviceLines).map { spec.generalized($0, of: node) }
   }
 }
 
 extension ClusterSpec {
-  /// The node that an error is about.
+  /// Returns the node that is the error's subject, or nil if the subject is not a node of this
+  /// cluster.
   func node(blamedBy error: ForgeError) -> NodeName? {
     NodeName(error.subject).flatMap { node($0)?.name }
   }

@@ -3,7 +3,7 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// The snapshots of a cluster in words.
+/// Formats a cluster's snapshots as a table.
 package struct SnapshotText: Sendable {
   private let cluster: String
   private let snapshots: [SnapshotCatalog.Snapshot]

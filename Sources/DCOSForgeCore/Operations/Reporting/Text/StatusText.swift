@@ -8,8 +8,8 @@ import ForgeRedaction
 import ForgeState
 import ForgeSupport
 
-/// A cluster's state in words: the nodes, the matrix of checks, the ensemble, and where to look
-/// first.
+/// Formats the output of `status`: the nodes, the matrix of health checks, the ZooKeeper ensemble
+/// and the root cause.
 package struct StatusText: Sendable {
   private let spec: ClusterSpec
   private let health: ClusterHealth
@@ -19,10 +19,13 @@ package struct StatusText: Sendable {
     self.health = health
   }
 
-  /// So many nodes are shown side by side; of more, only those that are not well.
+  /// The check matrix has at most this many node columns.
+  ///
+  /// For a larger cluster, it shows only unhealthy nodes.
   static let matrixLimit = 10
 
-  /// The progress of the first `up`; nil at any other time.
+  /// Describes the progress of the `up` that is creating the cluster, or returns nil if no such run
+  /// is in progress.
   private var creationLines: [String]? {
     guard let run = health.run, health.isNew, run.command == "up" else { return nil }
     let vms = health.nodes.filter { $0.machine != .existing }
@@ -43,7 +46,8 @@ package struct StatusText: Sendable {
     return nodeTable + [""] + matrix + whole + mixture + drift + causes + closingLines
   }
 
-  /// What stands in place of the checks, if they say nothing about the cluster.
+  /// Returns the lines to print instead of the checks when an error makes their results
+  /// meaningless, or nil if there is no such error.
   var obstacleLines: [String]? {
     health.obstacle.map(\.redacted).map { error in
       creationLines ?? ["\(spec.name): \(error.summary)"] + error.detailLines.map { "  " + $0 }
@@ -56,7 +60,7 @@ package struct StatusText: Sendable {
     }
   }
 
-  /// The verdict, after what may explain it.
+  /// Returns the final verdict line, preceded by notes that may explain it.
   var closingLines: [String] {
     let note =
       health.run.map { "note: \($0.command.printable) is running (\($0))" }
@@ -66,7 +70,7 @@ package struct StatusText: Sendable {
       + [note?.advised, "\(spec.name) is \(health.summary)"].compactMap(\.self)
   }
 
-  /// The verdict and where to look first, for a shell's prompt.
+  /// Returns the verdict and the root cause on one line, for use in a shell prompt.
   package var short: String {
     let cause = health.obstacle?.summary ?? health.firstCause?.description
     return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
@@ -88,7 +92,7 @@ package struct StatusText: Sendable {
     return table.lines
   }
 
-  /// Checks down, nodes across.
+  /// Returns a table with a row for each health check and a column for each node.
   private var matrix: [String] {
     let shown =
       health.nodes.count <= Self.matrixLimit
@@ -113,15 +117,19 @@ package struct StatusText: Sendable {
 
   private var ensemble: String { "zookeeper: \(health.zooKeeperSummary)" }
 
-  /// Nil while there is no quorum to lose.
+  /// Returns a line that says whether the cluster would tolerate the failure of a master.
+  ///
+  /// Returns nil if the cluster is down or its state is unknown.
   var masterFailure: String? {
     guard health.verdict == .healthy || health.verdict == .degraded else { return nil }
     return "master failure: "
       + (health.singlePointOfFailure(of: spec).map { "not tolerated: \($0)" } ?? "tolerated")
   }
 
-  /// Which DC/OS runs where, when nodes differ among themselves or from the file: before an
-  /// upgrade, in its middle, or after one that missed some.
+  /// Lists the DC/OS version on each node if the nodes differ from each other or from the cluster
+  /// file.
+  ///
+  /// That happens before an upgrade, during one, and after one that missed some nodes.
   private var mixture: [String] {
     let nodes = Dictionary(grouping: health.nodes.filter { $0.release != nil }) { $0.release ?? "" }
     let wanted = spec.dcos.version.description
@@ -134,7 +142,7 @@ package struct StatusText: Sendable {
       } + (isAsWanted ? [] : ["  \(wanted): in the cluster file"])
   }
 
-  /// What was changed outside dcosforge.
+  /// Lists the changes that were made to the cluster outside dcosforge.
   var drift: [String] {
     var lines = Self.short(
       health.drift.flatMap { drift in drift.changes.map { "  \($0) on \(drift.nodes.brief)" } })
@@ -145,7 +153,8 @@ package struct StatusText: Sendable {
       ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice.advised):"] + lines
   }
 
-  /// What is not well: the cause first, then what else stands for itself, then what waits.
+  /// Lists the unhealthy components: the root cause first, then other independent failures, then
+  /// the components that those block, and finally warnings and ignored checks.
   private var causes: [String] {
     var cause: [String] = []
     var own: [Finding] = []
@@ -189,7 +198,9 @@ package struct StatusText: Sendable {
     }
   }
 
-  /// A line for each cause; causes that block only their own nodes share one for each check.
+  /// Returns one line per failure that blocks other checks.
+  ///
+  /// Failures of the same check that block only their own nodes share a line.
   private static func waitLines(_ waiting: [(cause: HealthCause, part: HealthCause)]) -> [String] {
     waiting.gathered(by: \.cause).gathered { waits -> String in
       let cause = waits[0].cause
@@ -213,6 +224,9 @@ package struct StatusText: Sendable {
 }
 
 extension ComponentHealth {
-  /// The evidence; only a Mesos master's warnings advise a command, and they quote no node.
+  /// Returns the evidence for display.
+  ///
+  /// Only a Mesos master's warnings are formatted as advice, because only they suggest a command,
+  /// and they never quote a node's output.
   var words: String { component == .mesosMaster && state == .warn ? evidence.advised : evidence }
 }

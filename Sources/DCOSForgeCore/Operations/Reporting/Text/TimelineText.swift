@@ -6,7 +6,8 @@ import ForgePlanning
 package import ForgeState
 import ForgeSupport
 
-/// The timeline of a run for people: a bar for each step, the critical path marked.
+/// Formats the timeline of a run for the terminal, with a bar for each step and the critical path
+/// highlighted.
 package struct TimelineText: Sendable {
   private let history: RunHistory
   private let run: PastRun
@@ -14,10 +15,15 @@ package struct TimelineText: Sendable {
   private let other: (run: PastRun, timeline: Timeline)?
   private let barWidth: Int
 
-  /// So many steps of a kind have a line each; of more, those that decided and the longest.
+  /// The table has at most this many rows for each kind of step.
+  ///
+  /// If there are more steps, the critical and the longest ones get their own rows, and the rest
+  /// share one row.
   static let shownOfAKind = 8
 
-  /// `other` is the run to compare with; `columns` is the terminal's width.
+  /// Creates the text.
+  ///
+  /// `other` is the run to compare with, and `columns` is the terminal's width.
   package init(_ history: RunHistory, _ run: PastRun, comparedWith other: PastRun?, columns: Int) {
     self.history = history
     self.run = run
@@ -64,10 +70,10 @@ package struct TimelineText: Sendable {
     return table.lines
   }
 
-  /// A step, or several of a kind.
+  /// Represents a table row for one step, or for several steps of the same kind.
   private struct Row {
     var kind: StepKind
-    /// Nil for several steps.
+    /// This is nil if the row combines several steps.
     var id: StepID?
     var place: String
     var took: Duration
@@ -77,7 +83,7 @@ package struct TimelineText: Sendable {
     var symbol: String
   }
 
-  /// The steps that took long enough to be seen, decided the run's time, or failed.
+  /// Returns the steps that are on the critical path, failed, or took long enough to be visible.
   private var visible: [Timeline.Bar] {
     timeline.bars.filter { bar in
       bar.isCritical || bar.record.failure != nil || bar.duration >= shortest
@@ -106,13 +112,16 @@ package struct TimelineText: Sendable {
   }
 
   private static func row(_ bar: Timeline.Bar) -> Row {
-    Row(
+    let symbolUnlessFailed = bar.isCritical ? "█" : "░"
+    return Row(
       kind: bar.id.kind, id: bar.id, place: place(bar.id), took: bar.duration, slack: bar.slack,
       started: bar.record.started, ended: bar.record.ended,
-      symbol: bar.record.failure != nil ? "×" : bar.isCritical ? "█" : "░")
+      symbol: bar.record.failure != nil ? "×" : symbolUnlessFailed)
   }
 
-  /// Steps that have no line of their own: the longest time, the least slack.
+  /// Combines steps into one row that shows their longest duration and their smallest slack.
+  ///
+  /// Returns nil if `bars` is empty.
   private static func row(_ kind: StepKind, _ bars: ArraySlice<Timeline.Bar>) -> Row? {
     guard let started = bars.map(\.record.started).min(), let ended = bars.map(\.record.ended).max()
     else { return nil }
@@ -148,7 +157,9 @@ package struct TimelineText: Sendable {
         ? ["\(hidden.of("step")) shorter than \(shortest.brief) not shown; see -o json"] : [])
   }
 
-  /// How much longer something took than before; empty when that is less than a second.
+  /// Formats `now` minus `before` with a sign.
+  ///
+  /// Returns an empty string if the durations differ by less than a second.
   static func difference(_ now: Duration, _ before: Duration) -> String {
     let difference = now - before
     guard difference >= .seconds(1) || difference <= .seconds(-1) else { return "" }
@@ -156,7 +167,7 @@ package struct TimelineText: Sendable {
   }
 }
 
-/// How a run ended, in words.
+/// Describes how a run ended.
 enum RunEndingText {
   static func words(_ run: PastRun, _ ending: RunHistory.Ending) -> String {
     switch ending {
@@ -178,7 +189,7 @@ enum RunEndingText {
   }
 }
 
-/// All runs in a table.
+/// Formats the history of all runs as a table.
 package struct HistoryText: Sendable {
   private let history: RunHistory
 
@@ -197,14 +208,14 @@ package struct HistoryText: Sendable {
     return (history.runs.isEmpty ? ["no runs recorded yet"] : table.lines) + history.gaps
   }
 
-  /// Such as `2026-03-02 09:12:44`.
+  /// Formats milliseconds since the Unix epoch as a UTC time, such as `2026-03-02 09:12:44`.
   static func time(_ milliseconds: Int64) -> String {
     String(EventRecord.iso(milliseconds).prefix { $0 != "." }).replacing("T", with: " ")
   }
 }
 
 extension PastRun {
-  /// How many steps changed something.
+  /// Returns the number of steps that changed something.
   package var changes: Int {
     events.count { event in
       if case .stepFinished(_, .changed) = event.kind { true } else { false }

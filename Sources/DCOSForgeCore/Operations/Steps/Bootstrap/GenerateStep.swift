@@ -7,9 +7,10 @@ import ForgePorts
 /// Uploads `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
 struct GenerateStep: Step {
   let node: NodeSpec
-  /// The nodes to ask what a recovered installer must reproduce.
+  /// These nodes are queried for the running configuration, which a recovered installer must
+  /// reproduce.
   let witnesses: [NodeSpec]
-  /// The installed versions that need an upgrade script.
+  /// An upgrade script is generated for each of these installed DC/OS versions.
   let upgradesFrom: [DCOSVersion]
   let upgradeScripts: StepOutput<[UpgradeScript]>
 
@@ -67,9 +68,11 @@ struct GenerateStep: Step {
     return report.changed ? .changed("generated DC/OS \(version)") : .unchanged("already generated")
   }
 
-  /// What most witnesses have, so that an edit on one of them does not count.
+  /// Returns the running configuration that most of the `witnesses` have, so that a manual edit on
+  /// one node does not count.
   ///
-  /// Nil if none runs this version: then the cluster is new, or the installer is from another one.
+  /// Returns nil if no witness runs the wanted DC/OS version. In that case the cluster is new, or
+  /// the installer was recovered from another cluster.
   private func proof(
     _ context: StepContext
   ) async throws(ForgeError) -> (proof: InstallerProof, witness: NodeSpec)? {

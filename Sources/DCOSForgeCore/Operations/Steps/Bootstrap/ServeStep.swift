@@ -5,7 +5,9 @@ import ForgePlanning
 /// Runs the nginx container that serves the generated installation.
 struct ServeStep: Step {
   let node: NodeSpec
-  /// The SHA-256 of the served `dcos_install.sh`, read over SSH; nodes run no other.
+  /// Receives the SHA-256 of the served `dcos_install.sh`, which is read over SSH.
+  ///
+  /// Nodes refuse to run a script with any other checksum.
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -2,7 +2,9 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Uploads `dcos_generate_config.sh`, which needs only SSH, while the node gets its prerequisites.
+/// Uploads `dcos_generate_config.sh` to the bootstrap node.
+///
+/// The upload needs only SSH, so it runs while the node's prerequisites are being installed.
 struct UploadInstallerStep: Step {
   let node: NodeSpec
 

@@ -2,9 +2,12 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Verifies that the original bootstrap node of an imported cluster still serves what it runs.
+/// Verifies that the original bootstrap node of an imported cluster still serves the configuration
+/// that the cluster runs.
 struct VerifyServedStep: Step {
-  /// The SHA-256 of the `dcos_install.sh` that a master downloaded; nodes run no other.
+  /// Receives the SHA-256 of the `dcos_install.sh` that a master downloaded.
+  ///
+  /// Nodes refuse to run a script with any other checksum.
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -2,11 +2,13 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Takes an agent out of service and puts it back; it stays registered.
+/// Drains and reactivates a Mesos agent, which stays registered throughout.
 struct AgentMaintenance {
   let agent: NodeSpec
 
-  /// Stops the agent's tasks; it gets no new ones until it is reactivated.
+  /// Stops the agent's tasks.
+  ///
+  /// The agent receives no new tasks until it is reactivated.
   func drain(_ context: StepContext) async throws(ForgeError) {
     try await transition(failure: "drain did not complete", context) {
       $0.drain == .drained ? .finish : .send(.drain(agent: $0.id))
@@ -16,7 +18,8 @@ struct AgentMaintenance {
   func reactivate(_ context: StepContext) async throws(ForgeError) {
     try await transition(failure: "reactivation did not complete", context) { listed in
       guard listed.isDeactivated else { return .finish }
-      // Reactivating a disconnected agent crashes the leader of DC/OS 2.0.0 to 2.0.4 (MESOS-10116).
+      // Reactivating a disconnected agent crashes the Mesos leader in DC/OS 2.0.0 to 2.0.4
+      // (MESOS-10116).
       if let state = try? await context.mesos.state(of: agent), listed.isRegistration(of: state) {
         return .send(.reactivate(agent: listed.id))
       }
@@ -26,7 +29,9 @@ struct AgentMaintenance {
     }
   }
 
-  /// An ``AgentTransition`` within `limits.join`, for which the leader must list the agent.
+  /// Runs an ``AgentTransition`` with `limits.join` as its timeout.
+  ///
+  /// `decide` is called only while the Mesos leader lists the agent.
   private func transition(
     failure: String, _ context: StepContext,
     decide: (AgentsReport.Agent) async -> AgentTransition.Action

@@ -6,25 +6,26 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Drives an agent to a state in Mesos (drained, gone, active) with calls of the operator API.
+/// Brings an agent into a state in Mesos (drained, gone or active) through the operator API.
 ///
-/// Only the agent list of a leader that has recovered its registry decides anything.
+/// Decisions are based only on the agent list of a leader that has recovered its registry.
 struct AgentTransition {
   let agent: NodeName
   let address: IPv4Address
-  /// The summary of its errors.
+  /// This text is the summary of any error that the transition throws.
   let failure: String
-  /// Further advice for its errors.
+  /// This advice is appended to any error that the transition throws.
   var alternative = ""
 
-  /// The next action, given how the leader lists the agent.
+  /// Tells the transition what to do next, given the agent's entry in the Mesos leader's list.
   enum Action {
     case finish
     case send(OperatorCall)
     case wait(Blocker)
   }
 
-  /// What is awaited, and what the operator can do about it.
+  /// Describes the condition that the transition is waiting for, and what the operator can do about
+  /// it.
   struct Blocker {
     var status: String
     var advice: String
@@ -39,7 +40,10 @@ struct AgentTransition {
         advice: "check `journalctl -u 'dcos-mesos-slave*'` on \(name)")
     }
 
-    /// Mesos completes a drain only when the schedulers have acknowledged their tasks' termination.
+    /// Returns the blocker for an agent that is still draining.
+    ///
+    /// Mesos completes a drain only after the schedulers have acknowledged the termination of their
+    /// tasks, so `disconnected` schedulers are named.
     static func draining(disconnected: [String]) -> Blocker {
       let status = "the agent is DRAINING, which Mesos cannot cancel"
       guard !disconnected.isEmpty else {
@@ -54,14 +58,17 @@ struct AgentTransition {
     }
   }
 
-  /// The frameworks are listed once, after a drain has taken this long: their list is O(nodes).
+  /// Once a drain has taken this long, the frameworks are listed to find disconnected schedulers.
+  ///
+  /// They are listed only once, because the size of that list is O(nodes).
   private static let slowDrain = Duration.seconds(20)
 
-  /// Polls the masters in turn for the leader's agent list and does what `decide` says.
+  /// Polls the masters in turn for the leader's agent list, and performs the action that `decide`
+  /// returns.
   ///
-  /// `list` returns a list that was requested since the given moment, or nil while there is none.
-  /// `decide` gets nil for an agent that the leader does not know; it is not called while the agent
-  /// is DRAINING or has yet to re-register.
+  /// `list` must return a list that was requested after the given moment, or nil if there is none
+  /// yet. `decide` receives nil if the leader does not know the agent. It is not called while the
+  /// agent is DRAINING or has yet to re-register.
   func run(
     _ context: StepContext, list: (NodeSpec, Moment) async throws(ForgeError) -> AgentsReport?,
     decide: (AgentsReport.Agent?) async -> Action

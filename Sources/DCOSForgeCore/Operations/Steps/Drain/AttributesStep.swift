@@ -6,9 +6,11 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Gives an agent the attributes of the cluster file, and waits until it is back.
+/// Applies the cluster file's Mesos attributes to an agent, and waits until the agent has
+/// registered again.
 ///
-/// Its old ID is never marked gone: Marathon would destroy the persistent volumes.
+/// The agent's old ID is never marked gone, because Marathon would then destroy its persistent
+/// volumes.
 struct AttributesStep: Step {
   let agent: NodeSpec
 
@@ -40,7 +42,8 @@ struct AttributesStep: Step {
     do throws(ForgeError) {
       state = try await registeredState(context)
     } catch {
-      // Only what an earlier change broke is overwritten: any other agent may be marked gone.
+      // The step continues with an unregistered agent only if an earlier attribute change broke
+      // that agent. Any other unregistered agent may have been marked gone.
       guard error.category == .timeout, update.isPartlyApplied,
         update.target(nil) != update.configured
       else { throw error }
@@ -52,7 +55,8 @@ struct AttributesStep: Step {
     let restart = update.restart(state)
     if state != nil, context.spec.dcos.version.drainsAgents {
       if restart == .replace {
-        // Otherwise Marathon takes its tasks for unreachable until its next reconciliation.
+        // Without a drain, Marathon would consider the agent's tasks unreachable until its next
+        // reconciliation.
         context.progress("draining")
         try await AgentMaintenance(agent: agent).drain(context)
       } else if resumes {

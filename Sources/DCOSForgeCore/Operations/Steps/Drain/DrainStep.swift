@@ -5,9 +5,12 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Stops the tasks of an agent whose VM is about to be removed; DC/OS before 2.0 cannot.
+/// Stops the tasks of an agent whose VM is about to be removed.
 ///
-/// The agent can be reactivated afterward, unless it is among the `former` ones.
+/// Draining requires DC/OS 2.0 or later.
+///
+/// The agent can be reactivated afterward, unless it is listed in `former`, whose agents are marked
+/// gone.
 struct DrainStep: Step {
   let agent: NodeName
   var former: [FormerAgent] = []
@@ -18,7 +21,8 @@ struct DrainStep: Step {
     if let vm = try await context.machines.findVM(of: agent), vm.record.state == .running {
       let node = NodeSpec(name: agent, role: vm.metadata.role, address: vm.metadata.address)
       if context.spec.dcos.version.drainsAgents {
-        // First, so that an agent that returns is reactivated.
+        // The pending reactivation is recorded before the drain, so that the agent is reactivated
+        // if it returns to service.
         try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       }
       try await drive(node.address, context) { listed in
@@ -27,15 +31,17 @@ struct DrainStep: Step {
           outcome = .unchanged("draining requires DC/OS 2.0 or later")
           return .finish
         }
-        // Marathon gives up a volume only when its task ends as TASK_GONE_BY_OPERATOR
-        // (`InstanceUpdater.scala`), which Mesos does not send for a task that a drain has ended.
+        // Marathon releases a persistent volume only when its task ends as TASK_GONE_BY_OPERATOR
+        // (`InstanceUpdater.scala`). Mesos does not send that state for a task that a drain has
+        // stopped.
         guard !erasesDisks || listed.volumes.isEmpty else {
           outcome = .unchanged("not drained, because it has persistent volumes")
           return .finish
         }
         // A disconnected agent cannot stop its tasks gracefully.
         let isDue = listed.drain == nil && (listed.isActive || listed.isDeactivated)
-        outcome = isDue || listed.drain != nil ? .changed("drained") : .unchanged("disconnected")
+        let isDrained = isDue || listed.drain != nil
+        outcome = isDrained ? .changed("drained") : .unchanged("disconnected")
         return isDue ? .send(.drain(agent: listed.id)) : .finish
       }
       if vm.metadata.agentID == nil, !vm.metadata.pending.contains(.installation) {
@@ -46,7 +52,8 @@ struct DrainStep: Step {
     return try await MarkGoneStep(node: agent, agents: former).run(context)
   }
 
-  /// An ``AgentTransition`` of an agent that is leaving, and may be unknown to Mesos already.
+  /// Runs an ``AgentTransition`` for an agent that is leaving the cluster, and that Mesos may
+  /// already have forgotten.
   func drive(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: String = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action

@@ -4,7 +4,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Marks the agents gone whose disks this run erases, so that frameworks give up their volumes.
+/// Tells Mesos that the agents whose disks this run erases are gone, so that frameworks release
+/// their persistent volumes.
 struct MarkGoneStep: Step {
   let node: NodeName
   let agents: [FormerAgent]
@@ -25,7 +26,8 @@ struct MarkGoneStep: Step {
       : .unchanged("not marked gone", warnings: warnings)
   }
 
-  /// Lets `wipe --undo` know that the agent cannot rejoin.
+  /// Records in the VM's metadata that the agent is marked gone, so that `wipe --undo` knows that
+  /// the agent cannot rejoin.
   private func record(_ agent: FormerAgent, _ context: StepContext) async throws(ForgeError) {
     var metadata = agent.metadata
     metadata.pending.insert(.gone)
@@ -40,7 +42,7 @@ struct MarkGoneStep: Step {
     }
   }
 
-  /// Waits until the leader no longer lists the agent.
+  /// Marks the agent gone, and waits until the Mesos leader stops listing it.
   private func markGone(
     _ metadata: VMMetadata, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

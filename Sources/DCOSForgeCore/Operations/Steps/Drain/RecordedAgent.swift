@@ -5,20 +5,23 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// An agent that is known by the ID in its metadata, since Mesos may no longer list its address.
+/// Identifies an agent by the Mesos ID in its VM's metadata, because Mesos may have stopped listing
+/// the agent's address.
 ///
 /// `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone (Apache Mesos
 /// `src/master/http.cpp`, `_markAgentGone`).
 struct RecordedAgent {
   let metadata: VMMetadata
 
-  /// How long Mesos may delay the erasure of kept disks, per agent.
+  /// Marking one agent gone may delay the erasure of its kept disks by at most this long.
   private static let keptTimeout = Duration.seconds(30)
   private static let staleTasks =
     "before DC/OS 2.0, the tasks of a gone agent may stay unreachable until the leading master "
     + "is restarted (MESOS-9545)"
 
-  /// Marks the ID gone; the outcome has a warning if that is impossible or unsafe.
+  /// Marks the recorded agent ID gone in Mesos.
+  ///
+  /// If that is impossible or unsafe, the outcome contains a warning instead.
   func markGone(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     guard let id = metadata.agentID else {
       return metadata.pending.contains(.installation)
@@ -52,7 +55,9 @@ struct RecordedAgent {
     }
   }
 
-  /// Marks the agents of kept disks gone; a failure is a warning, so that they can still be erased.
+  /// Marks gone the agents to which kept disks belonged.
+  ///
+  /// A failure is reported as a warning, so that the disks can still be erased.
   static func markGone(
     _ vmMetadata: [VMMetadata], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -87,7 +92,9 @@ struct RecordedAgent {
 }
 
 extension StepContext {
-  /// Records the IDs that the leader lists for these nodes; returns whether it lists them all.
+  /// Stores in each agent's VM metadata the ID that the Mesos leader lists for it.
+  ///
+  /// Returns true if the leader lists all of the agents.
   @discardableResult
   func recordAgentIDs(of nodes: [NodeSpec]) async throws(ForgeError) -> Bool {
     let agents = nodes.filter { $0.role.isAgent && $0.existing == nil }

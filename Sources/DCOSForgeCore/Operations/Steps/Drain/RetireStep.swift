@@ -5,8 +5,8 @@ import ForgePlanning
 
 /// Takes a node that was removed from the cluster file out of service, and keeps its disks.
 ///
-/// It is not marked gone: Mesos would refuse the ID on those disks (`Master::reregisterSlave`), and
-/// Marathon would give up the persistent volumes there.
+/// The agent is not marked gone, because Mesos would then reject the agent ID stored on those disks
+/// (`Master::reregisterSlave`), and Marathon would release the persistent volumes on them.
 struct RetireStep: Step {
   let agent: NodeName
 
@@ -23,7 +23,8 @@ struct RetireStep: Step {
       try await context.recordAgentIDs(of: [node])
     }
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
-      // First, so that a later run reactivates an agent that is back in the file.
+      // The pending reactivation is recorded before the drain, so that a later run reactivates the
+      // agent if it is added back to the cluster file.
       try await machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       let limited = context.limited(to: context.limits.join)
       try await DrainStep(agent: agent).drive(node.address, limited) { listed in
@@ -33,7 +34,8 @@ struct RetireStep: Step {
         return .send(.drain(agent: listed.id))
       }
     }
-    // A master that may retire has never been part of the quorum.
+    // A master needs no guarded stop, because it can be retired only if it has never been part of
+    // the quorum.
     let isMember = node.role.isAgent && vm.metadata.hasAnswered
     _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)

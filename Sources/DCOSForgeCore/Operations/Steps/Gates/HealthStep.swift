@@ -5,16 +5,20 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Waits until every component on every node of the run is healthy: the meaning of exit code 0.
+/// Waits until every component on every node of the run is healthy.
+///
+/// This is what exit code 0 guarantees.
 struct HealthStep: Step {
-  /// The agents outside `--node`, and nodes that stay off.
+  /// These nodes are not checked, because they are agents that `--node` did not select or because
+  /// they stay powered off.
   let excluded: Set<NodeName>
-  /// The agents whose trial follows.
+  /// These agents run a trial task after this step.
   var untested: Set<NodeName> = []
 
-  /// Short, so that the run ends soon after the last component is healthy.
+  /// The polling interval is kept short, so that the run finishes soon after the last component
+  /// becomes healthy.
   private static let maxInterval = Duration.seconds(10)
-  /// How many failures of ignored checks the outcome lists.
+  /// The step's outcome lists at most this many failures of ignored checks.
   private static let shownFindings = 5
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -24,18 +28,22 @@ struct HealthStep: Step {
     var watch = context.faultWatch
     var resized: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
-    // Here and not in `join`, so that one listing serves all agents; first, as health may not come.
+    // Agent IDs are recorded here instead of in `join`, so that one query serves all agents. They
+    // are recorded before the wait, because the cluster may never become healthy.
     var hasAgentIDs = (try? await context.recordAgentIDs(of: nodes)) ?? false
     return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
-      // An agent that becomes healthy later may do so with a new ID.
+      // An agent that becomes healthy later may have a new ID, so the IDs must then be recorded
+      // again.
       defer { hasAgentIDs = false }
-      // Every installation has succeeded by now, and one listing of the domains serves all nodes.
+      // Every installation has succeeded at this point. The metadata is updated here, so that one
+      // listing of the domains serves all nodes.
       var failure: ForgeError?
       do throws(ForgeError) {
         try await context.machines.updateMetadata(of: unrecorded) { metadata in
           metadata.pending.remove(.installation)
           if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
-          // Without a higher generation, a wipe was killed before it was committed.
+          // If the node has no newer generation than this VM, any wipe of it was killed before
+          // being committed, so the replacement is canceled.
           if let node = context.spec.node(metadata.node),
             metadata.generation >= context.blueprint.generation(node)
           {

@@ -26,9 +26,11 @@ struct JoinStep: Step {
     }
   }
 
-  /// The agent's state, once the leader lists its ID as active or deactivated.
+  /// Waits until the Mesos leader lists the agent's ID as active or deactivated, and returns the
+  /// agent's state.
   ///
-  /// An agent that was marked gone also serves its state, between its restarts.
+  /// Querying only the agent is not enough, because an agent that was marked gone also serves its
+  /// state between its restarts.
   func registeredState(
     _ context: StepContext, advice: String = ""
   ) async throws(ForgeError) -> AgentStateReport {

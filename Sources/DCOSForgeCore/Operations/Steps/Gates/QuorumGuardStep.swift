@@ -5,9 +5,10 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Verifies that the other masters keep the quorum, right before one loses its VM or its disks.
+/// Verifies that the other masters keep the quorum, immediately before one master loses its VM or
+/// its disks.
 ///
-/// Waits for masters that are still starting.
+/// The step waits for masters that are still starting.
 struct QuorumGuardStep: Step {
   let master: NodeSpec
 
@@ -28,7 +29,8 @@ struct QuorumGuardStep: Step {
       let isEnsemble = await mayBeEnsemble(context)
       var replicas =
         isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
-      // Mesos's log first forms with all masters, so a broken one would block its own wipe.
+      // Mesos's replicated log needs all masters to form for the first time, so requiring it would
+      // make a master with a broken installation block its own wipe.
       let hasLog = replicas.values.contains(where: \.isLogRecovered)
       if !hasLog, metadata?.pending.contains(.uninstalled) == true { replicas = [:] }
       replicas[master.name] = .wiped
@@ -42,7 +44,9 @@ struct QuorumGuardStep: Step {
     }
   }
 
-  /// Whether the masters may have formed an ensemble; true if a hypervisor is unreachable.
+  /// Returns true if the masters may have formed a ZooKeeper ensemble.
+  ///
+  /// It also returns true if a hypervisor is unreachable.
   private func mayBeEnsemble(_ context: StepContext) async -> Bool {
     let blueprint = context.blueprint
     let hypervisors = context.forge.hypervisors

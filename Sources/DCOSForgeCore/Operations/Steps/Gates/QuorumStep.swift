@@ -8,15 +8,18 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Verifies the ZooKeeper quorum: no agent is installed before this step has succeeded.
+/// Verifies the ZooKeeper quorum.
+///
+/// No agent is installed before this step has succeeded.
 struct QuorumStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let masters = context.spec.nodes(.master)
     let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
-    // Before any agent: from here on the quorum guard protects these masters.
+    // This is recorded before any agent is installed. From this point on, the quorum guard protects
+    // these masters.
     try await context.machines.updateMetadata(of: masters) { $0.awaitsProof = false }
-    // A second pass: after a power cut, one installed master beside unproved ones would look like
-    // the survivor of a lost majority.
+    // The masters are marked as installed in a second pass. Otherwise, after a power cut, one
+    // installed master among unverified ones would look like the survivor of a lost majority.
     try await context.machines.updateMetadata(of: masters) {
       $0.pending.subtract([.installation, .recovery])
       if !$0.pending.contains(.disks) { $0.keptSerials = [] }
@@ -28,7 +31,7 @@ struct QuorumStep: Step {
 }
 
 extension StepContext {
-  /// Waits for one round in which all masters serve under one leader.
+  /// Waits until a single reading shows all masters serving under one ZooKeeper leader.
   func waitForQuorum() async throws(ForgeError) {
     let gate = QuorumGate(masters: spec.nodes(.master), needed: 1, stability: .zero)
     _ = try await waitForQuorum(gate)

@@ -6,7 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Lets one step of a batch poll the masters for all: a hundred polls at once would overload them.
+/// Lets one step of a batch poll the masters on behalf of all the steps, because a hundred
+/// concurrent polls would overload the masters.
 struct SharedPoll {
   fileprivate var isPolling = false
   fileprivate var passed: Moment?
@@ -18,7 +19,9 @@ struct SharedPoll {
 }
 
 extension StepContext {
-  /// Waits until the quorum guard lets this node restart, if it is one of several masters.
+  /// Waits until the other masters would keep the quorum without `master`.
+  ///
+  /// Returns at once if the node is not a master, or is the only one.
   func guardQuorum(without master: NodeSpec, before action: String) async throws(ForgeError) {
     let masters = spec.nodes(.master)
     guard master.role == .master, masters.count > 1 else { return }
@@ -30,7 +33,9 @@ extension StepContext {
     }
   }
 
-  /// Waits until the masters have a quorum, if this node is an agent.
+  /// Waits until the masters have a quorum.
+  ///
+  /// Returns at once if the node is not an agent.
   func guardAgent(_ agent: NodeSpec, before action: String) async throws(ForgeError) {
     guard agent.role.isAgent else { return }
     let began = now
@@ -47,7 +52,7 @@ extension StepContext {
     agentGuard.withLock { $0.passed = now }
   }
 
-  /// Polls the masters' health for `limits.quorum` at most, until `blocker` returns nil.
+  /// Polls the masters' health until `blocker` returns nil, and times out after `limits.quorum`.
   func waitForMasters(
     failure: String, on subject: String, advice: String, blocker: (ClusterHealth) async -> String?
   ) async throws(ForgeError) {
@@ -62,7 +67,8 @@ extension StepContext {
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
-      // The master that is to be repaired or restarted may have any fault.
+      // Only failures on nodes that `status` names are watched, because the master that is about to
+      // be repaired or restarted is allowed to be unhealthy.
       let failing = health.causes.filter { status.contains("\($0.node): ") }
       return await watch.pending(status, timeout(status, health.ignoreAdvice()), failing: failing)
     }

@@ -5,12 +5,15 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Runs a task on each new agent; one that fails stays marked, so the next `up` tests it again.
+/// Runs a trial task on each new agent.
+///
+/// An agent that fails keeps the pending state `trial`, so the next `up` tests it again.
 struct TrialStep: Step {
   let agents: [NodeSpec]
   let health: HealthStep
 
-  /// After a longer trial the health check is repeated: a failed node may have caused the delay.
+  /// If the trial takes longer than this, the health check is repeated, because a node failure may
+  /// have caused the delay.
   private static let verdictLifetime = Duration.seconds(45)
   private static let shownAgents = 5
 

@@ -17,11 +17,12 @@ struct InstallStep: Step {
 }
 
 extension Installation {
-  /// The blueprint's installation, with the attributes and fault domain of the node's host.
+  /// Creates the blueprint's installation for a node, and adds the `host` attribute and the fault
+  /// domain of the node's hypervisor.
   init(of node: NodeSpec, installer: SHA256Sum, _ context: StepContext) {
     self = context.blueprint.installation(node, installer: installer)
     let host = node.existing == nil ? context.machines.placement[node.name] : node.name.description
-    // Lets frameworks spread tasks over hosts.
+    // The `host` attribute lets frameworks spread their tasks across hypervisors.
     if node.role.isAgent, !host.isEmpty, !attributes.contains(where: { $0.hasPrefix("host:") }) {
       attributes.append("host:\(host)")
     }

@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Runs DC/OS's preflight checks and ours; each failure comes with its fix.
+/// Runs the preflight checks of DC/OS and of dcosforge, and reports each failure with its fix.
 struct PreflightStep: Step {
   let node: NodeSpec
   let installer: StepInput<SHA256Sum>
@@ -34,7 +34,7 @@ struct PreflightStep: Step {
 }
 
 extension PreflightFinding {
-  /// `check: detail → fix`.
+  /// Formats the finding as `check: detail → fix`.
   var line: String {
     (detail.isEmpty ? check : "\(check): \(detail)") + (fix.isEmpty ? "" : " → \(fix)")
   }

@@ -2,9 +2,11 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Unpacks DC/OS beside `/opt/mesosphere`, so that `dcos_install.sh` only has to activate it.
+/// Unpacks the DC/OS packages next to `/opt/mesosphere`, so that `dcos_install.sh` only has to
+/// activate them.
 ///
-/// It never fails a run: without a stage, `dcos_install.sh` downloads the packages itself.
+/// This step never fails a run, because `dcos_install.sh` downloads the packages itself if they are
+/// not staged.
 struct StagePackagesStep: Step {
   let node: NodeSpec
 

@@ -14,7 +14,9 @@ struct AuthorizedKeysStep: Step {
     try await context.machines.updateMetadata(of: [node]) {
       context.blueprint.record(.login, in: &$0)
     }
-    // Or a node that is not reached would have the next command revoke the key everywhere.
+    // Keys that this run authorizes again are removed from the revocation lists of all VMs.
+    // Otherwise, a list on a node that the run does not reach would make the next command revoke
+    // those keys everywhere.
     if case let lifted = context.blueprint.wanted.revocations.lifted, !lifted.isEmpty,
       node.role == .master
     {

@@ -3,14 +3,17 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Uploads the base image once, named by its SHA-256.
+/// Uploads the base image to the pool unless it is already there.
+///
+/// The volume is named after the image's SHA-256.
 struct BaseImageStep: Step {
   let hypervisor: HypervisorSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let host = try context.forge.hypervisors.named(hypervisor.name)
     let volume = context.blueprint.baseVolume
-    // Planning cannot list an inactive pool, and existing disks are backed by this volume.
+    // The plan may have missed the volume, because an inactive pool cannot be listed. The volume
+    // must not be replaced, because it backs existing disks.
     if try await context.machines.volumes(on: host).contains(volume.name) {
       return .unchanged("already uploaded")
     }

@@ -4,12 +4,14 @@ import ForgeModel
 import ForgePorts
 import ForgeRedaction
 
-/// Looks at the console of a VM that does not answer, for a boot that cannot go on.
+/// Watches the console of a VM that is not yet reachable, to detect early that its boot has failed.
 struct BootWatch {
-  /// Enough for the trace that follows a panic's first line.
+  /// This many console lines are read, which is enough to include the trace that follows the first
+  /// line of a kernel panic.
   static let lines = 200
   private static let interval = Duration.seconds(10)
-  /// The VM's state is read less often than its console, because a listing covers all VMs.
+  /// The VM's state is read only once per this many console checks, because reading it requires
+  /// listing all VMs.
   private static let looksPerListing = 6
 
   private let node: NodeSpec
@@ -25,8 +27,10 @@ struct BootWatch {
     looked = context.now
   }
 
-  /// The error, once two looks have found the console standing at a failure of this boot, or the
-  /// VM has lost its power.
+  /// Returns an error if the VM has lost power, or if two consecutive checks find the console
+  /// stopped at a failure of the current boot.
+  ///
+  /// Returns nil otherwise.
   mutating func failure() async -> ForgeError? {
     guard node.existing == nil, context.now.since(looked) >= Self.interval else { return nil }
     looks += 1
@@ -64,23 +68,28 @@ struct BootWatch {
       disposition: .final, code: .bootFailed)
   }
 
-  /// Of systemd 219, of later ones, and of dracut.
+  /// These messages come from systemd 219, later systemd versions and dracut, respectively.
   private static let emergencies = [
     "Welcome to emergency mode", "You are in emergency mode", "Entering emergency mode",
   ]
 
-  /// What shows that a boot went on, or that another began; a panic's trace has none of it.
+  /// These messages show that a boot continued or that a new boot started.
+  ///
+  /// None of them appears in the trace of a kernel panic.
   private static let progress = [
     "SeaBIOS (version", "Linux version", "Rebooting in", "Reached target Basic System",
     "Reached target basic.target", "Switch Root", "Switching root", " login:",
   ]
 
-  /// How the last boot in a console's text has failed, and the lines that say so.
+  /// Returns why the last boot in the console output failed, with the lines that show it.
+  ///
+  /// Returns nil if that boot shows no failure.
   static func failure(in console: String) -> (cause: String, excerpt: String)? {
     let lines = console.split(separator: "\n")
     let last = lines.last ?? ""
     let end = lines.suffix(5).joined(separator: "\n")
-    // With `GRUB_TERMINAL="serial console"` both outputs reach the port, interleaved.
+    // The match is loose, because with `GRUB_TERMINAL="serial console"` both of GRUB's outputs
+    // reach the serial port, interleaved.
     if last.contains(/grub( rescue)? ?> *$/) { return ("stopped at GRUB's prompt", end) }
     if last.contains("No bootable device"), !last.contains("Retrying") {
       return ("no bootable device", end)
@@ -88,7 +97,7 @@ struct BootWatch {
     for index in lines.indices.reversed() {
       let line = lines[index]
       if progress.contains(where: { line.contains($0) }) { return nil }
-      // GRUB then returns to its menu.
+      // This message is not the last line, because GRUB returns to its menu after printing it.
       if line.contains("Failed to boot both default and fallback entries") {
         return ("GRUB cannot load the kernel", lines[...index].suffix(5).joined(separator: "\n"))
       }

@@ -9,7 +9,7 @@ struct DeleteDisksStep: Step {
   let keptAgents: [VMMetadata]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    // First: the IDs are erased with the disks.
+    // The agents are marked gone first, because their recorded IDs are erased with the disks.
     let warnings = try await RecordedAgent.markGone(keptAgents, context).warnings
     try await context.machines.erase(disks.filter { $0.hypervisor == hypervisor.name }, of: nil)
     return .changed("erased \(disks.count.of("disk"))", warnings: warnings)

@@ -26,7 +26,8 @@ struct DestroyStep: Step {
     }
 
     for vm in vms { try await gate.powerOff(vm.record) }
-    // Only a domain may name these pools, or prove these volumes to be ours.
+    // These volumes are erased before the domains are undefined, because a domain may be the only
+    // record of their pool, or the only evidence that they belong to the cluster.
     let disks = losses.compactMap(\.erasedDisk)
     let departed = plain.filter {
       identity.origin(of: $0, isPlain: true).map { context.spec.node($0.node) == nil } ?? false
@@ -35,7 +36,8 @@ struct DestroyStep: Step {
     let first = overlays + disks.filter { $0.pool != identity.poolName } + departed.map(inPool)
     for volume in first { try await gate.erase(volume, besides: own) }
     for vm in vms { try await gate.undefine(vm.record) }
-    // System disks first: a node that `up` brings back after a kill needs all of its data disks.
+    // System disks are erased before data disks, because if this run is killed, a node that `up`
+    // brings back needs all of its data disks.
     let rest = disks.filter { $0.pool == identity.poolName }
     let data = rest.filter { $0.name.contains(".data-") }
     for volume in rest.filter({ !$0.name.contains(".data-") }) + data + plain.map(inPool) {

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Formats and mounts the data disks that a VM has, and grows its file systems.
+/// Formats and mounts a VM's data disks, and grows its file systems.
 struct DisksStep: Step {
   let node: NodeSpec
 
@@ -23,7 +23,7 @@ struct DisksStep: Step {
     return .changed(detail)
   }
 
-  /// Returns what the node has done.
+  /// Sets up the disks on the node, and returns the node's description of what it did.
   func setUp(
     _ metadata: VMMetadata, updatingAgent: Bool, _ context: StepContext
   ) async throws(ForgeError) -> String {

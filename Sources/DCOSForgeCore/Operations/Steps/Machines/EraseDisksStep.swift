@@ -5,7 +5,9 @@ import ForgeSupport
 /// Erases the old disks of the nodes that this run has wiped.
 struct EraseDisksStep: Step {
   let disks: [VolumeID]
-  /// The wiped masters, whose old disks stay unless the others still have the quorum.
+  /// These masters were wiped.
+  ///
+  /// Their old disks are erased only if the other masters still have a quorum.
   let masters: [NodeSpec]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

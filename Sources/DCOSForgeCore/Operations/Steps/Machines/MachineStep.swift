@@ -9,9 +9,13 @@ import ForgeSupport
 /// Creates a node's VM, or starts the existing one.
 struct MachineStep: Step {
   let node: NodeSpec
-  /// The metadata of a node that returns with its kept disks.
+  /// This is the stored metadata of a node whose VM is recreated from its kept disks.
+  ///
+  /// It is nil for any other node.
   var returning: VMMetadata?
-  /// That of a node that gets a new system disk beside its data disks.
+  /// This is the metadata of a node that gets a new system disk but keeps its data disks.
+  ///
+  /// It is nil for any other node.
   var reinstalling: VMMetadata?
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -33,7 +37,8 @@ struct MachineStep: Step {
     case .remake(let record, _):
       let isInPlace =
         record.uuid == domain.uuid && record.hypervisor == machines.placement[node.name]
-      if let metadata = record.metadata, metadata.isReimaging || transition.redefines && isInPlace {
+      let redefinesInPlace = transition.redefines && isInPlace
+      if let metadata = record.metadata, metadata.isReimaging || redefinesInPlace {
         return try await redefine((record, metadata), as: domain, context)
       }
       try await machines.deleteUnfinished(record, of: node)
@@ -47,18 +52,22 @@ struct MachineStep: Step {
     }
   }
 
-  /// Its snapshots cannot be reverted without the missing disks, and go with the domain.
+  /// Undefines a VM that has lost disks, and keeps its remaining disks.
+  ///
+  /// Its snapshots are deleted with the domain, because they cannot be reverted without the missing
+  /// disks.
   private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
-    // An earlier attempt has defined this one.
+    // A domain with this pending state is the new one, which an earlier attempt already defined.
     guard !vm.metadata.pending.contains(.newDisks) else { return }
     try await context.gate.powerOff(vm.record)
     try await machines.undefineKeepingDisks(vm)
     machines.inventory.invalidate(node.name)
   }
 
-  /// A used data disk must not pass for a new one.
+  /// Throws if one of the domain's data volumes already exists, so that a used data disk is never
+  /// mistaken for a new one.
   private func refuseUnplannedDisks(of domain: DomainDefinition, _ context: StepContext)
     async throws(ForgeError)
   {
@@ -69,7 +78,9 @@ struct MachineStep: Step {
     }
   }
 
-  /// Planning cannot list an inactive pool.
+  /// Returns the error that requests a new plan because the node's kept disks differ from the plan.
+  ///
+  /// This can happen because planning cannot list an inactive pool.
   private var otherDisks: ForgeError {
     var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
     error.disposition = .replan
@@ -95,7 +106,8 @@ struct MachineStep: Step {
     try await eraseOrphanedSeed(among: pool.volumes, context)
     let disk = blueprint.diskVolume(node, among: pool.layers)
     var domain = domain
-    // The missing system disk may return, and must then find its name free.
+    // The new system disk gets a different name, so that the missing disk can still be restored
+    // under its own name.
     if domain.metadata.pending.contains(.newDisks) {
       let now = context.forge.clock.wallMilliseconds / 1000
       domain = domain.using(blueprint.volumes(node).withSystemDisk(createdAt: now))
@@ -106,7 +118,9 @@ struct MachineStep: Step {
         + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
   }
 
-  /// A run that is killed before it defines the domain leaves a seed image, and nothing else.
+  /// Erases the previous generation's seed image if nothing else of that generation exists.
+  ///
+  /// A run that is killed before it defines the domain leaves such an image behind.
   private func eraseOrphanedSeed(
     among names: Set<String>, _ context: StepContext
   ) async throws(ForgeError) {
@@ -119,7 +133,9 @@ struct MachineStep: Step {
       VolumeID(last.seed, in: identity.poolName, on: context.machines.placement[node.name]))
   }
 
-  /// Gives a VM a new system disk; it stays defined, so its metadata always guards the others.
+  /// Gives a VM a new system disk.
+  ///
+  /// The domain stays defined throughout, so that its metadata always protects its other disks.
   private func redefine(
     _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -128,7 +144,8 @@ struct MachineStep: Step {
     else {
       throw .stalePlan(on: node.name)
     }
-    // The host must not resume a torn first boot; the step `autostart` enables it again.
+    // The hypervisor must not restart a VM whose first boot was interrupted. The `autostart` step
+    // enables autostart again later.
     if old.record.autostarts,
       context.spec.hypervisors.contains(where: {
         $0.name == old.record.hypervisor && $0.autostart != nil
@@ -166,7 +183,7 @@ struct MachineStep: Step {
     return .changed("started with a new system disk")
   }
 
-  /// Defines and starts a VM over the disks that an earlier one has left.
+  /// Defines and starts a VM that uses the kept disks of the node's earlier VM.
   private func define(
     _ domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -185,7 +202,8 @@ struct MachineStep: Step {
       domain.metadata.pending.insert(.disks)
     }
     if domain.metadata.pending.contains(.newDisks) {
-      // First, because only the metadata says which disks are blank.
+      // The domain is defined before the disks are created, because only its metadata records which
+      // disks are blank.
       try await context.gate.define(domain, on: machines.placement[node.name])
       try await machines.createDataDisks(of: domain)
     }

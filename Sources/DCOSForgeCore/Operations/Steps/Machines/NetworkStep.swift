@@ -3,7 +3,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Ensures the libvirt network, with a fixed address for each node.
+/// Ensures that the libvirt network exists, with a fixed address for each node.
 struct NetworkStep: Step {
   let hypervisor: HypervisorSpec
 
@@ -12,7 +12,8 @@ struct NetworkStep: Step {
       return .unchanged("using the host's bridge")
     }
     let host = try context.forge.hypervisors.named(hypervisor.name)
-    // libvirt creates the bridge only when the network starts.
+    // If a VM has lost its bridge, the network is recreated, because libvirt creates the bridge
+    // only when the network starts.
     if context.blueprint.identity.owned(among: try await host.domains()).contains(where: {
       $0.record.lacksBridge && $0.record.interfaces.first?.bridge == network.bridge
     }) {

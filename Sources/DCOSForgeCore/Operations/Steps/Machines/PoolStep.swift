@@ -15,7 +15,7 @@ struct PoolStep: Step {
     let pool = context.blueprint.identity.pool(
       on: hypervisor, pools: try await host.pools(), domains: domains)
     try await host.ensurePool(pool)
-    // Planning cannot look into an inactive pool.
+    // The pool's contents are checked here, because planning cannot list an inactive pool.
     if let contents = try await host.poolContents(uuid: pool.uuid),
       var refusal = Blueprint(context.blueprint.wanted).emptyPoolRefusal(contents, domains)
     {

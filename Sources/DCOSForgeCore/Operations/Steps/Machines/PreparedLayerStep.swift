@@ -6,21 +6,22 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Builds a prepared layer: a temporary VM with the node's name and address gets the prerequisites
-/// and the staged packages, is sealed, powers off and is undefined; its disk stays.
+/// Builds a prepared layer, which is a disk that has the prerequisites and the staged packages.
 ///
-/// The VM is marked as temporary from its definition on, so after any interruption the next step or
-/// run replaces it with the node's own.
+/// A temporary VM with the node's name and address installs them. The VM is then sealed, powered
+/// off and undefined, and its disk becomes the layer. The VM's metadata marks it as temporary from
+/// the start, so after any interruption the next step or run replaces it with the node's real VM.
 struct PreparedLayerStep: Step {
   let node: NodeSpec
   let isStaged: Bool
-  /// The nodes whose temporary VM `layer-builder` has prepared in this run.
+  /// The `layer-builder` step has prepared the temporary VMs of these nodes in this run.
   let readyBuilders: Locked<Set<NodeName>>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     do throws(ForgeError) {
       let layer = context.blueprint.layer(node, staged: isStaged)
-      // Only one attempt may use it: a later one cannot know how far sealing came.
+      // Only one attempt may use the prepared VM, because a later attempt cannot know how far the
+      // sealing got.
       let isReady = readyBuilders.withLock { $0.remove(node.name) != nil }
       if !isReady, let outcome = try await prepareBuilder(of: layer, context) { return outcome }
       guard context.id.kind == .layerBuilder else { return try await seal(layer, context) }
@@ -33,12 +34,15 @@ struct PreparedLayerStep: Step {
     }
   }
 
-  /// Returns an outcome if the layer is not to be built.
+  /// Creates the temporary VM, installs the prerequisites on it, and returns nil.
+  ///
+  /// If the layer must not be built, returns the step's outcome instead.
   private func prepareBuilder(
     of layer: PreparedLayer, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome? {
     let machines = context.machines
-    // An earlier attempt may have succeeded unnoticed, and disks may be backed by its layer.
+    // An earlier attempt may have succeeded despite reporting an error, and its layer may already
+    // back other disks.
     if layer.isSealed(among: try await machines.volumes(on: try machines.hypervisor(of: node))) {
       return .unchanged("\(layer.disk.name) already exists")
     }
@@ -49,7 +53,8 @@ struct PreparedLayerStep: Step {
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    // Its marker, or the layer itself, was deleted: a new one would have other blocks.
+    // A disk is still backed by this layer, although the layer or its marker was deleted. A rebuilt
+    // layer would have different blocks and would corrupt that disk.
     if let disk = try await context.gate.overlays(of: volume(layer.disk.name, context)).first {
       return .unchanged(
         "VMs use the base image",
@@ -83,7 +88,9 @@ struct PreparedLayerStep: Step {
     return .changed(layer.disk.name, warnings: warnings)
   }
 
-  /// Returns warnings; a failure gets a second attempt, since no layer is rebuilt for its stage.
+  /// Stages the packages on the temporary VM, and returns any warnings.
+  ///
+  /// A failure is retried once, because a layer is never rebuilt just to add its packages.
   private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
     var report = try await context.stagePackages(on: node)
     if report.state == .failed { report = try await context.stagePackages(on: node) }
@@ -91,7 +98,10 @@ struct PreparedLayerStep: Step {
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
   }
 
-  /// The marker goes first, so that no disk is created over what is left.
+  /// Deletes a layer's volumes.
+  ///
+  /// The `.sealed` marker is deleted first, so that no disk is created on top of a partially
+  /// deleted layer.
   private func delete(_ disk: String, _ context: StepContext) async throws(ForgeError) {
     for name in PreparedLayer.volumes(of: disk).reversed() {
       try await context.gate.erase(volume(name, context))

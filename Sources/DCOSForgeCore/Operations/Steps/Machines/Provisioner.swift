@@ -7,22 +7,24 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The operations on VMs and their volumes that several steps share.
+/// Provides the operations on VMs and their volumes that several steps share.
 final class Provisioner: Sendable {
   typealias VM = (record: DomainRecord, metadata: VMMetadata)
 
-  /// The hypervisor of each VM, existing or to be created.
+  /// Maps each node to the hypervisor on which its VM exists or will be created.
   let placement: Placement
   let inventory: HypervisorInventory
   private let blueprint: Blueprint
   private let context: ForgeContext
   private let connections: NodeConnections
   private let gate: LossGate
-  /// By hypervisor name.
+  /// The keys are hypervisor names.
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
   private let consoles = Locked<[NodeName: String]>([:])
-  /// The nodes whose metadata a step is rewriting.
+  /// A step is currently updating the metadata of each of these nodes.
+  ///
+  /// The set acts as a per-node lock.
   private let marking = Locked<Set<NodeName>>([])
 
   init(
@@ -45,7 +47,9 @@ final class Provisioner: Sendable {
     try context.hypervisors.named(placement[node.name])
   }
 
-  /// The volumes in the cluster's pool, uncached; none while the pool is inactive.
+  /// Lists the volumes in the cluster's pool without using a cache.
+  ///
+  /// The list is empty while the pool is inactive.
   func volumes(on hypervisor: any Hypervisor) async throws(ForgeError) -> [String] {
     try await hypervisor.poolContents(uuid: identity.poolUUID)?.volumes ?? []
   }
@@ -54,24 +58,29 @@ final class Provisioner: Sendable {
     identity.domain(of: node, among: try await inventory.domains(of: node))
   }
 
-  /// The VM of a node that planning found to have one.
+  /// Returns the VM of a node that had one during planning.
+  ///
+  /// Throws a stale-plan error if the VM is gone.
   func vm(of node: NodeSpec) async throws(ForgeError) -> VM {
     guard let own = try await findVM(of: node.name) else { throw .stalePlan(on: node.name) }
     return own
   }
 
-  /// Call before starting a VM that is off and may have run before.
+  /// Records the end of the VM's console log, so that output from earlier boots is not attributed
+  /// to the next one.
+  ///
+  /// Call this before starting a VM that is off and may have run before.
   func noteConsole(of node: NodeSpec, uuid: String, on hypervisor: any Hypervisor) async {
     let console = await hypervisor.consoleTail(uuid: uuid, lines: BootWatch.lines)
     consoles.withLock { $0[node.name] = console }
   }
 
-  /// What earlier boots had left in the console's log when this run started the VM.
+  /// Returns the console output of earlier boots, as recorded just before this run started the VM.
   func consoleBeforeStart(of node: NodeSpec) -> String? { consoles.withLock { $0[node.name] } }
 
   // MARK: creating
 
-  /// The domain that the cluster file asks for.
+  /// Returns the node's domain definition as the cluster file specifies it.
   func definition(of node: NodeSpec) async throws(ForgeError) -> DomainDefinition {
     let name = placement[node.name]
     guard let host = blueprint.wanted.spec.hypervisors.first(where: { $0.name == name }) else {
@@ -79,7 +88,8 @@ final class Provisioner: Sendable {
         .internalFault, "not a hypervisor of the cluster", on: name, disposition: .final)
     }
     var domain = blueprint.domain(node, on: host, usesKVM: hosts[name].map(host.usesKVM) ?? false)
-    // A console log that virtlogd may not write would keep the VM from starting.
+    // Under SELinux, the console is logged only where virtlogd may write, because a log file that
+    // it cannot open keeps the VM from starting.
     if hosts[name]?.confinement == .selinux {
       let pools = try await hypervisor(of: node).pools()
       domain.logsConsole = identity.pool(on: host, pools: pools).path
@@ -90,8 +100,9 @@ final class Provisioner: Sendable {
 
   /// Creates a VM on a new disk and starts it.
   ///
-  /// The domain comes first: its metadata says that the disk is blank, so that a disk without a
-  /// domain is never taken for the leftover of a killed run.
+  /// The domain is defined before the disk is created, and its metadata records that the disk is
+  /// blank. A killed run therefore never leaves a blank disk without a domain, and no such disk has
+  /// to be treated as a leftover.
   func create(
     _ domain: DomainDefinition, disk: VolumeDefinition, for node: NodeSpec,
     progress: (String) -> Void
@@ -101,7 +112,8 @@ final class Provisioner: Sendable {
     disk.name = domain.diskVolume
     progress("creating volumes")
     try await uploadSeed(domain.seedVolume, for: node)
-    // The listing that found no disk may be cached, or of a pool that was inactive.
+    // The pool is checked again, because the listing that showed no disk may have been cached, or
+    // taken while the pool was inactive.
     guard try await hypervisor.volumes([disk.name], in: domain.pool).isEmpty else {
       throw .stalePlan("its disk appeared after planning", on: node.name)
     }
@@ -128,14 +140,16 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Grows the disks of a VM that is off; it creates only data disks that the VM has not had.
+  /// Grows the disks of a VM that is off, and creates newly added data disks.
+  ///
+  /// A data disk that the VM already had is never recreated.
   func growDisks(
     of domain: DomainDefinition, for node: NodeSpec, from old: VMMetadata?
   ) async throws(ForgeError) {
     var system = blueprint.diskVolume(node)
     system.name = domain.diskVolume
     let known = Set((old ?? domain.metadata).dataDisks.map(\.serial))
-    // A disk that keeps its size may have been moved.
+    // Disks whose size does not change are not looked up, because they may have been moved.
     let unchanged = old?.dataDisks.filter(node.size.dataDisks.contains).map(\.serial) ?? []
     let growing = known.subtracting(unchanged)
     var volumes = domain.dataVolumes.filter { growing.contains($0.serial) }.map {
@@ -152,7 +166,6 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Builds and uploads the cloud-init seed image.
   func uploadSeed(_ name: String, for node: NodeSpec) async throws(ForgeError) {
     let seed = try await context.buildSeed(try seeds.files(for: node))
     try await upload(seed, as: name, on: placement[node.name])
@@ -164,7 +177,7 @@ final class Provisioner: Sendable {
     try await upload(volume, on: host, from: .bytes(bytes)) { _ in }
   }
 
-  /// Uploads a volume, replacing one of the same name.
+  /// Uploads a volume to the cluster's pool, replacing any volume of the same name.
   func upload(
     _ volume: VolumeDefinition, on host: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
@@ -174,12 +187,14 @@ final class Provisioner: Sendable {
       volume, in: identity.poolName, from: content, progress: progress)
   }
 
-  /// Updates the ownership metadata of these nodes' VMs, where that changes it.
+  /// Applies `change` to the ownership metadata of the nodes' VMs, and writes only the metadata
+  /// that changed.
   func updateMetadata(
     of nodes: [NodeSpec], _ change: (inout VMMetadata) -> Void
   ) async throws(ForgeError) {
     for node in nodes {
-      // Steps of one node run concurrently, and each writes the whole metadata.
+      // Updates are serialized per node, because steps of one node run concurrently and each update
+      // writes the whole metadata.
       while !marking.withLock({ $0.insert(node.name).inserted }) {
         do { try await context.clock.sleep(for: .milliseconds(50)) } catch { throw .stopped }
       }
@@ -198,7 +213,8 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Keeps a copy of a VM's metadata beside its disks, for when its domain is gone.
+  /// Stores a copy of a VM's metadata in the pool next to its disks, so that the metadata survives
+  /// if the domain is undefined.
   func storeMetadata(of vm: VM) async throws(ForgeError) {
     try await storeMetadata(vm.metadata, on: vm.record.hypervisor)
   }
@@ -206,7 +222,7 @@ final class Provisioner: Sendable {
   func storeMetadata(_ metadata: VMMetadata, on host: String) async throws(ForgeError) {
     guard metadata.hasAnswered, !metadata.pending.contains(.verification) else { return }
     let hypervisor = try context.hypervisors.named(host)
-    // A VM may have been migrated to a host that lacks the pool.
+    // A VM may have been migrated to a hypervisor that does not have the cluster's pool.
     guard
       try await hypervisor.pools().contains(where: { $0.uuid == identity.poolUUID && $0.isActive })
     else { return }
@@ -215,25 +231,29 @@ final class Provisioner: Sendable {
       try await recordDataPools(of: metadata, on: host)
       try await upload(Array(DomainXML.metadataXML(metadata).utf8), as: name, on: host)
     } catch {
-      // A full pool must not block a retirement; without the copy, the seed image is compared.
+      // A full pool must not block retiring a node. If the metadata copy is missing, later runs
+      // compare the seed image instead.
       guard error.category == .hypervisor, error.disposition != .retry else { throw error }
     }
   }
 
   // MARK: deleting
 
-  /// Undefines a VM that is off, after recording what only its metadata says of its disks.
+  /// Undefines a VM that is off, after saving in the pool the facts about its disks that only its
+  /// metadata contains.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
     let host = vm.record.hypervisor
     try await recordDataPools(of: vm.metadata, on: host)
     try await storeMetadata(vm.metadata, on: host)
     let current = identity.volumes(of: vm.metadata.node, generation: vm.metadata.generation)
-    // A name of format 1 proves nothing once the node has left the file.
+    // Volume names in the old format 1 do not establish ownership once the node has left the
+    // cluster file, so an empty volume with a current name is created to do so.
     if identity.volumes(of: vm).seed != current.seed { try await record(current.console, on: host) }
     try await gate.undefine(vm.record)
   }
 
-  /// Lets later runs find the VM's data disks in other pools.
+  /// Records which other pools contain the VM's data disks, so that later runs can find those
+  /// disks.
   func recordDataPools(of metadata: VMMetadata, on host: String) async throws(ForgeError) {
     for pool in Set(metadata.dataDisks.compactMap(\.pool)).sorted() where pool != identity.poolName
     {
@@ -247,18 +267,19 @@ final class Provisioner: Sendable {
     do throws(ForgeError) {
       try await hypervisor.createVolume(volume, in: identity.poolName)
     } catch {
-      // An earlier run or another step may have made the same one.
+      // An earlier run or a concurrent step may have created the same volume.
       guard try await !hypervisor.volumes([name], in: identity.poolName).isEmpty else {
         throw error
       }
     }
   }
 
-  /// Erases disks, and the seed and console logs that belong to the system disks among them.
+  /// Erases the given disks, together with the seed image and console logs of each system disk
+  /// among them.
   ///
-  /// `vm` is the VM that has them, if any.
+  /// `vm` is the VM to which the disks are attached, or nil for kept disks.
   func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
-    // No `pool` step need come before the erasure of kept disks.
+    // The pool is redefined here, because a plan that erases kept disks may have no `pool` step.
     for host in Set(disks.map(\.hypervisor)).sorted() where vm == nil {
       try await context.hypervisors.named(host).redefinePool(as: host, of: identity)
     }
@@ -289,7 +310,8 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Deletes a VM that never completed its first boot, and the unsealed layer that it was building.
+  /// Deletes a VM that never completed its first boot, and any unsealed layer that the VM was
+  /// building.
   func deleteUnfinished(_ record: DomainRecord, of node: NodeSpec) async throws(ForgeError) {
     guard let metadata = record.metadata else { throw .stalePlan(on: node.name) }
     let hypervisor = try context.hypervisors.named(record.hypervisor)
@@ -316,12 +338,19 @@ final class Provisioner: Sendable {
 }
 
 extension VMMetadata {
-  /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
+  /// Returns true if this metadata differs enough from `old` that the copy in the pool must be
+  /// rewritten.
+  ///
+  /// Clearing the pending state `disks` counts, because that completes a resize.
   fileprivate func outdates(_ old: VMMetadata) -> Bool {
-    hasAnswered != old.hasAnswered || awaitsProof != old.awaitsProof || agentID != old.agentID
-      || !pending.symmetricDifference(old.pending).isDisjoint(with: [.reimage, .recovery])
-      || parts != old.parts || old.isCondemned && !isCondemned
-      || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
+    let toggledStates = pending.symmetricDifference(old.pending)
+    let clearedStates = old.pending.subtracting(pending)
+    let cancelsReplacement = old.isCondemned && !isCondemned
+    return hasAnswered != old.hasAnswered || awaitsProof != old.awaitsProof
+      || agentID != old.agentID
+      || !toggledStates.isDisjoint(with: [.reimage, .recovery])
+      || parts != old.parts || cancelsReplacement
+      || !clearedStates.isDisjoint(with: [.disks, .verification])
   }
 }
 
@@ -337,7 +366,7 @@ extension ForgeError {
       disposition: .final)
   }
 
-  /// The hypervisor no longer matches what the plan was made from.
+  /// Returns the error for a VM or disk whose state has changed since the plan was created.
   static func stalePlan(
     _ summary: String = "the VM changed after planning", on node: NodeName
   ) -> ForgeError {

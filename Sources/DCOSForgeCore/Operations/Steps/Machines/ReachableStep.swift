@@ -10,18 +10,24 @@ import ForgeSupport
 /// Waits for an SSH login with the expected host key and for cloud-init to finish.
 struct ReachableStep: Step {
   let node: NodeSpec
-  /// Whether the plan has no steps for the node's inside because its VM's metadata was trusted.
+  /// This is true if the plan trusted the VM's metadata that the node is installed, and so has no
+  /// steps that run on the node.
+  ///
+  /// The step then verifies that assumption.
   var isAssumedInstalled = false
 
   private static let loginInterval = PollInterval.backoff(
     from: .milliseconds(250), upTo: .seconds(2))
-  /// An existing machine is not booting, so it gets less time than a VM.
+  /// An existing machine does not need to boot, so it has a shorter timeout than a VM.
   private static let existingTimeout = Duration.seconds(60)
-  /// The wait ends this long before the engine cancels the step, to read the VM's console.
+  /// The wait ends this long before the engine cancels the step, which leaves time to read the VM's
+  /// console.
   private static let consoleTime = Duration.seconds(2)
-  /// Docker may start after sshd and cloud-init: about a minute later on an emulated node.
+  /// Docker may start later than sshd and cloud-init.
+  ///
+  /// On an emulated node, the delay is about a minute.
   private static let dockerTimeout = Duration.seconds(120)
-  /// Docker calls a container running before its process listens.
+  /// Docker reports the nginx container as running before nginx is listening.
   private static let nginxTimeout = Duration.seconds(10)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -42,7 +48,8 @@ struct ReachableStep: Step {
         .step, "differs from the cluster file", on: node.name.description, observed: difference,
         next: [.run("up", to: "apply the changes")], disposition: .replan)
     }
-    // An existing machine is changed only by a plan that has inspected it.
+    // The run is planned again, because an existing machine may be changed only by a plan that has
+    // inspected it.
     guard node.existing == nil else {
       throw ForgeError(
         .unreachable, "became reachable after planning", on: node.name.description,
@@ -60,7 +67,8 @@ struct ReachableStep: Step {
       return change.description
     }
     let facts = try await factsAfterBoot(context)
-    // What the metadata shows is planned already.
+    // An attribute change that shows in the metadata is already in the plan, so only other
+    // attribute changes are reported.
     if vm.metadata.parts[.attributes] == context.blueprint.metadata(node).parts[.attributes],
       let record = facts.attributes,
       AttributeUpdate(record, of: node, vm: vm.record, in: context.spec).isDue
@@ -71,7 +79,10 @@ struct ReachableStep: Step {
       ?? context.blueprint.unplannedSetting(facts, metadata: vm.metadata)
   }
 
-  /// Whether the bootstrap node serves the install files shows only once Docker and nginx are up.
+  /// Reads a node's facts after it has booted.
+  ///
+  /// On the bootstrap node it waits for Docker and nginx, because only then do the facts show
+  /// whether the install files are served.
   private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
     let request = context.blueprint.factsRequest(node)
     let limit = context.now.advanced(
@@ -102,11 +113,14 @@ struct ReachableStep: Step {
     }
   }
 
-  /// Logs in, waits for cloud-init and calls `then`; repeats all of it after a transient error.
+  /// Logs in, waits for cloud-init and calls `then`.
+  ///
+  /// The whole sequence is repeated after a transient error.
   func waitForBoot(
     _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
   ) async throws(ForgeError) -> CloudInitReport {
-    // Most of a short timeout must remain for the login.
+    // The reserve is at most a tenth of the remaining time, so that most of a short timeout is
+    // available for the login.
     let reserve = min(Self.consoleTime, context.deadline.since(context.now) / 10)
     let end = context.deadline.advanced(by: .zero - reserve)
     var last: ForgeError?
@@ -123,7 +137,8 @@ struct ReachableStep: Step {
           return .done(report)
         } catch {
           guard error.disposition == .retry else { return .failed(error) }
-          // An attempt that was cut short says less than the previous one.
+          // An attempt that the deadline interrupted has a less informative error than the previous
+          // attempt.
           if context.now >= end, let last { return .failed(last) }
           last = error
           if let failure = await watch.failure() { return .failed(failure) }
@@ -159,11 +174,12 @@ struct ReachableStep: Step {
     let domains = try? await hypervisors.domains()
     let own = context.blueprint.identity.domain(of: node.name, among: domains ?? [])
     let console = await hypervisors.consoleTail(of: own?.record, lines: 5)
+    let isNodeSilent = (last.code ?? .nodeSilent) == .nodeSilent
     return ForgeError(
       .timeout, "timed out after \(context.limits.boot.brief) waiting for SSH",
       on: node.name.description,
       observed: cause + (console.isEmpty ? "" : "\nlast console output:\n" + console),
-      next: last.code ?? .nodeSilent == .nodeSilent ? [.run("diagnose", to: "find the cause")] : [],
+      next: isNodeSilent ? [.run("diagnose", to: "find the cause")] : [],
       advice: last.code == .loginSlow || last.code == .sshThrottled
         ? last.advice : "limits.boot in the cluster file sets this timeout", disposition: .final,
       code: last.code ?? .nodeSilent)

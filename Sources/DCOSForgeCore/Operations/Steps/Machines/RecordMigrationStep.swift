@@ -2,16 +2,18 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgePlanning
 
-/// Stores a migrated VM's metadata beside its disks, and marks their copies as superseded.
+/// Stores a migrated VM's metadata next to its disks, and marks the disk copies on its former
+/// hypervisors as superseded.
 struct RecordMigrationStep: Step {
   let node: NodeSpec
-  /// The hypervisors that have the copies.
+  /// These hypervisors have the outdated copies of the VM's disks.
   let hosts: [String]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)
     guard !hosts.contains(vm.record.hypervisor) else { throw .stalePlan(on: node.name) }
-    // The copies come last: until they are marked, a later run plans this step again.
+    // The copies are marked last, because a later run plans this step again as long as they are
+    // unmarked.
     try await context.machines.storeMetadata(of: vm)
     var warnings: [String] = []
     for host in hosts {

@@ -6,9 +6,11 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Removes a node's VM; it keeps the disks unless the plan names them, as on a full pool.
+/// Removes a node's VM, and keeps its disks unless the plan lists them in `disks`, as it does when
+/// the pool is full.
 ///
-/// The domain goes last: while its metadata exists, a later run knows that there is work left.
+/// The domain is undefined last, because its metadata tells a later run that the removal is
+/// unfinished.
 struct RemoveStep: Step {
   let node: NodeSpec
   let disks: [VolumeID]
@@ -36,9 +38,10 @@ struct RemoveStep: Step {
     return .changed("domain \(vm.record.name), \(disks.count.of("disk"))")
   }
 
-  /// Saves the guest's recent writes, if it answers, because the node may return to these disks.
+  /// Runs `sync` in the guest if it is reachable, because the node may later return to these disks.
   ///
-  /// In a shutdown, its agent could report the end of the tasks that ``DrainStep`` has spared.
+  /// A clean shutdown is avoided, because the Mesos agent could then report the end of the tasks
+  /// that ``DrainStep`` deliberately left running.
   private func flushDisks(of vm: Provisioner.VM, _ context: StepContext) async {
     guard vm.record.state == .running, vm.metadata.hasAnswered,
       let hostKey = vm.metadata.parts[.hostKey].flatMap(HostKey.publicKey)

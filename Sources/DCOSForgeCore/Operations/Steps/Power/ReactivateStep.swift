@@ -2,7 +2,7 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgePlanning
 
-/// Lets an agent that was drained for a restart get tasks again.
+/// Reactivates an agent that was drained for a restart, so that it receives tasks again.
 struct ReactivateStep: Step {
   let agent: NodeSpec
 
@@ -15,9 +15,9 @@ struct ReactivateStep: Step {
     return .changed("reactivated")
   }
 
-  /// Waits for the agent to register first.
+  /// Waits until the agent has registered with Mesos, and then reactivates it.
   func reactivate(_ context: StepContext) async throws(ForgeError) {
-    // Until then its ID may still change.
+    // The agent's ID may still change until the agent has registered.
     _ = try await JoinStep(agent: agent).registeredState(context)
     try await AgentMaintenance(agent: agent).reactivate(context)
   }

@@ -7,7 +7,8 @@ import ForgePlanning
 struct RejoinStep: Step {
   let node: NodeSpec
 
-  /// What a master must run again before the next one goes down.
+  /// These components must be healthy again on a restarted master before the next master is
+  /// restarted.
   private static let services = HealthComponent.quorum + [.mesosDNS, .marathon, .otherUnits]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -6,7 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Reboots a node of a running cluster through its hypervisor, and waits until it is back.
+/// Reboots a node of a running cluster through its hypervisor, and waits until the node has
+/// rejoined the cluster.
 struct RestartStep: Step {
   let node: NodeSpec
   let appliesChanges: Bool
@@ -18,7 +19,8 @@ struct RestartStep: Step {
     let masters = context.spec.nodes(.master)
     var mustRejoin = node.role == .master
     if mustRejoin, mode == .forced {
-      // Without a quorum there is none to lose, and it may take the next master to form one.
+      // A forced restart waits for the master only if a quorum may exist. Otherwise there is no
+      // quorum to lose, and forming one may require restarting the next master.
       mustRejoin = QuorumGuard.mayBeServing(await context.connections.readQuorum(masters))
     } else if vm.record.state.isOn {
       try await context.guardQuorum(without: node, before: "restart")
@@ -28,7 +30,8 @@ struct RestartStep: Step {
     if isMember, node.role.isAgent, vm.record.state == .running,
       context.blueprint.request.drains
     {
-      // First, so that a later run reactivates the agent whatever becomes of this one.
+      // The pending reactivation is recorded before the drain, so that a later run reactivates the
+      // agent even if this run fails.
       try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       context.progress("draining")
       try await AgentMaintenance(agent: node).drain(context)
@@ -51,7 +54,8 @@ struct RestartStep: Step {
     if isMember, node.role.isAgent {
       outcomes.append(try await ReactivateStep(agent: node).run(context))
     }
-    if mustRejoin || isMember && node.role.isAgent {
+    let isInstalledAgent = isMember && node.role.isAgent
+    if mustRejoin || isInstalledAgent {
       _ = try await RejoinStep(node: node).run(context)
     }
     let notes = outcomes.compactMap { if case .changed(let text) = $0 { text } else { nil } }

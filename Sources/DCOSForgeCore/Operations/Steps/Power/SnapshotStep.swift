@@ -5,14 +5,15 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Creates, reverts to or deletes every VM's part of a snapshot.
+/// Creates, reverts to or deletes the libvirt snapshot of each VM in a cluster snapshot.
 struct SnapshotStep: Step {
   let action: SnapshotAction
-  /// libvirt's name.
+  /// This is the snapshot's name in libvirt.
   let name: String
   let losses: [Loss]
 
-  /// The most calls under way: the wait for its turn counts towards the limit of each.
+  /// At most this many libvirt calls run concurrently, because the time that a call spends queued
+  /// counts toward its timeout.
   private static let atOnce = 16
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -48,10 +49,11 @@ struct SnapshotStep: Step {
     case .revert where losses.contains { $0.key == Loss.Key(.detach, .vm, of: vm.metadata.node) }:
       try await context.machines.undefineKeepingDisks(vm)
     case .revert:
-      // It detaches the data disks that were added since.
+      // The data pools are recorded first, because reverting detaches the data disks that were
+      // added after the snapshot.
       try await context.machines.recordDataPools(of: vm.metadata, on: vm.record.hypervisor)
       try await context.gate.revert(vm.record, to: name)
-      // The snapshot's metadata does not know of later revocations.
+      // The metadata in the snapshot lacks the SSH keys that were revoked after it was taken.
       let revocations = context.blueprint.wanted.revocations
       guard !revocations.revoked.isEmpty, let node = context.spec.node(vm.metadata.node) else {
         return

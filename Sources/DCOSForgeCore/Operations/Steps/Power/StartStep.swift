@@ -8,7 +8,9 @@ import ForgePorts
 /// Starts or resumes an existing VM, with its network link up.
 struct StartStep: Step {
   let node: NodeSpec
-  /// Whether the VM gets the size that the cluster file has; a running one is shut down for that.
+  /// If this is true, the VM is resized to match the cluster file.
+  ///
+  /// A running VM is shut down first if it needs resizing.
   let appliesChanges: Bool
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -21,7 +23,8 @@ struct StartStep: Step {
 
     let volumes = blueprint.identity.volumes(of: vm)
     let pool = try await machines.inventory.pool(on: vm.record.hypervisor, for: node.name)
-    // The seed holds the host key of the state directory's generation.
+    // A missing seed image is rebuilt only for a VM of the current generation, because the image
+    // contains the host key that the state directory has for that generation.
     if pool?.volumes.contains(volumes.seed) == false,
       vm.metadata.generation == blueprint.generation(node)
     {
@@ -61,7 +64,10 @@ struct StartStep: Step {
     }
   }
 
-  /// QEMU has many messages for a state that it cannot load, so any unknown failure counts.
+  /// Rewrites a failure to resume a saved VM so that it advises discarding the saved state.
+  ///
+  /// Any unrecognized hypervisor error qualifies, because QEMU has many messages for a state that
+  /// it cannot load.
   private func advisingDiscard(after error: ForgeError) -> ForgeError {
     guard error.category == .hypervisor, error.disposition != .retry, error.next.isEmpty,
       KnownFaults.of(error) == nil
@@ -72,7 +78,10 @@ struct StartStep: Step {
       code: .savedStateUnloadable)
   }
 
-  /// The definition comes last: until then, a later run finds the same changes.
+  /// Resizes a VM that is off.
+  ///
+  /// The domain is redefined last, so that a later run finds the same changes if this one is
+  /// interrupted.
   private func resize(
     to wanted: DomainDefinition, from vm: Provisioner.VM, _ changes: [MachineChange],
     _ context: StepContext

@@ -5,14 +5,18 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Shuts a VM down and waits until it is off, even after the first Ctrl-C.
+/// Shuts a VM down and waits until it is off.
+///
+/// The wait continues after the first Ctrl-C.
 struct StopStep: Step {
   let node: NodeSpec
   let mode: StopMode
-  /// A power cut would tear a first boot that is to be continued.
+  /// If this is true, even a VM in its first boot is shut down cleanly, because cutting the power
+  /// would corrupt a boot that must continue afterward.
   var isRestart = false
 
-  /// A guest that is still booting misses the power button.
+  /// The shutdown request is repeated at this interval, because a guest that is still booting
+  /// misses the ACPI power button event.
   private static let repeatInterval = Duration.seconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -22,12 +26,13 @@ struct StopStep: Step {
     if mode == .guarded { try await context.guardQuorum(without: node, before: "power off") }
     defer { machines.inventory.invalidate(node.name) }
     await context.connections.close(node.name)
-    // The metadata decides, not SSH: a guest that is merely unreachable may be writing data.
+    // This relies on the metadata and not on an SSH probe, because a guest that is merely
+    // unreachable may be writing data.
     if mode == .forced, !isRestart, !metadata.hasAnswered {
       try await context.gate.powerOff(vm)
       return .changed("powered off: it never completed its first boot")
     }
-    // A save image that cannot be restored must not block `--force`.
+    // A saved state that cannot be restored must not block `--force`.
     if mode == .forced, vm.state == .saved {
       do throws(ForgeError) {
         try await context.gate.start(vm)
@@ -47,11 +52,12 @@ struct StopStep: Step {
       "powered off" + (mode == .immediate ? "" : " after \(LimitSpec.powerOff.brief)"))
   }
 
-  /// Returns whether the VM is off within `LimitSpec.powerOff`.
+  /// Requests a shutdown, and returns true if the VM is off within `LimitSpec.powerOff`.
   private func shutDown(_ vm: DomainRecord, _ context: StepContext) async throws(ForgeError) -> Bool
   {
     try await context.gate.shutDown(vm)
-    // The listing that showed it saved would pass for a finished shutdown.
+    // The cached listing still shows the VM as saved, which would be mistaken for a finished
+    // shutdown.
     if vm.state == .saved { context.machines.inventory.invalidate(node.name) }
     let started = context.now
     var lastRequest = started

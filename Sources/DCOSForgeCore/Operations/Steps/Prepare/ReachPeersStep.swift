@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Verifies that a node reaches its peers on other hypervisors, with full-size packets too.
+/// Verifies that a node can reach its peers on other hypervisors, including with full-size packets.
 struct ReachPeersStep: Step {
   let node: NodeSpec
 

@@ -4,17 +4,18 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// An agent's ID and reservations, kept in the pool while it has no system disk.
+/// Keeps a Mesos agent's ID and reservations in a pool volume while the agent has no system disk.
 ///
-/// A data disk would not do: it may be full, and tasks can write to it.
+/// A data disk is not suitable for this, because it may be full and tasks can write to it.
 struct AgentCheckpoint {
   private let agent: NodeSpec
   private let context: StepContext
   private let volume: VolumeID
 
-  /// A checkpoint without executors has some KiB.
+  /// The limit is generous, because a checkpoint without executors takes only a few KiB.
   private static let sizeLimit = 16 << 20
-  /// libvirt guesses a volume's format from its first bytes, which a node must not choose.
+  /// The volume starts with this zeroed header, because libvirt guesses a volume's format from its
+  /// first bytes, which a node must not be able to control.
   private static let header = [UInt8](repeating: 0, count: 512)
 
   init(_ agent: NodeSpec, _ context: StepContext) {
@@ -25,7 +26,9 @@ struct AgentCheckpoint {
       on: context.machines.placement[agent.name])
   }
 
-  /// The agent does not start again on this system disk, until ``resumeAgent()``.
+  /// Saves the agent's checkpoint in the pool.
+  ///
+  /// The agent cannot start on this system disk again until ``resumeAgent()`` is called.
   func save() async throws(ForgeError) {
     _ = try await run(.saveAgent(agent.role), "saving the checkpoint")
     let archive = try await context.connections.with(agent) {
@@ -36,7 +39,7 @@ struct AgentCheckpoint {
     try await context.machines.upload(Self.header + archive, as: volume.name, on: volume.hypervisor)
   }
 
-  /// Returns what the node has done.
+  /// Restores the saved checkpoint on the node, and returns the node's description of what it did.
   func restore(_ metadata: VMMetadata) async throws(ForgeError) -> String {
     let hypervisor = try context.machines.hypervisor(of: agent)
     if try await !hypervisor.volumes([volume.name], in: volume.pool).isEmpty {

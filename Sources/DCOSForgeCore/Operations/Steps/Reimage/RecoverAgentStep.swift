@@ -4,10 +4,10 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Ends a reimage once the agent is active again, with its persistent volumes.
+/// Completes a reimage once the agent is active again and has its persistent volumes.
 struct RecoverAgentStep: Step {
   let agent: NodeSpec
-  /// The IDs of those that it had.
+  /// These are the IDs of the persistent volumes that the agent had before the reimage.
   let volumes: Set<String>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -25,7 +25,8 @@ struct RecoverAgentStep: Step {
           .run("up", to: "if their frameworks have released them, finish the reimage"),
         ], disposition: .final)
     }
-    // The restored resources are those from before its disks grew.
+    // The agent's resources are updated, because the restored checkpoint has the disk sizes from
+    // before the resize.
     if metadata.pending.contains(.rejoin) {
       _ = try await DisksStep(node: agent).setUp(metadata, updatingAgent: true, context)
     }

@@ -7,8 +7,8 @@ import ForgePorts
 
 /// Saves an agent's checkpoint, shuts its VM down and erases its system disk.
 ///
-/// Its first change of the metadata is the commit point. The generation stays, so no release takes
-/// this for a wipe of all disks.
+/// The step's first metadata update is the commit point. The node's generation does not change, so
+/// that no release of dcosforge mistakes the reimage for a wipe of all disks.
 struct ReimageStep: Step {
   let agent: NodeSpec
   let savesCheckpoint: Bool
@@ -19,7 +19,7 @@ struct ReimageStep: Step {
     let machines = context.machines
     if try await !machines.vm(of: agent).metadata.isReimaging {
       if !isForced { try await context.guardAgent(agent, before: "reimage") }
-      // A restored snapshot may have canceled an earlier reimage.
+      // An old checkpoint may remain if restoring a snapshot canceled an earlier reimage.
       try await AgentCheckpoint(agent, context).discard()
     }
     try await machines.updateMetadata(of: [agent]) { metadata in
@@ -63,7 +63,8 @@ struct ReimageStep: Step {
   private func erase(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let gate = context.gate
     let identity = context.blueprint.identity
-    // First, so that libvirt also removes them from the data disks.
+    // The snapshots are deleted before the system disk, so that libvirt also removes them from the
+    // data disks.
     for case .snapshot(let name) in losses.map(\.key.object) {
       try await gate.delete(snapshot: name, of: vm.record)
     }
@@ -71,7 +72,8 @@ struct ReimageStep: Step {
     if losses.contains(where: { $0.erasedDisk == system }) {
       try await gate.erase(system, besides: [vm.record.uuid])
     }
-    // The seed and logs of format 1 have other names than their successors.
+    // A seed image and logs with names in the old format 1 are erased here, because their
+    // replacements have different names and would not overwrite them.
     let old = identity.volumes(of: vm)
     guard old.seed != context.blueprint.volumes(agent).seed else { return }
     let names = try await context.machines.volumes(on: context.machines.hypervisor(of: agent))

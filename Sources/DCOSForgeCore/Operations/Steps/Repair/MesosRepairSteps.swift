@@ -5,12 +5,12 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Copies a surviving replica of Mesos's log to masters that have lost theirs.
+/// Copies a surviving replica of Mesos's replicated log to masters that have lost theirs.
 struct CopyReplicatedLogStep: Step {
-  /// A registry of 10,000 agents has some 10 MB.
+  /// For comparison with this limit, a Mesos registry of 10,000 agents takes about 10 MB.
   private static let sizeLimit = 512 << 20
 
-  /// The survivor, then those that get its replica.
+  /// The first master has the surviving replica, and the other masters receive a copy of it.
   let masters: [NodeSpec]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -32,7 +32,9 @@ struct CopyReplicatedLogStep: Step {
   }
 }
 
-/// Lets an agent register with a new ID; the node refuses if a task runs there.
+/// Resets a Mesos agent so that it registers with a new ID.
+///
+/// The node refuses the reset if it is running a task.
 struct ResetAgentStep: Step {
   let agent: NodeSpec
 

@@ -3,7 +3,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Replaces ZooKeeper's torn epoch files; its snapshots and logs stay in use.
+/// Replaces ZooKeeper's partially written epoch files, and keeps its snapshots and transaction
+/// logs.
 struct RepairEpochStep: Step {
   let master: NodeSpec
 
@@ -13,7 +14,10 @@ struct RepairEpochStep: Step {
 }
 
 extension StepContext {
-  /// Returns what was done, once the next round of `repair` cannot take the server for broken.
+  /// Repairs a master's ZooKeeper, and returns a description of what was done.
+  ///
+  /// It waits until ZooKeeper runs, so that the next round of `repair` does not consider the server
+  /// broken.
   func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
     -> String
   {

@@ -5,17 +5,19 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Empties a master's ZooKeeper while the others hold the quorum, and keeps its files.
+/// Moves a master's ZooKeeper data aside while the other masters have a quorum, so that the master
+/// resynchronizes from them.
 struct ResyncZooKeeperStep: Step {
   let master: NodeSpec
-  /// False if it is needed for that quorum.
+  /// This is false if the other masters cannot form a quorum without this master.
   let awaitsQuorum: Bool
 
-  /// From the end of Exhibitor's latent phase until an intact ZooKeeper responds.
+  /// An intact ZooKeeper responds within this time after the end of Exhibitor's latent phase.
   private static let loadTime = Duration.seconds(20)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    // Only ZooKeeper counts: on many DC/OS versions, the other services wait for this master.
+    // Only ZooKeeper's health is checked, because in many DC/OS versions the other services wait
+    // for this master.
     var isPartitioned = false
     var hasRecovered = false
     var loaded = context.now
@@ -40,7 +42,8 @@ struct ResyncZooKeeperStep: Step {
         return isSafe ? nil : "\(serving) of \(health.nodes.count) masters are serving"
       }
     } catch {
-      // `diagnose` would name only this master, and lead back here.
+      // The usual advice to run `diagnose` is replaced, because `diagnose` would name only this
+      // master and lead back to this step.
       guard error.category == .timeout, isPartitioned else { throw error }
       throw ForgeError(
         .timeout, error.summary, on: error.subject,

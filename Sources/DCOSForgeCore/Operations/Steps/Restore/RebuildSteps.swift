@@ -6,7 +6,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Stops the surviving masters, and downloads the newest data that are intact.
+/// Stops the surviving masters, and downloads the newest intact data among them.
 struct SaveSurvivorStep: Step {
   let survivors: [NodeSpec]
 
@@ -31,7 +31,8 @@ struct SaveSurvivorStep: Step {
         let saved = "saved the data of \(master.name)" + (path.map { " in \($0)" } ?? "")
         return .changed(([saved] + failures).joined(separator: "; "))
       } catch {
-        // A lost connection is no reason to fall back on older data.
+        // Only damaged data justifies falling back on a master with older data. A lost connection
+        // does not.
         guard error.code == .backupCorrupt || error.code == .databaseDown else { throw error }
         failures.append(error.description)
       }
@@ -48,7 +49,8 @@ struct SaveSurvivorStep: Step {
   }
 }
 
-/// Keeps the stores of a new master from starting, or ends a master's part in the rebuild.
+/// Keeps a new master's databases from starting during a rebuild, or marks the master's rebuild as
+/// finished, depending on `part`.
 struct RebuildStateStep: Step {
   let master: NodeSpec
   let part: RestoreRequest.Part
@@ -59,8 +61,10 @@ struct RebuildStateStep: Step {
   }
 }
 
-/// Takes the place of creating a master, where only the contents of its pool can tell whether a
-/// majority is lost.
+/// Forces the run to be planned again, in place of creating a master.
+///
+/// It is used when the plan could not list the master's pool, whose contents decide whether a
+/// majority of masters is lost.
 struct ReplanStep: Step {
   let master: NodeSpec
 

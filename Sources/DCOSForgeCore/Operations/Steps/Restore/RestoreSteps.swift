@@ -6,8 +6,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Stops a master's services and puts the staged data in place; they stay stopped, even across a
-/// reboot, until ``ResumeServicesStep``.
+/// Stops a master's services and replaces their data with the staged backup.
+///
+/// The services stay stopped, even across a reboot, until ``ResumeServicesStep`` runs.
 struct ReplaceDataStep: Step {
   let master: NodeSpec
 
@@ -19,7 +20,7 @@ struct ReplaceDataStep: Step {
 /// Starts a master's services, once every master has the data of the backup.
 struct ResumeServicesStep: Step {
   let master: NodeSpec
-  /// What the restored schedulers take away on the agents.
+  /// The restored schedulers cause these losses on the agents when they start.
   let losses: [Loss]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -29,7 +30,8 @@ struct ResumeServicesStep: Step {
   }
 }
 
-/// Loads the IAM database or etcd's v2 keys through one master; the database replicates them.
+/// Loads the IAM database or etcd's v2 keys through one master, from which the database replicates
+/// them to the others.
 struct LoadDatabaseStep: Step {
   let part: RestoreRequest.Part
 
@@ -38,7 +40,7 @@ struct LoadDatabaseStep: Step {
       let master = context.spec.nodes(.master)[0]
       return .changed("restored" + (try await context.restore(part, on: master)))
     } catch {
-      // The database may still be starting.
+      // The step is retried, because the database may still be starting.
       var error = error
       if error.category == .step { error.disposition = .retry }
       throw error
@@ -69,7 +71,8 @@ struct RestoreMesosStep: Step {
   }
 }
 
-/// Restarts what would go on using the replaced data: Bouncer, Admin Router and Calico.
+/// Restarts the services that would otherwise keep using the replaced data: Bouncer, Admin Router
+/// and Calico.
 struct RestartClientsStep: Step {
   let node: NodeSpec
 
@@ -87,7 +90,10 @@ extension StepContext {
     }
   }
 
-  /// Runs one part of a restore; returns clauses for its note and the replaced data, if any.
+  /// Runs one part of a restore on a node.
+  ///
+  /// Returns a suffix for the step's outcome with the node's note and the location of the previous
+  /// data, if there are any.
   func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
     let report = try await report(of: part, on: node)
     return (report.note.isEmpty ? "" : ": \(report.note)")

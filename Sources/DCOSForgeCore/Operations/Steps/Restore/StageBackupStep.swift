@@ -4,7 +4,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Uploads the backup to a master and unpacks it next to the data in use; nothing stops yet.
+/// Uploads the backup to a master and unpacks it next to the live data, without stopping any
+/// service.
 struct StageBackupStep: Step {
   let master: NodeSpec
   var replacesOverlay = false
@@ -22,7 +23,10 @@ struct StageBackupStep: Step {
     return .changed("unpacked \(backup.unpackedSize.rounded)")
   }
 
-  /// The run can finish only if this script works; ZooKeeper itself may be down.
+  /// Verifies that the script that reads the quorum works on this master, because the restore
+  /// cannot finish without it.
+  ///
+  /// ZooKeeper itself may be down.
   private func checkQuorumScript(_ context: StepContext) async throws(ForgeError) {
     let round = await context.connections.readQuorum(context.spec.nodes(.master), on: [master])
     if let failure = round.failures.first {

@@ -10,7 +10,7 @@ import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Downloads from every node what an upgrade could lose, into the state directory.
+/// Backs up the data that an upgrade could lose from every node into the state directory.
 struct BackupStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let members = context.spec.members
@@ -33,7 +33,9 @@ struct BackupStep: Step {
         + (missing.isEmpty ? "" : "; without \(missing)"))
   }
 
-  /// Nil in a simulation, which writes no files.
+  /// Creates a timestamped backup directory and returns its path.
+  ///
+  /// Returns nil in a simulation, which writes no files.
   static func createDirectory(_ forge: ForgeContext) throws(ForgeError) -> String? {
     guard let backups = forge.backups else { return nil }
     let now = Date(timeIntervalSince1970: Double(forge.clock.wallMilliseconds) / 1000)

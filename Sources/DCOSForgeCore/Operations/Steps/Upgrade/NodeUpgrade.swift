@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// The node's side of an upgrade, which is the same for masters and agents.
+/// Runs the parts of an upgrade that are the same on masters and agents.
 struct NodeUpgrade: Sendable {
   let scripts: StepInput<[UpgradeScript]>
 
@@ -35,7 +35,7 @@ struct NodeUpgrade: Sendable {
     return report
   }
 
-  /// Records on the node how far its upgrade is, so that a later run can resume it.
+  /// Records the progress of the upgrade on the node, so that a later run can resume it.
   @discardableResult
   func checkpoint(
     _ part: Upgrade.Part, tasks: AgentStateReport? = nil, on node: NodeSpec, _ context: StepContext

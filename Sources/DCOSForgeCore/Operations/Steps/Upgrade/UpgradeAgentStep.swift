@@ -6,10 +6,12 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Upgrades an agent, and verifies that it recovers with the same id and the same tasks.
+/// Upgrades an agent, and verifies that it recovers with the same ID and the same tasks.
 struct UpgradeAgentStep: Step {
   let agent: NodeSpec
-  /// The first batch of a run waits for the masters; later ones wait for the batch before them.
+  /// Agents in the run's first batch wait for the masters to be healthy.
+  ///
+  /// Later batches wait only for the preceding batch.
   let isFirstBatch: Bool
   let upgrade: NodeUpgrade
 
@@ -36,7 +38,8 @@ struct UpgradeAgentStep: Step {
       let notice =
         "\(agent.name) stays deactivated and gets no tasks until `dcosforge up` completes its "
         + "upgrade"
-      // An interrupted step shows no error.
+      // The notice is also reported as progress, because the error of an interrupted step is not
+      // shown.
       context.progress(notice)
       throw error.addingAdvice(notice)
     }
@@ -49,17 +52,21 @@ struct UpgradeAgentStep: Step {
     ) { $0.isHealthy ? nil : $0.summary }
   }
 
-  /// Stops the agent's tasks; it gets no new ones until it is reactivated.
+  /// Stops the agent's tasks.
+  ///
+  /// The agent receives no new tasks until it is reactivated.
   private func drain(_ context: StepContext) async throws(ForgeError) {
     context.progress("draining; the agent is deactivated until its upgrade is complete")
-    // First, so that a later run reactivates the agent whatever becomes of this one.
+    // The upgrade is recorded before the drain, so that a later run reactivates the agent even if
+    // this run fails.
     try await upgrade.checkpoint(.begin, on: agent, context)
     try await AgentMaintenance(agent: agent).drain(context)
   }
 
-  /// Stores the agent's id and tasks on the node, and returns what is stored.
+  /// Stores the agent's ID and tasks on the node, and returns the stored values.
   ///
-  /// An agent whose upgrade was interrupted may be down; what the earlier run stored counts then.
+  /// An agent whose upgrade was interrupted may be down. In that case, the values that the earlier
+  /// run stored are used.
   private func recordTasks(
     _ state: AgentStateReport?, _ context: StepContext
   ) async throws(ForgeError) -> AgentStateReport {
@@ -74,9 +81,9 @@ struct UpgradeAgentStep: Step {
     return before
   }
 
-  /// Waits until the agent has its id and tasks back; returns a summary of the tasks.
+  /// Waits until the agent has recovered its ID and tasks, and returns a summary of the tasks.
   ///
-  /// A loss fails one run; the next run accepts the agent as it is.
+  /// A lost ID or task fails only the current run. The next run accepts the agent as it is.
   private func waitForRecovery(
     of before: AgentStateReport, _ context: StepContext
   ) async throws(ForgeError) -> String {
@@ -108,7 +115,9 @@ struct UpgradeAgentStep: Step {
       advice: "no further agent was changed", disposition: .final, code: .tasksLost)
   }
 
-  /// Whether the leader lists the agent as deactivated; without a leader, whether this run drains.
+  /// Returns true if the Mesos leader lists the agent as deactivated.
+  ///
+  /// If the leader's view of the agent is unavailable, returns whether this run drains agents.
   private func mayBeDeactivated(_ context: StepContext) async -> Bool {
     guard context.spec.dcos.version.drainsAgents else { return false }
     for master in context.spec.nodes(.master) where !context.forge.stop.isRaised {

@@ -10,7 +10,7 @@ import ForgePlanning
 /// progress, and no agent is deactivated or missing from the cluster file.
 struct UpgradeGateStep: Step {
   let leaving: Set<IPv4Address>
-  /// The agents that only this upgrade can make healthy.
+  /// The health check skips these agents, because only this upgrade can make them healthy.
   let excused: Set<IPv4Address>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -48,7 +48,8 @@ struct UpgradeGateStep: Step {
         return pending(
           "Marathon is deploying \(deployments.joined(separator: ", "))", on: "Marathon")
       }
-      // Past this gate every deactivated agent is the upgrade's own, and it reactivates them all.
+      // No agent may be deactivated yet, because the upgrade assumes that it deactivated every such
+      // agent itself and reactivates them all.
       let list = try await context.mesos.agents(via: context.spec.nodes(.master)[0])
       guard let agents = list.agents else { return pending(list.source, on: "Mesos") }
       let unlisted = list.unlisted(in: context.spec, leaving: leaving)
@@ -66,7 +67,8 @@ struct UpgradeGateStep: Step {
     }
   }
 
-  /// A node that was unreachable during planning and is in the middle of the same upgrade.
+  /// Returns a node that was unreachable during planning and turns out to be in the middle of the
+  /// same upgrade, or nil if there is none.
   private func nodeWithInterruptedUpgrade(_ context: StepContext) async -> NodeName? {
     let facts = await context.connections.onEach(context.spec.members) {
       (node) async throws(ForgeError) in try await context.facts(of: node)

@@ -6,19 +6,21 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Upgrades the masters one at a time, each while all others are serving.
+/// Upgrades the masters one at a time, each only while all the other masters are serving.
 ///
-/// The leaders go last, which saves one election for each master that goes before them.
+/// The leaders are upgraded last, which avoids one election for each master that is upgraded before
+/// them.
 struct UpgradeMastersStep: Step {
   let masters: [NodeSpec]
-  /// The versions that are installed.
+  /// These are the DC/OS versions that are currently installed.
   let upgradesFrom: [DCOSVersion]
   let upgrade: NodeUpgrade
 
-  /// The components that must be healthy on a master before another one stops.
+  /// Returns the components that must be healthy on a master before another master is stopped.
   ///
-  /// Those that need a leader (Marathon, the UI, DNS) may flap until the last master is done. From
-  /// 1.13 on, masters also replicate CockroachDB, and later etcd.
+  /// Components that need a leader (Marathon, the UI, DNS) are excluded, because they may flap
+  /// until the last master is upgraded. From DC/OS 1.13 on, masters also replicate CockroachDB, and
+  /// in later versions etcd, so more checks are required.
   private var required: [HealthComponent] {
     HealthComponent.quorum
       + (upgradesFrom.allSatisfy(\.hasSharedDatabase) ? [.otherUnits, .nodeChecks] : [])
@@ -60,8 +62,10 @@ struct UpgradeMastersStep: Step {
     return next
   }
 
-  /// An unhealthy master, whose upgrade was interrupted; else one that leads neither ZooKeeper nor
-  /// Mesos; else a leader.
+  /// Chooses the next master to upgrade.
+  ///
+  /// An unhealthy master comes first, because its upgrade was interrupted, then a master that leads
+  /// neither ZooKeeper nor Mesos, and finally a leader.
   private func choose(
     among remaining: [NodeSpec], _ health: ClusterHealth, _ context: StepContext
   ) async -> NodeSpec {
@@ -76,24 +80,28 @@ struct UpgradeMastersStep: Step {
     } ?? remaining[0]
   }
 
-  /// Why DC/OS must not stop on this master now; nil if it may.
+  /// Returns the reason why DC/OS must not be stopped on this master yet, or nil if stopping it is
+  /// safe.
   private func blocker(
     of master: NodeSpec, _ health: ClusterHealth, _ context: StepContext
   ) async -> String? {
     let isDown = health.problem(on: master, in: HealthComponent.quorum) != nil
-    // While one master is down, DC/OS's checks on the others miss its database replica.
+    // While one master is down, DC/OS's node checks fail on the other masters, because its database
+    // replica is missing.
     let needed = required.filter { !isDown || $0 != .nodeChecks }
     let quorum = QuorumGuard(context.spec.nodes(.master), health: health, requiring: needed)
     if let problem = quorum.blocker(upgrading: master.name) { return problem }
     guard !isDown else { return nil }
-    // Exhibitor and dcos-net would not restart.
+    // Exhibitor and dcos-net would fail to restart on a master with a clock or disk problem.
     if let problem = health.problem(on: master, in: [.clock, .disk]) { return problem }
-    // Marathon may be unavailable until the last master is done.
+    // A failed query is ignored, because Marathon may be unavailable until the last master is
+    // upgraded.
     let apps = (try? await context.mesos.deployments()) ?? []
     return apps.isEmpty ? nil : "Marathon is deploying \(apps.joined(separator: ", "))"
   }
 
-  /// Refuses a rollback if a master may have been leader with the newer version since planning.
+  /// Refuses a rollback if, since planning, a master may have been the leader while running the
+  /// newer version.
   private func checkRollback(_ context: StepContext) async throws(ForgeError) {
     let version = context.spec.dcos.version
     guard let newer = upgradesFrom.max(), newer > version else { return }

@@ -2,20 +2,20 @@ package import ForgeModel
 import ForgePlanning
 package import ForgePorts
 
-/// An operator at the serial console of a node's machine.
+/// Attaches the operator's terminal to the serial console of a node's VM.
 package struct Attach: Sendable {
-  /// Why it ended.
+  /// Tells why the console session ended.
   package enum End: Sendable {
-    /// The operator left.
+    /// The operator detached by pressing Ctrl-].
     case left
-    /// The machine stopped.
+    /// The VM stopped.
     case stopped
   }
 
   private let spec: ClusterSpec
   private let hypervisors: Hypervisors
 
-  /// Ctrl-], which leaves the console, as in `virsh console` and telnet.
+  /// Ctrl-] detaches from the console, as it does in `virsh console` and telnet.
   private static let leavingKey: UInt8 = 0x1D
 
   package init(_ spec: ClusterSpec, on hypervisors: Hypervisors) {
@@ -23,10 +23,10 @@ package struct Attach: Sendable {
     self.hypervisors = hypervisors
   }
 
-  /// Opens the console of a node's machine; other hypervisors of the cluster may be silent.
+  /// Opens the console of a node's VM, even if the cluster's other hypervisors are unreachable.
   ///
-  /// Throws category `configuration` for an existing machine, `hypervisor` when there is no machine
-  /// or its console cannot be had.
+  /// Throws an error of category `configuration` if the node is an existing machine, and of
+  /// category `hypervisor` if the node has no VM or its console cannot be opened.
   package func open(_ node: NodeSpec) async throws(ForgeError) -> any SerialConsole {
     let name = node.name.description
     guard node.existing == nil else {
@@ -46,10 +46,10 @@ package struct Attach: Sendable {
     return try await hypervisors.named(own.hypervisor).openConsole(uuid: own.uuid)
   }
 
-  /// Types the keys and prints what comes, until Ctrl-], the end of the machine or cancellation;
-  /// gives the console back.
+  /// Sends `keys` to the console and prints its output until Ctrl-] is pressed, the VM stops or the
+  /// task is canceled, and then closes the console.
   ///
-  /// The end of the keys alone ends nothing: who has none can still watch.
+  /// The session continues when `keys` ends, so that the console can be watched without any input.
   package func run(
     _ console: any SerialConsole, keys: AsyncStream<[UInt8]>,
     print: @escaping @Sendable ([UInt8]) async -> Void

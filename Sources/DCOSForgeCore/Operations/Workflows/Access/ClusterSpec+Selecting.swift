@@ -3,9 +3,12 @@ package import ForgeModel
 package import ForgeNodeProtocol
 
 extension ClusterSpec {
-  /// The named nodes in file order; `listing` is called for what only Mesos knows.
+  /// Returns the named nodes in the order of the cluster file.
   ///
-  /// With `erasing`, a master's answer selects nothing, and the error names the nodes instead.
+  /// `listing` is called only to resolve names that only Mesos knows, such as agent IDs.
+  ///
+  /// If `erasing` is true, a name that was resolved through Mesos is rejected, with an error that
+  /// names the matching nodes.
   package func nodes(
     named texts: [String], erasing: Bool = false,
     listing: () async throws(ForgeError) -> [NodesReport.Member]
@@ -34,9 +37,12 @@ extension ClusterSpec {
     return found
   }
 
-  /// A mistyped name must not wait for a master.
+  /// Returns true if the word looks like a name that Mesos could resolve.
+  ///
+  /// This check keeps a mistyped node name from waiting for a master's response.
   private func mayBeKnownToMesos(_ word: String) -> Bool {
-    // A master's ID is a UUID, to which an agent's adds -S and a number (Master::newSlaveId).
+    // A Mesos master's ID is a UUID, and an agent's ID is that UUID followed by -S and a number
+    // (Master::newSlaveId).
     word.wholeMatch(of: /leader\.mesos|[0-9a-f-]{36}|(?:.+-)?s[0-9]+/) != nil
       || imported != nil && word.contains(".")
   }

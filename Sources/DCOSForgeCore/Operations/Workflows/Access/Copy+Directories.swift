@@ -11,9 +11,10 @@ internal import Subprocess
 import SystemPackage
 
 extension Copy {
-  /// Unpacks a tar archive from standard input into the folder that it is given.
+  /// This shell script unpacks a tar archive from standard input into the directory given as its
+  /// first argument.
   ///
-  /// A folder that is there keeps its mode and what the archive does not name.
+  /// An existing directory keeps its mode, and any files that are not in the archive.
   private static let unpack = """
     umask 022
     if [ -d "$1" ]; then keep=--no-overwrite-dir
@@ -24,13 +25,14 @@ extension Copy {
     exec tar -x -p $keep -C "$1" -f -
     """
 
-  /// The most that is kept of what `tar` says on a node, in bytes.
+  /// At most this many bytes of the standard error of `tar` on a node are kept.
   private static let saidLimit = 4096
 
-  /// Copies a file, or a folder with all that is in it, to a path on all of the nodes at once.
+  /// Copies a file, or a directory recursively, to a path on all the given nodes concurrently.
   ///
-  /// As ``upload(_:to:on:timeout:progress:)``, but a folder is not put in place as a whole: it is
-  /// merged into one that is there, and a copy that is cut off leaves what came.
+  /// A file is copied as in ``upload(_:to:on:timeout:progress:)``. A directory is not copied
+  /// atomically: it is merged into an existing directory, and an interrupted copy leaves the files
+  /// that have arrived.
   package func uploadAll(
     _ source: String, to path: String, on nodes: [NodeSpec], timeout: Duration,
     progress: @escaping Progress
@@ -39,7 +41,8 @@ extension Copy {
       return try await upload(source, to: path, on: nodes, timeout: timeout, progress: progress)
     }
     let archive = try Spool()
-    // Its owner's name means nothing on a node, and neither do set-user-ID bits.
+    // The local owner means nothing on a node, so the archive drops it, along with set-user-ID and
+    // set-group-ID bits.
     try await Self.tar(
       ["--owner=0", "--group=0", "--numeric-owner", "--mode=ug-s", "-C", source, "-cf", "-", "."],
       output: archive.file, on: source)
@@ -56,12 +59,15 @@ extension Copy {
     return results
   }
 
-  /// Copies a file, or a folder with all that is in it, from a node to a local path.
+  /// Copies a file, or a directory recursively, from a node to a local path.
   ///
-  /// As ``download(_:from:to:timeout:progress:)``; a folder appears as a whole, and not where one
-  /// is already. Nothing but folders, regular files and symbolic links is taken. No node says
-  /// beforehand how much it sends: after `limit` bytes it is ended, by default half of the free
-  /// space, since what is unpacked takes as much again.
+  /// A file is copied as in ``download(_:from:to:timeout:progress:)``. A directory appears
+  /// atomically, and its destination must not exist. It may contain only directories, regular files
+  /// and symbolic links.
+  ///
+  /// A directory's size is not known in advance, so the transfer is aborted after `limit` bytes.
+  /// The default limit is half of the free space, because unpacking the archive needs as much space
+  /// again.
   package func downloadAll(
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
     limit: Int64? = nil, progress: @escaping Progress
@@ -78,7 +84,7 @@ extension Copy {
     _ path: String, from node: NodeSpec, to target: String, _ timeout: Duration, _ limit: Int64?,
     _ progress: @escaping Progress
   ) async throws(ForgeError) -> Copied {
-    // As with `cp -r`, a new directory may be written with a trailing slash.
+    // As with `cp -r`, the name of a new directory may have a trailing slash.
     let target =
       Self.isDirectory(target) ? Self.place(of: path, at: target) : FilePath(target).string
     var status = stat()
@@ -90,7 +96,8 @@ extension Copy {
     let archive = try Spool()
     let limit = limit ?? (DirectoryInfo(path: Spool.directory).room?.bytes ?? .max) / 2
     let line = try sudo(on: node) + ShellCommand.line(["tar", "-C", path, "-cf", "-", "."])
-    // Exit status 1: a file changed while it was read, as logs do.
+    // `tar` exits with status 1 if a file changed while it was being read, which is normal for
+    // logs.
     let said = try await run(line, nil, on: node, timeout, isGood: [0, 1], about: path) {
       (piece) throws(ForgeError) in
       try archive.write(piece)
@@ -107,7 +114,9 @@ extension Copy {
     return Copied(path: target, bytes: try archive.content().count, remark: said)
   }
 
-  /// Runs a line to its end; gives the end of what it said on standard error.
+  /// Runs a shell command on a node, and returns the end of its standard error.
+  ///
+  /// Throws if the exit status is not one of the accepted ones.
   private func run(
     _ line: String, _ input: CommandInput?, on node: NodeSpec, _ timeout: Duration,
     isGood: Set<Int32>, about path: String,
@@ -138,8 +147,10 @@ extension Copy {
     return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && isDirectory
   }
 
-  /// Unpacks what a node sent where nobody else can look, and puts it in place when it is harmless:
-  /// root would make devices.
+  /// Unpacks a node's archive in a private staging directory, and moves it to `target` only if it
+  /// contains no special files.
+  ///
+  /// The check is needed because `tar` creates device files when it runs as root.
   private static func unpack(_ archive: Spool, to target: String) async throws(ForgeError) {
     let files = FileManager.default
     let parent = URL(filePath: target).deletingLastPathComponent().path
@@ -177,7 +188,7 @@ extension Copy {
     }
   }
 
-  /// Runs this machine's `tar`.
+  /// Runs `tar` on the workstation.
   private static func tar(
     _ words: [String], input: FileDescriptor? = nil, output: FileDescriptor? = nil,
     on subject: String

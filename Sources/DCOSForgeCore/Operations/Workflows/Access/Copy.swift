@@ -10,14 +10,15 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import SystemPackage
 
-/// One side of a copy, as scp writes it: `NODE:PATH`, or a path on this machine.
+/// Represents the source or destination of a copy in scp's notation: `NODE:PATH`, or a local path.
 ///
-/// A colon before the first slash makes a place on nodes; `./a:b` is a local file. Without a node
-/// before the colon the nodes are those that were chosen otherwise.
+/// A colon before the first slash denotes a path on nodes, so `./a:b` is a local file. If no node
+/// precedes the colon, the path refers to the nodes that the command's options select.
 package enum CopyPlace: Hashable, Sendable {
-  /// A path on this machine.
   case local(String)
-  /// A path on the nodes of a set; one that is not absolute begins at the login account's home.
+  /// The path is on each node of the given node set.
+  ///
+  /// A relative path starts at the login account's home directory.
   case nodes(String, path: String)
 
   package init(_ text: String) {
@@ -26,30 +27,37 @@ package enum CopyPlace: Hashable, Sendable {
       return
     }
     var path = text[text.index(after: colon)...]
-    // Mesos prints a node with its port.
+    // Mesos prints a node's address with its port, 5050 or 5051, which is not part of the path.
     path.trimPrefix(/505[01]:/)
     if path == "~" || path.hasPrefix("~/") { path = path.dropFirst().drop { $0 == "/" } }
     self = .nodes(String(text[..<colon]), path: String(path))
   }
 }
 
-/// Copies files to and from nodes, checked by SHA-256 and put in place as a whole; and folders.
+/// Copies files and directories to and from nodes.
+///
+/// A single file is verified by SHA-256 and moved into place atomically.
 package struct Copy: Sendable {
   private let ssh: SSHSpec
   private let keys: ClusterKeys
   let connections: NodeConnections
 
-  /// A file that arrived.
+  /// Describes a successful copy.
   package struct Copied: Hashable, Sendable {
-    /// Where it is now.
+    /// This is the destination path.
     package var path: String
-    /// How many bytes it has; of a folder, how many were sent.
+    /// This is the file's size.
+    ///
+    /// For a directory, it is the size of the transferred archive.
     package var bytes: Int64
-    /// What the node said although it is there, such as that a log grew meanwhile.
+    /// This is any warning that the node printed although the copy succeeded, such as that a log
+    /// grew while it was read.
     package var remark = ""
   }
 
-  /// How far the copy of a node is: bytes, and bytes in all; 0 in all when that is not known.
+  /// Receives a node's name, the bytes copied so far and the total bytes.
+  ///
+  /// The total is 0 if it is unknown.
   package typealias Progress = @Sendable (NodeName, Int64, Int64) -> Void
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
@@ -58,11 +66,13 @@ package struct Copy: Sendable {
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
-  /// Copies a local file to a path on all of the nodes at once; the results stand in their order.
+  /// Copies a local file to a path on all the given nodes concurrently, and returns the results in
+  /// the order of `nodes`.
   ///
-  /// A path that ends with a slash, or is a folder on the node, takes the file under its own name.
-  /// Permission bits are kept, without set-user-ID and the like; the file belongs to root. Throws
-  /// category `configuration` when there is no such regular file, or it cannot be read.
+  /// If `path` ends with a slash or is a directory on the node, the file is placed inside it under
+  /// its own name. The copy is owned by root and keeps its permission bits, except for special bits
+  /// such as set-user-ID. Throws an error of category `configuration` if `source` is not a readable
+  /// regular file.
   package func upload(
     _ source: String, to path: String, on nodes: [NodeSpec], timeout: Duration,
     progress: @escaping Progress
@@ -81,7 +91,8 @@ package struct Copy: Sendable {
       if path.isEmpty || path.hasSuffix("/") {
         return try await put(at: (path.isEmpty ? "./" : path) + file.name)
       }
-      // The node finds out by itself whether it is a folder: asking first takes another round trip.
+      // The upload itself reports whether the path is a directory, which saves the round trip of
+      // checking first.
       do throws(ForgeError) {
         return try await put(at: path)
       } catch {
@@ -91,7 +102,9 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Where something of that name goes on a node: to the path, or below it when that is a folder.
+  /// Returns the destination on a node for a file or directory called `name`.
+  ///
+  /// That is `path` itself, or `name` inside `path` if `path` is a directory.
   func place(
     of name: String, at path: String, on node: NodeSpec, _ timeout: Duration
   ) async throws(ForgeError) -> String {
@@ -100,7 +113,6 @@ package struct Copy: Sendable {
     return try await isDirectory(path, on: node, timeout) ? "\(path)/\(name)" : path
   }
 
-  /// Whether a path on a node is a folder.
   func isDirectory(
     _ path: String, on node: NodeSpec, _ timeout: Duration
   ) async throws(ForgeError) -> Bool {
@@ -108,14 +120,14 @@ package struct Copy: Sendable {
     return try await connections.run(.shell(test), on: node, timeout: timeout).succeeded
   }
 
-  /// What stands before a command that root must run.
+  /// Returns the prefix that runs a command as root on the node.
   func sudo(on node: NodeSpec) -> String { keys.endpoint(node, ssh)?.sudo ?? "" }
 
   /// Copies a file from a node to a local path.
   ///
-  /// A path that ends with a slash, or is a folder, takes the file under its own name. The content
-  /// goes to a temporary name beside it first. Throws category `configuration` when it cannot be
-  /// written here.
+  /// If `target` ends with a slash or is a directory, the file is placed inside it under its own
+  /// name. The content is first written to a temporary file next to the destination. Throws an
+  /// error of category `configuration` if the local file cannot be written.
   package func download(
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
     progress: @escaping Progress
@@ -141,7 +153,9 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Where a node's file or folder goes on this machine.
+  /// Returns the local destination for a node's file or directory.
+  ///
+  /// That is `target` itself, or a path inside `target` if `target` is a directory.
   static func place(of path: String, at target: String) -> String {
     var isDirectory = false
     _ = FileManager.default.fileExists(atPath: target, isDirectory: &isDirectory)
@@ -149,10 +163,12 @@ package struct Copy: Sendable {
     return (target.hasSuffix("/") ? target : target + "/") + (path.split(separator: "/").last ?? "")
   }
 
-  /// A file of `/proc` says that it has no byte, one of `/sys` that it has a page: what is no
-  /// longer than the largest page is read to its end.
+  /// A file that reports at most this size, which is the largest page size, is read to its end.
+  ///
+  /// Such a size cannot be trusted, because files in `/proc` report zero bytes and files in `/sys`
+  /// report one page.
   private static let unsureSize = 64 << 10
-  /// The longest that may turn out to be.
+  /// At most this many bytes are read from a file whose reported size cannot be trusted.
   private static let unsureLimit = 16 << 20
 
   private static func localFile(
@@ -176,12 +192,14 @@ package struct Copy: Sendable {
     return (String(name), content, UInt16(mode))
   }
 
-  /// A small file of this machine; throws category `configuration` when it cannot be read, or has
-  /// 16 MiB or more.
+  /// Reads a small local file.
+  ///
+  /// Throws an error of category `configuration` if the file cannot be read, or has 16 MiB or more.
   package static func contents(of path: String) throws(ForgeError) -> [UInt8] {
     let bytes: [UInt8]
     do {
-      // One such as /proc/kmsg would let the caller wait.
+      // The file is opened without blocking, because reading a file such as /proc/kmsg would
+      // otherwise hang.
       let file = try FileDescriptor.open(
         FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
       bytes = try file.closeAfter { try file.bytes(limit: unsureLimit) }

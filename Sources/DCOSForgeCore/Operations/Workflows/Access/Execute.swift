@@ -11,20 +11,23 @@ package struct Execute: Sendable {
   private let clock: any ForgeClock
   private let atOnce: Int
   private let input: ByteSource?
-  /// The most that a command may wait for its login, where that comes with it.
+  /// This time is added to a command's deadline in an imported cluster, where the SSH login happens
+  /// as part of the command.
   private let loginTime: Duration
 
-  /// A line that a node printed.
+  /// Represents one line of a node's output.
   package struct Line: Sendable {
     package var node: NodeName
-    /// Whether it stood on standard error.
+    /// This is true if the line was printed to standard error.
     package var isError: Bool
-    /// Its bytes as they came, without the line end.
+    /// These are the line's raw bytes, without the line terminator.
     package var bytes: [UInt8]
   }
 
-  /// Makes the operation; at most `atOnce` nodes work at a time, and the command on each reads the
-  /// whole `input` from its standard input.
+  /// Creates the operation.
+  ///
+  /// At most `atOnce` nodes run the command at a time, and each node receives all of `input` on its
+  /// standard input.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, atOnce: Int = .max,
     input: ByteSource? = nil
@@ -33,18 +36,21 @@ package struct Execute: Sendable {
     clock = context.clock
     self.atOnce = atOnce
     self.input = input
-    // At least six logins go on at once.
+    // At least six logins run concurrently.
     let rounds = spec.imported == nil ? 0 : 2 + min(atOnce, spec.nodes.count) / 6
     loginTime = connections.connectTimeout * rounds
   }
 
-  /// The most bytes of a node's output and errors that ``run(_:on:timeout:)`` keeps.
+  /// ``run(_:on:timeout:)`` keeps at most this many bytes of each node's standard output and
+  /// standard error combined.
   ///
-  /// All results are in memory at once, and as JSON a byte may take six.
+  /// The limit is needed because all results are in memory at once, and one byte can take six when
+  /// it is escaped in JSON.
   package static let keptLimit = 1 << 20
 
-  /// Runs the command and collects the first ``keptLimit`` bytes that it prints; the results stand
-  /// in the order of the nodes.
+  /// Runs the command and collects the first ``keptLimit`` bytes of its output on each node.
+  ///
+  /// The results are in the same order as `nodes`.
   package func run(
     _ command: String, on nodes: [NodeSpec], timeout: Duration
   ) async -> [Result<CommandResult, ForgeError>] {
@@ -57,11 +63,13 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Runs the command and hands on every line as it comes; the results stand in the order of the
-  /// nodes.
+  /// Runs the command and passes each line of output to `print` as it arrives.
   ///
-  /// Lines of one node come in its order, those of several as they arrive. `print` is called from
-  /// several tasks at once; while it waits, so does the node, and the time runs on.
+  /// The results are in the same order as `nodes`.
+  ///
+  /// Each node's lines keep their order, but lines of different nodes are interleaved. `print` is
+  /// called from several tasks concurrently. While it is suspended, the node's output is blocked
+  /// and the timeout keeps running.
   package func stream(
     _ command: String, on nodes: [NodeSpec], timeout: Duration,
     print: @escaping @Sendable (Line) async -> Void
@@ -84,8 +92,10 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Ends also when nobody takes the output: well after the time that the connection itself gives
-  /// the command and its last words.
+  /// Runs the command on one node and streams its output.
+  ///
+  /// An outer deadline ends the call even if `output` stops consuming. That deadline is well after
+  /// the connection's own timeout for the command and its remaining output.
   private func streamed(
     _ command: String, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async -> Void
@@ -108,11 +118,12 @@ package struct Execute: Sendable {
     }
   }
 
-  /// The exit code for the worst of the results: a node without an answer before one whose command
-  /// took too long before one whose command failed.
+  /// Returns the exit code for the worst of the results.
   ///
-  /// The command's own exit status does not pass through: it would be mistaken for one of
-  /// dcosforge's.
+  /// An unreachable node is worse than a timeout, and a timeout is worse than a failed command.
+  ///
+  /// The command's own exit status is not passed through, because it would be mistaken for one of
+  /// dcosforge's exit codes.
   package static func exitStatus(
     of results: [Result<CommandResult.Status, ForgeError>]
   ) -> ExitStatus {
@@ -128,7 +139,7 @@ package struct Execute: Sendable {
   }
 }
 
-/// The first bytes that a command prints.
+/// Collects a command's output up to the size limit, and counts the bytes that are dropped.
 private struct KeptOutput {
   private var output: [UInt8] = []
   private var errors: [UInt8] = []

@@ -7,11 +7,11 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// The local directory that `export` writes.
+/// Writes the files of `export` to a local directory.
 package struct ExportDirectory: Sendable {
   package let path: String
 
-  /// Throws category `refused` for a directory that is not empty, unless forced.
+  /// Throws an error of category `refused` if the directory is not empty, unless `force` is true.
   package init(_ path: String, force: Bool) throws(ForgeError) {
     self.path = path
     guard FileManager.default.fileExists(atPath: path) else { return }
@@ -26,10 +26,11 @@ package struct ExportDirectory: Sendable {
     }
   }
 
-  /// Writes a file for each definition, then removes the other JSON files of its kind.
+  /// Writes a file for each workload definition, and removes the other JSON files of the same kind.
   ///
-  /// The files of an unknown kind stay: they may be the only copy. Returns the copies that it keeps
-  /// of the files that it changes or removes. Throws category `configuration`.
+  /// If a kind could not be read from the cluster, its files are left alone, because they may be
+  /// the only copy. Each file that is changed or removed is backed up first, and the paths of those
+  /// backups are returned. Throws an error of category `configuration` if a file cannot be written.
   @discardableResult
   package func write(_ workloads: Workloads) throws(ForgeError) -> [String] {
     var copies: [String] = []
@@ -43,7 +44,8 @@ package struct ExportDirectory: Sendable {
     for kind in Workload.Kind.allCases where workloads.failures[kind] == nil {
       let directory = "\(path)/\(kind.plural)"
       try Self.create(directory)
-      // A symlink would lead the secrets, and the removal, out of the export.
+      // A symbolic link would cause secrets to be written, and files to be removed, outside the
+      // export directory.
       guard Self.fileType(of: directory) == .typeDirectory else {
         throw Self.failure(directory, "symlink or wrong file type")
       }

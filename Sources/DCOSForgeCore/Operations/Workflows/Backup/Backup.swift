@@ -17,9 +17,11 @@ package struct Backup: Sendable {
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
-  /// Returns the archive as it reads back, and the names of the files that it lacks.
+  /// Creates the backup, and returns the verified archive with the names of any files that it
+  /// lacks.
   ///
-  /// A master that fails is passed over. Only if none has all databases is one left out.
+  /// If the backup fails on one master, the next master is tried. A database is omitted only if no
+  /// master can provide all databases.
   package func run(
     to path: String, progress: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (archive: BackupArchive, missing: String) {

@@ -7,9 +7,9 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Replaces the data of all masters with those of a backup.
+/// Replaces the data of all masters with the data from a backup.
 ///
-/// Every run does all of it, so a run that was killed is simply repeated.
+/// Every run performs the whole restore, so a run that was killed can simply be repeated.
 package struct Restore: Sendable {
   private let restoration: Restoration
   private let workflow: Workflow
@@ -24,7 +24,9 @@ package struct Restore: Sendable {
       Request(.restore(restoration)), WantedCluster(spec: spec, keys: keys), context: context)
   }
 
-  /// Runs to the health verdict; `announce` first gets what will change, a line each.
+  /// Runs the restore, including the final health check.
+  ///
+  /// Before anything changes, `announce` receives one line for each expected change.
   package func run(delegate: some RunDelegate, announce: ([String]) -> Void = { _ in }) async throws
     -> RunReport
   {
@@ -39,7 +41,8 @@ package struct Restore: Sendable {
     let prepared = try await workflow.prepare()
     let spec = workflow.wanted.spec
     let backup = restoration.backup
-    // The backup does not fit the masters, or they were not asked.
+    // There is nothing to announce if the backup does not match the masters, or if the masters were
+    // not queried.
     guard !prepared.plan.steps.isEmpty, !prepared.observed.descriptions.isEmpty else {
       return prepared
     }

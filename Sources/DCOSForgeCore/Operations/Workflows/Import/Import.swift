@@ -7,20 +7,24 @@ import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 
-/// A running cluster as its nodes describe it.
+/// Describes a running cluster, based on what its nodes report.
 package struct ImportedCluster: Sendable {
   package let file: ImportedClusterFile
   package let genconf: RecoveredGenconf
-  /// The configuration of the masters, which ``genconf`` was made of.
+  /// This is the masters' active configuration, from which ``genconf`` was recovered.
   package let active: ActiveConfiguration
-  /// Why nodes that are in the file could not be inspected, by address.
+  /// Maps the address of each node that could not be inspected to the reason.
+  ///
+  /// These nodes are still listed in the cluster file.
   package let unreachable: [IPv4Address: ForgeError]
-  /// What the operator must know, a line each.
   package var warnings: [String]
-  /// Whether the original bootstrap node still serves what the masters run.
+  /// This is true if the original bootstrap node still serves the configuration that the masters
+  /// run.
   package var isServed = true
 
-  /// The inputs that ``genconf`` has, without check programs that could not be downloaded.
+  /// Returns the configuration inputs in ``genconf`` as a baseline for a later import.
+  ///
+  /// Check programs that could not be downloaded are omitted.
   package func base() throws(ForgeError) -> String {
     let missing = active.checkPrograms.keys.map { "check_bins/\($0)" }
       .filter { genconf.scripts[$0] == nil }.map { "genconf/\($0)" }
@@ -28,17 +32,21 @@ package struct ImportedCluster: Sendable {
   }
 }
 
-/// Reads a cluster that dcosforge did not install, starting at one node; changes nothing on it.
+/// Reads a cluster that dcosforge did not install, starting from one node, without changing
+/// anything on the cluster.
 package struct Import: Sendable {
-  /// Lets the operator verify the host keys of these hosts; throws if they decline.
+  /// Asks the operator to verify the host keys of the given hosts, and throws if the operator
+  /// declines.
   package typealias Trust = @Sendable ([OperatorLogin]) async throws(ForgeError) -> Void
 
   private let survey: NodeSurvey
-  /// The login of all nodes but those that need another.
+  /// This login is used for every node that does not need a different one.
   private let common: OperatorLogin
-  /// For each host, which may have a user and a port, the logins to try in order.
+  /// Returns the logins to try, in order, for each given host.
+  ///
+  /// A host may already specify a user and a port.
   package var logins: @Sendable ([OperatorLogin]) async -> [[OperatorLogin]]
-  /// The logins of an earlier import, by the nodes' addresses.
+  /// Maps node addresses to the logins that an earlier import used.
   package var known: [IPv4Address: OperatorLogin] = [:]
 
   package init(shell: any RemoteShell, login: OperatorLogin, trust: @escaping Trust) {
@@ -47,7 +55,10 @@ package struct Import: Sendable {
     logins = { $0.map { [login.at($0.host, user: $0.user, port: $0.port)] } }
   }
 
-  /// `listed` adds agents that Mesos has lost, and logins by name.
+  /// Imports the cluster to which the node `first` belongs.
+  ///
+  /// `listed` contains the hosts of an inventory, which add agents that Mesos does not list and
+  /// provide logins by host name.
   package func run(
     from first: OperatorLogin, listed: [Inventory.Host] = []
   ) async throws(ForgeError) -> ImportedCluster {
@@ -113,7 +124,9 @@ package struct Import: Sendable {
     return try await survey.describe(candidates)
   }
 
-  /// Adds the nodes of a list, and asks those that the operator has not named.
+  /// Adds the nodes from the cluster's list of masters or agents.
+  ///
+  /// Nodes that the operator named were queried already, so only the others are queried.
   private func add(_ listed: [Candidate], to members: inout Membership) async throws(ForgeError) {
     let hosts = Set(listed.map(\.login.host))
     var unasked: [Candidate] = []
@@ -130,7 +143,8 @@ package struct Import: Sendable {
     for candidate in try await describe(unasked) { members.add(listed: candidate) }
   }
 
-  /// The agents that the leader lists, or still waits for.
+  /// Returns the agents that the Mesos leader lists, including those that it expects to
+  /// re-register.
   private func agents(via masters: [Candidate], _ members: inout Membership) async -> [Candidate] {
     var cause = "no master is reachable"
     for master in masters where master.description != nil {
@@ -156,14 +170,16 @@ package struct Import: Sendable {
   private func candidates(
     in list: AgentsReport, isLocal: Bool, _ members: inout Membership
   ) -> [Candidate] {
-    // A reinstalled agent is also listed under its old ID for a while.
+    // Active agents come first, because a reinstalled agent is also listed under its old ID for a
+    // while.
     let agents = list.readable.filter(\.isActive) + list.readable.filter { !$0.isActive }
     var found: [Candidate] = []
     var seen = Set<IPv4Address>()
     for (host, attributes) in agents.map({ ($0.hostname, $0.attributes) })
       + list.awaited.map({ ($0, []) })
     {
-      // 0.0.0.0/8, the loopback, and multicast.
+      // Addresses in 0.0.0.0/8 and multicast addresses are unusable, and so are loopback addresses
+      // unless the master has one too.
       guard let address = IPv4Address(host), case let first = address.rawValue >> 24,
         first != 0, first != 127 || isLocal, first < 224
       else {
@@ -224,13 +240,16 @@ package struct Import: Sendable {
 
   private func isServed(at url: String, to master: Candidate) async -> Bool {
     let result = try? await survey.with(master) { (connection, _) async throws(ForgeError) in
-      // It decides only a hint, and a firewall may leave the request unanswered.
+      // The timeout is short, because the result affects only a hint, and a firewall may drop the
+      // request.
       try await connection.run(.inspectServed(url: url), timeout: .seconds(8))
     }
     return result.flatMap { try? ServedInstallation($0, url: url, on: master.name()) } != nil
   }
 
-  /// A master with the configuration that most masters have; among equals the operator's choice.
+  /// Returns a master that has the configuration that most masters share.
+  ///
+  /// A tie is resolved in favor of the node that the operator named.
   private static func source(among masters: [Candidate], _ start: Candidate) -> Candidate {
     let sound = masters.filter { (try? installation(of: $0)) != nil }
     func rank(_ master: Candidate) -> (Int, Int) {
@@ -242,7 +261,7 @@ package struct Import: Sendable {
     return sound.max { rank($0) < rank($1) } ?? start
   }
 
-  /// How nodes differ from the imported configuration, a line for each way.
+  /// Returns one line for each way in which nodes differ from the imported configuration.
   private static func differences(
     _ nodes: some Sequence<(NodeName, Candidate)>, from imported: ActiveConfiguration
   ) -> [String] {
@@ -281,7 +300,10 @@ package struct Import: Sendable {
     return warnings
   }
 
-  /// The guess without the parts that a node does without: the file overrides the ssh_config.
+  /// Returns the login to write into the cluster file for all nodes.
+  ///
+  /// Settings that nodes did not need are left out, because the cluster file's settings override
+  /// the operator's ssh_config.
   private func sharedLogin(of nodes: [Candidate], besides start: OperatorLogin) -> OperatorLogin {
     let others = nodes.filter { $0.login.host != start.host }
     var login = common
@@ -299,7 +321,8 @@ package struct Import: Sendable {
 }
 
 extension ActiveConfiguration {
-  /// Without what dcosforge has recorded.
+  /// Returns the configuration without the records that dcosforge added, so that configurations can
+  /// be compared.
   fileprivate var content: Self {
     var content = self
     content.record.id = ""

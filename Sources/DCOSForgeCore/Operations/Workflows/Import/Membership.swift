@@ -3,19 +3,23 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Decides which machines are the cluster's nodes, and warns of each that it leaves out.
+/// Decides which machines are nodes of an imported cluster, and adds a warning for each machine
+/// that it leaves out.
 ///
-/// The list of masters and Mesos's list of agents count more than what a node says of itself, and
-/// that more than an inventory.
+/// The list of masters and Mesos's list of agents take precedence over what a node reports about
+/// itself, which in turn takes precedence over an inventory.
 struct Membership {
   private(set) var nodes: [IPv4Address: Candidate] = [:]
   var warnings: [String] = []
-  /// The hosts that the operator named, and that no list has claimed yet.
+  /// These are the hosts that the operator named.
+  ///
+  /// An element becomes nil once it is matched to an entry in the list of masters or agents.
   private var named: [Candidate?]
   private var byHost: [String: Int] = [:]
   private var byOwnAddress: [IPv4Address: Int] = [:]
   private let origin: NodeDescription
-  /// Whether the inventory has the addresses of another network, such as public ones.
+  /// This is true if the inventory uses addresses from another network than DC/OS does, such as
+  /// public addresses.
   private let hasOutsideAddresses: Bool
 
   init(origin: NodeDescription, start: Candidate, named: [Candidate], isStartNamed: Bool) {
@@ -34,7 +38,7 @@ struct Membership {
     }
   }
 
-  /// The addresses of the masters as a node knows them.
+  /// Returns the masters' addresses as the given node knows them.
   static func masters(of node: NodeDescription) -> [IPv4Address] {
     let listed = (try? RecoveredGenconf(node.active.files, of: ""))?.masters ?? []
     let resolved = node.about.masters.split(whereSeparator: \.isWhitespace).compactMap(
@@ -42,7 +46,10 @@ struct Membership {
     return Set(listed.isEmpty ? resolved : listed).sorted()
   }
 
-  /// Whether a node belongs to the cluster; masters behind a load balancer come and go.
+  /// Returns true if the node belongs to the cluster.
+  ///
+  /// Without cluster IDs, one shared master is enough, because the set of masters behind a load
+  /// balancer can change.
   private func belongs(_ own: NodeDescription) -> Bool {
     let ids = [own, origin].map(\.about.clusterID)
     guard ids.contains("") else { return ids[0] == ids[1] }
@@ -51,7 +58,8 @@ struct Membership {
     return masters.isEmpty || !Set(masters).isDisjoint(with: Self.masters(of: origin))
   }
 
-  /// The named host that is the node with this address.
+  /// Removes and returns the operator-named host that is the node with this address, or returns nil
+  /// if there is none.
   mutating func claim(_ address: IPv4Address, amid listed: Set<String>) -> Candidate? {
     if let index = byHost["\(address)"], let candidate = named[index].take() { return candidate }
     guard let index = byOwnAddress[address], let host = named[index]?.login.host,
@@ -60,7 +68,7 @@ struct Membership {
     return named[index].take()
   }
 
-  /// Adds a node that a list has with its role and address.
+  /// Adds a node whose role and address come from the cluster's list of masters or agents.
   mutating func add(listed candidate: Candidate) {
     guard let address = candidate.address else { return }
     var candidate = candidate
@@ -85,7 +93,8 @@ struct Membership {
     nodes[address] = candidate
   }
 
-  /// Adds the named hosts that no list has.
+  /// Adds the hosts that the operator named but that are in neither the list of masters nor the
+  /// list of agents.
   mutating func addRemaining(hasMasterList: Bool) {
     for case var candidate? in named {
       let host = candidate.login.host
@@ -104,7 +113,8 @@ struct Membership {
         continue
       }
       if let other = nodes[address] {
-        // Else one machine under two names.
+        // If the host names match, this is one machine listed under two names, which needs no
+        // warning.
         if other.description?.about.hostname != candidate.description?.about.hostname,
           candidate.description != nil
         {

@@ -3,28 +3,29 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// A machine that may be a node, with what others say about it.
+/// Describes a machine that may be a node, combining what the cluster and the inventory say about
+/// it with its own report.
 struct Candidate: Sendable {
-  /// The one that works; else the one whose error is shown.
+  /// This is the login that succeeded or, if none did, the login whose error is reported.
   var login: OperatorLogin
   var role: NodeRole
   var address: IPv4Address?
   var attributes: [String] = []
   var reading: Result<NodeDescription, ForgeError>?
-  /// The logins to try, in order.
+  /// These logins are tried in order.
   var logins: [OperatorLogin] = []
 
   var description: NodeDescription? { try? reading?.get() }
   var error: ForgeError? { if case .failure(let error)? = reading { error } else { nil } }
 
-  /// The short host name, or else a name made of role and address.
+  /// Returns the machine's short host name, or else a name derived from its role and address.
   func name(usingHostname: Bool = true) -> NodeName {
     let hostname = usingHostname ? description?.about.hostname ?? "" : ""
     return ImportedClusterFile.name(hostname: hostname, role: role, address: address)
   }
 }
 
-/// Logs in to machines that are in no cluster file yet.
+/// Logs in to machines that are not yet in any cluster file, to read their descriptions.
 struct NodeSurvey: Sendable {
   let shell: any RemoteShell
   let trust: Import.Trust
@@ -32,7 +33,9 @@ struct NodeSurvey: Sendable {
   private static let connectTimeout = Duration.seconds(30)
   private static let taskTimeout = Duration.seconds(90)
 
-  /// Asks all at once; the operator verifies all unknown host keys together.
+  /// Queries all candidates concurrently.
+  ///
+  /// The operator is asked once to verify all the unknown host keys.
   func describe(_ candidates: [Candidate]) async throws(ForgeError) -> [Candidate] {
     var candidates = await ask(candidates[...])
     let unknown = candidates.indices.filter { candidates[$0].error?.code == .hostKeyUnknown }
@@ -44,7 +47,10 @@ struct NodeSurvey: Sendable {
     return candidates
   }
 
-  /// Halves them: a task group looks for each child that ends in a list of all (Swift 6.3).
+  /// Queries the candidates concurrently by splitting them in half recursively.
+  ///
+  /// A task group is avoided, because in Swift 6.3 it searches a list of all its children whenever
+  /// one finishes.
   private func ask(_ candidates: ArraySlice<Candidate>) async -> [Candidate] {
     guard candidates.count > 1 else {
       guard let only = candidates.first else { return [] }
@@ -57,7 +63,8 @@ struct NodeSurvey: Sendable {
   private func ask(_ candidate: Candidate) async -> Candidate {
     var first: Candidate?
     for login in candidate.logins {
-      // Another user or key does not help where nobody answers.
+      // Trying another user or key is pointless if nothing responds on the same port and through
+      // the same jump host.
       if let first, [.nodeSilent, .sshdStopped].contains(first.error?.code),
         (first.login.port, first.login.jumpHost) == (login.port, login.jumpHost)
       {

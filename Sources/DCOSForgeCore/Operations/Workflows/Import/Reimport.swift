@@ -6,28 +6,31 @@ package import ForgePlanning
 import ForgeState
 import ForgeSupport
 
-/// Merges a new import into the files of an earlier one.
+/// Merges a new import into the files that an earlier import wrote.
 ///
-/// What has changed on the masters goes into the files; what the operator has changed there stays.
-/// No node is removed.
+/// Changes on the masters are written to the files, and the operator's own edits to the files are
+/// preserved. No node is removed.
 package struct Reimport: Sendable {
   package private(set) var clusterFile: [UInt8]
   package private(set) var config: [UInt8]
-  /// The files of `genconf/` that change; nil for one that goes.
+  /// Maps each changed file in `genconf/` to its new content, or to nil if the file must be
+  /// deleted.
   package private(set) var files: [String: [UInt8]?] = [:]
-  /// From the files to the cluster, a line each.
+  /// Each line describes one update that makes the files match the cluster.
   package private(set) var changes: [String] = []
-  /// The operator's changes, which the cluster does not have yet.
+  /// These settings were edited by the operator and have not been applied to the cluster yet.
   package private(set) var kept: [String] = []
   package private(set) var warnings: [String] = []
-  /// The inputs that have changed in the cluster and could not be put into the files.
+  /// These inputs changed in the cluster, but could not be written to the files.
   private var failed: [String] = []
   private let own: GenerationInputs
 
-  /// `base` is what the earlier import found; it counts while the masters have no record.
+  /// Computes the merge.
   ///
-  /// `options` are the login options of this import. `read` gives the cluster of a cluster file, or
-  /// nil if that has errors.
+  /// - `base` is the configuration that the earlier import found. It is the baseline as long as
+  ///   dcosforge has recorded none on the masters.
+  /// - `options` are the login options of this import.
+  /// - `read` parses a cluster file, and returns nil if the file has errors.
   package init(
     _ found: ImportedCluster, into spec: ClusterSpec, file: [UInt8], genconf: GenconfFiles,
     base: String?, options: OperatorLogin = OperatorLogin(), read: ([UInt8]) -> ClusterSpec?
@@ -41,7 +44,7 @@ package struct Reimport: Sendable {
     let drift = NodeDrift(active, known: [genconf])
     let edits = drift.edits(missingFrom: own)
     var taken = edits.map(\.name)
-    // `adopt` may have recorded a change that came after the last import.
+    // `adopt` may have recorded a change that was made after the last import.
     if let base, !GenerationInputs.isGenerated(active.record.inputs) {
       taken += NodeDrift.changes(on: active, since: base, missingFrom: own).map(\.name)
         .filter { !taken.contains($0) }
@@ -59,7 +62,8 @@ package struct Reimport: Sendable {
       edit(text, read, else: "set dcos.version to \(version)") { $0.dcos.version == version }
       if clusterFile == file { failed.append(GenerationInputs.version) }
     }
-    // f3c29dd wrote it with its password.
+    // The URL is also rewritten if it contains credentials, because dcosforge at commit f3c29dd
+    // wrote it with its password.
     if let old = spec.imported?.bootstrapURL, taken.contains("bootstrap_url") || old.contains("@"),
       let url = found.file.imported.bootstrapURL
     {
@@ -74,7 +78,7 @@ package struct Reimport: Sendable {
     addNodes(of: found, to: spec, read)
     for name in taken where name.hasPrefix("genconf/") {
       let path = String(name.dropFirst("genconf/".count))
-      // A program that could not be downloaded has its warning.
+      // A check program that could not be downloaded already has a warning from the import.
       let isOnNode = !drift.inputs.has(nil, for: name)
       if found.genconf.scripts[path] != nil || !isOnNode {
         files[path] = .some(found.genconf.scripts[path])
@@ -87,7 +91,10 @@ package struct Reimport: Sendable {
       of: found.genconf, into: genconf)
   }
 
-  /// The base of the next import; with what the files lack, that would look like an edit.
+  /// Returns the baseline for the next import.
+  ///
+  /// Changes that could not be written to the files are excluded, because the next import would
+  /// mistake their absence for an edit by the operator.
   package func base(after found: ImportedCluster) throws(ForgeError) -> String {
     try GenerationInputs(found.active, of: "").taking(failed, from: own).text
   }
@@ -163,7 +170,8 @@ package struct Reimport: Sendable {
     }
     config = text.bytes
     guard values(WrittenParameter.all(in: config)) != wanted else { return }
-    // Such as a file in braces, or one with anchors.
+    // The in-place edit failed, as it does for a YAML file in flow style or with anchors, so the
+    // whole file is regenerated.
     let entries = wanted.sorted { $0.key < $1.key }.map { name, value in
       RecoveredGenconf.entry(name, value == theirs[name] ? node.values[name] ?? value : value)
     }

@@ -9,22 +9,31 @@ import ForgePlanning
 import ForgePorts
 package import ForgeRedaction
 
-/// Why a cluster is not well: the first cause, what proves it, and what to do.
+/// Explains why a cluster is unhealthy, with the root cause, the evidence and the remedy.
 package struct Diagnosis: Sendable {
-  /// How everything is.
   package var health: ClusterHealth
-  /// The entry that fits the cause; nil when nothing failed or none is known.
+  /// This is the known fault that matches the root cause.
+  ///
+  /// It is nil if nothing failed or if no known fault matches.
   package var fault: KnownFault?
-  /// What the cause's units wrote, the lines that prove it or else the last ones.
+  /// These journal entries of the failing systemd units show the fault.
+  ///
+  /// If no entry matches a known fault, they are an excerpt around the last error.
   package var journal: [LogEntry]
-  /// The end of the machine's console, for a cause that SSH cannot look into.
+  /// These are the last lines of the VM's console.
+  ///
+  /// They are read only if the cause cannot be investigated over SSH.
   package var console: [String]
-  /// Why the journal could not be read.
+  /// This is the error that prevented reading the journal, if there was one.
   package var journalError: ForgeError?
-  /// How to wait, if the cause is only starting or stopping.
+  /// This remedy tells the operator to wait.
+  ///
+  /// It is set only if the failing component is merely starting or stopping.
   var wait: Remedy?
 
-  /// What leads on; empty only for a healthy cluster.
+  /// Returns the remedies to suggest to the operator.
+  ///
+  /// The list is empty only if the cluster is healthy.
   package var next: [Remedy] {
     guard !health.isHealthy else { return [] }
     if let obstacle = health.obstacle { return obstacle.next }
@@ -41,24 +50,23 @@ package struct Diagnosis: Sendable {
   }
 }
 
-/// Reads the cluster, and looks into the first cause.
+/// Reads the cluster's health and investigates the root cause of any failure.
 package struct Diagnose: Sendable {
   private let spec: ClusterSpec
   private var reader: HealthReader
   private let redaction: Redaction
   private let hasDeadline: Bool
 
-  /// How long reading the journal may take.
   private static let journalTimeout = Duration.seconds(20)
-  /// The newest lines of a journal that are looked through.
+  /// This many of a journal's most recent lines are searched for known faults.
   private static let journalLines = 300
   private static let tornData = Problem.Kind.zooKeeperData.rawValue
-  /// So many lines are shown.
+  /// A diagnosis shows at most this many lines of the journal or the console.
   static let shownLines = 8
 
-  /// Makes the operation; what it shows is freed of secrets.
+  /// Creates the operation, which redacts secrets from its results.
   ///
-  /// `deadline` as for ``Status``.
+  /// `deadline` is the timeout for each node, as it is in ``Status``.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
     deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
@@ -71,23 +79,30 @@ package struct Diagnose: Sendable {
     reader.isBuiltIn = isBuiltIn
   }
 
-  /// While a hung service is unknown, those that depend on it would be taken for the cause.
+  /// Reads the cluster's health, and waits for slow checks unless a deadline was given.
+  ///
+  /// Otherwise a hung service would be reported as unknown, and the services that depend on it
+  /// would be mistaken for the root cause.
   private func readHealth() async -> ClusterHealth {
     if hasDeadline { await reader.read() } else { await reader.readPatiently() }
   }
 
-  /// Reads everything, unless a run has just done so, and explains the first cause.
+  /// Explains the root cause.
+  ///
+  /// The cluster's health is read first, unless `health` provides a reading that a run has just
+  /// taken.
   package func run(reusing health: ClusterHealth? = nil) async -> Diagnosis {
     await reader.connections.closing {
       if let health { await diagnosis(of: health) } else { await diagnosis(of: await readHealth()) }
     }
   }
 
-  /// As ``run()``, and then for the first failure of other nodes, `limit` in all.
+  /// Diagnoses the root cause, and then the first failure on each other failing node, up to `limit`
+  /// diagnoses in total.
   func runOnFailingNodes(limit: Int) async -> [Diagnosis] {
     await reader.connections.closing {
       var health = await readHealth()
-      // `repair` must not wait for itself.
+      // The running command is ignored, because `repair` must not be advised to wait for itself.
       health.run = nil
       var all = [await diagnosis(of: health)]
       let first = health.firstCause
@@ -116,7 +131,11 @@ package struct Diagnose: Sendable {
     return diagnosis
   }
 
-  /// A restart would only begin the start again, and on a master it can end the quorum.
+  /// Returns a remedy that advises waiting if the failure is likely to resolve itself, or nil
+  /// otherwise.
+  ///
+  /// Restarting a component that is still starting would only repeat its startup, and on a master
+  /// it could break the quorum.
   private func wait(for cause: HealthCause, isLooping: Bool, _ diagnosis: Diagnosis) -> Remedy? {
     let code = diagnosis.fault?.code
     let isTransient = diagnosis.fault == nil || code.map(Startup.faults.contains) == true
@@ -124,7 +143,8 @@ package struct Diagnose: Sendable {
       return .run("events --follow", to: "let the running command finish")
     }
     let startup = isTransient ? diagnosis.health.startup(of: cause.component, on: cause.node) : nil
-    return startup == .dependency || startup == .own && !isLooping ? .awaitStartup : nil
+    let isStartingNormally = startup == .own && !isLooping
+    return startup == .dependency || isStartingNormally ? .awaitStartup : nil
   }
 
   private func addressed(_ fault: KnownFault, to node: NodeSpec) async -> KnownFault {
@@ -142,7 +162,9 @@ package struct Diagnose: Sendable {
     return fault
   }
 
-  /// Returns whether systemd keeps restarting the cause's unit.
+  /// Adds the known fault and the evidence for `cause` to `diagnosis`.
+  ///
+  /// Returns true if systemd keeps restarting the failing unit.
   private func explain(
     _ cause: HealthCause, on node: NodeSpec, _ diagnosis: inout Diagnosis
   ) async -> Bool {
@@ -170,7 +192,7 @@ package struct Diagnose: Sendable {
     let units = own.isEmpty ? check.units : own
     guard !units.isEmpty else { return false }
     let state = diagnosis.health.nodes.first { $0.node == node.name }
-    // Whatever it logged before, a server that serves has recovered.
+    // A ZooKeeper server that is serving has recovered, whatever it logged earlier.
     if check.isStarting, state?.zooKeeper != nil { return false }
     let states = state?.inactiveUnits ?? [:]
     var looping = units.first { states[$0]?.sub == "auto-restart" }
@@ -183,16 +205,19 @@ package struct Diagnose: Sendable {
         let isRunning = cause.component == .exhibitor && state?.runsZooKeeper == true
         if fault.id == Self.tornData { return !isRunning && !journal.predatesStart(line) }
         let isRegistering = check.codes.contains(.agentNotRegistered)
-        return !(isRunning || isRegistering || check.isStarting) || !journal.predatesStart(line)
+        let ignoresOldLines = isRunning || isRegistering || check.isStarting
+        return !ignoresOldLines || !journal.predatesStart(line)
       }
-      // What a program says of itself is more particular than what is seen of it from outside,
-      // unless it takes several masters to see it.
+      // A service's own log identifies a fault more precisely than an external check does. The
+      // exception is a lost replicated log, which can be detected only by comparing several
+      // masters.
       if let last = proofs.last, diagnosis.fault?.code != .replicatedLogLost {
         diagnosis.fault = KnownFaults.of(cause.component, journal: last.message)
       }
       diagnosis.journal =
         proofs.isEmpty ? journal.excerpt(limit: Self.shownLines) : proofs.suffix(Self.shownLines)
-      // It may be caught in the seconds for which it runs.
+      // A unit in a crash loop may be observed during the few seconds in which it runs, so restarts
+      // in the journal count too.
       looping =
         looping
         ?? journal.restarted.sorted().first { (states[$0]?.active ?? "activating") == "activating" }
@@ -208,7 +233,8 @@ package struct Diagnose: Sendable {
   ) async throws(ForgeError) -> UnitJournal {
     var request = LogRequest(units: units, lines: Self.journalLines)
     var (entries, now) = try await read(request, on: node)
-    // On an agent with many tasks, systemd's remarks on them crowd out everything else.
+    // On an agent with many tasks, systemd's messages about those tasks crowd out all other
+    // entries.
     if entries.count(where: \.isFromSystemd) > Self.journalLines / 2 {
       request.omitsSystemd = true
       let own = try await read(request, on: node).entries.filter { !$0.isFromSystemd }

@@ -9,8 +9,10 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Doctor {
-  /// Everything about the hypervisors and what is on them; `isComplete` says whether machines that
-  /// stand can be compared with the file.
+  /// Checks the hypervisors and the cluster's objects on them.
+  ///
+  /// `isComplete` is true if the image and the keys are available, which is required to compare
+  /// existing VMs with the cluster file.
   func host(_ wanted: WantedCluster, isComplete: Bool) async -> [DoctorCheck] {
     let identity = ClusterIdentity(spec)
     let answers = await hypervisors.observed(
@@ -51,7 +53,7 @@ extension Doctor {
 
   // MARK: libvirt
 
-  /// The oldest libvirt that dcosforge works with.
+  /// This is the oldest major version of libvirt that dcosforge supports.
   private static let oldestLibvirt = 8
 
   private static func libvirt(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> DoctorCheck {
@@ -76,7 +78,9 @@ extension Doctor {
     return check
   }
 
-  /// Whether the emulator may open the KVM device; nothing where it may, or that cannot be seen.
+  /// Returns a warning if QEMU's user cannot open the KVM device.
+  ///
+  /// The result is empty if the user has access, or if that cannot be determined.
   private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
       let hasList = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
@@ -93,10 +97,10 @@ extension Doctor {
 
   // MARK: storage
 
-  /// What was found, with the room that the file system of a local pool reports.
+  /// Returns the observation with the free space of a local pool taken from its file system.
   ///
-  /// libvirt knows none before the pool exists, and then counts blocks that are reserved for root
-  /// (`f_bfree`), which QEMU cannot use.
+  /// libvirt reports no free space before the pool exists. Afterward it includes the blocks that
+  /// are reserved for root (`f_bfree`), which QEMU cannot use.
   private func withRoom(
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
   ) -> ObservedHypervisor {
@@ -136,7 +140,7 @@ extension Doctor {
         + "virtinterfaced.socket")
   }
 
-  /// The MTU that machines take for granted: they begin with that of Ethernet.
+  /// The bridge needs at least this MTU, because VMs start with Ethernet's default.
   private static let usualMTU = 1500
 
   static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?, sudo: String = "")
@@ -176,7 +180,8 @@ extension Doctor {
     }
   }
 
-  /// Other clusters of dcosforge that this machine has no state folder for.
+  /// Reports other dcosforge clusters on the hypervisors for which the workstation has no state
+  /// directory.
   private func leftovers(in observed: ObservedCluster) -> [DoctorCheck] {
     spec.hypervisors.flatMap { hypervisor -> [DoctorCheck] in
       guard let found = observed.hypervisors[hypervisor.name] else { return [] }

@@ -3,13 +3,16 @@ import ForgeModel
 import ForgePlanning
 
 extension Doctor {
-  /// The known faults that a libvirt on this machine would run into.
+  /// Checks a hypervisor that runs on the workstation for known faults.
+  ///
+  /// The result is empty for a remote hypervisor.
   func localFaults(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
     guard hypervisor.isLocal else { return [] }
     func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }
     func finding(_ id: String, _ state: HealthState = .fail, _ seen: String? = nil) -> DoctorCheck {
       let fault = KnownFaults.named(id)
-      // A socket may lead to another host, or out of a container.
+      // A custom socket may lead to another host or out of a container, so the finding is only a
+      // warning.
       let state = hypervisor.uri.contains("socket=") ? .warn : state
       var check = DoctorCheck("libvirt", on: hypervisor.uri, state, seen ?? fault?.title ?? id)
       check.fix = fault?.fix ?? ""
@@ -30,7 +33,7 @@ extension Doctor {
     guard spec.network.mode != .bridge, !active.contains(spec.network.name) else { return checks }
     if hypervisor.isSession { checks.append(finding("bridge-not-permitted")) }
     if has(.noDnsmasq) { checks.append(finding("dnsmasq-missing")) }
-    // The nftables backend came with libvirt 10.4.
+    // libvirt has had an nftables backend since version 10.4.
     if has(.noIptables), has(.noNft) || Self.isLibvirt(of: found.host, olderThan: [10, 4]) {
       checks.append(finding("host-firewall-missing"))
     }

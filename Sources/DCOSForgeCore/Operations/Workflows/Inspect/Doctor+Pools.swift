@@ -6,7 +6,8 @@ import ForgeState
 import ForgeSupport
 
 extension Doctor {
-  /// Whether libvirt and QEMU can use the directories of the cluster's pool and its data pools.
+  /// Checks whether libvirt and QEMU can use the directories of the cluster's pool and its data
+  /// pools.
   func pools(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
     let identity = ClusterIdentity(spec)
     let own = identity.poolPath(on: hypervisor, found)
@@ -18,8 +19,10 @@ extension Doctor {
         path == own || vm.disks.contains { $0.path.hasPrefix(path + "/") }
       }
       let check = access(to: path, hypervisor, found.host, isInUse: isInUse)
-      // Running VMs outweigh the stock AppArmor policy, and data pools have no console logs.
-      guard found.host.confinement == .apparmor ? !isInUse : path == own else { return [check] }
+      // The AppArmor check is skipped if running VMs show that the path works despite the stock
+      // policy. The SELinux check is skipped for data pools, which contain no console logs.
+      let checksPolicy = found.host.confinement == .apparmor ? !isInUse : path == own
+      guard checksPolicy else { return [check] }
       let real = hypervisor.isLocal ? DirectoryInfo(path: path).resolved : path
       return [check]
         + Self.confinement(of: real, found.host.confinement, hasOverlays: path == own, sudo: sudo)
@@ -46,7 +49,9 @@ extension Doctor {
       ?? check(.ok, "accessible to user \(account.user), which runs the VMs")
   }
 
-  /// libvirt gives the kernel and initrd to QEMU's user, but not the directories above them.
+  /// Checks that QEMU's user can reach the kernel and the initrd.
+  ///
+  /// libvirt gives that user ownership of the files, but not access to their parent directories.
   func bootFiles(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let account = host.emulator else { return [] }
     let files = [spec.image.kernel, spec.image.initrd].compactMap(\.self)
@@ -55,7 +60,7 @@ extension Doctor {
     }
   }
 
-  /// Nil if QEMU's user can enter the directory.
+  /// Returns a finding if QEMU's user cannot enter the directory, or nil if the user can.
   private func barrier(
     _ name: String, on path: String, for account: HostFacts.Account, or alternative: String
   ) -> DoctorCheck? {
@@ -75,14 +80,17 @@ extension Doctor {
 
   private static let relocation = "choose another hypervisor.pool_path or data pool"
 
-  /// The prefixes that virt-aa-helper rejects for a disk (libvirt 11.3, `valid_path`).
+  /// virt-aa-helper rejects a disk whose path has one of these prefixes (libvirt 11.3,
+  /// `valid_path`).
   private static let systemPaths = [
     "/bin/", "/boot/", "/etc/", "/initrd", "/lib", "/lost+found/", "/proc/", "/sbin/", "/selinux/",
     "/sys/", "/usr/bin/", "/usr/lib", "/usr/local/bin/", "/usr/local/etc/", "/usr/local/lib",
     "/usr/local/sbin/", "/usr/sbin/", "/usr/share/", "/vmlinuz",
   ]
 
-  /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
+  /// Checks whether the AppArmor or SELinux policy allows disks in the pool's directory.
+  ///
+  /// The result is empty on a host that uses neither.
   static func confinement(
     of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, sudo: String = ""
   ) -> [DoctorCheck] {
@@ -92,11 +100,12 @@ extension Doctor {
     }
     switch module {
     case .apparmor:
-      // virt-aa-helper's profile denies these parts of a home, and no local rule overrides that.
-      // It then misses backing files.
+      // virt-aa-helper's profile denies these parts of a home directory, and no local rule can
+      // override that. The helper then fails to find backing files.
       let isPrivate = path.prefixMatch(of: /(\/home\/[^\/]+|\/root)\/(\.|bin(\/|$))/) != nil
       let isSystem = systemPaths.contains { (path + "/").hasPrefix($0) }
-      guard isPrivate && hasOverlays || isSystem || path.contains("\"") else { break }
+      let hidesBackingFiles = isPrivate && hasOverlays
+      guard hidesBackingFiles || isSystem || path.contains("\"") else { break }
       return [check(.fail, "the libvirt policy denies disks at this path").fixed(by: relocation)]
     case .selinux where path.hasPrefix("/var/lib/libvirt/images/"):
       return [

@@ -9,21 +9,24 @@ import ForgeRedaction
 import ForgeState
 import ForgeSupport
 
-/// One thing that could stand in the way of `up`, with what was seen of it.
+/// Describes the result of one `doctor` check for a problem that could make `up` fail.
 package struct DoctorCheck: Hashable, Sendable {
-  /// What was looked at, such as `memory`.
+  /// This is the name of the check, such as `memory`.
   package var name: String
-  /// On what: a hypervisor, a path, or this machine.
+  /// The subject is what was checked, such as a hypervisor, a path or the workstation.
   package var subject: String
-  /// ``HealthState/unknown`` when it could not be looked at.
+  /// The state is ``HealthState/unknown`` if the check could not be performed.
   package var state: HealthState
-  /// What was seen.
   package var evidence: String
-  /// What to do; empty where nothing is wrong.
+  /// The advice is empty if nothing is wrong.
   package var fix = ""
-  /// The lines for a shell that do it; empty where only the operator can choose.
+  /// These shell commands apply the fix.
+  ///
+  /// The list is empty if the fix needs the operator's decision.
   package var commands: [String] = []
-  /// The id that `explain` takes; nil when no known fault fits.
+  /// This ID can be passed to `dcosforge explain`.
+  ///
+  /// It is nil if no known fault matches.
   package var knownFault: String?
 
   init(_ name: String, on subject: String, _ state: HealthState, _ evidence: String) {
@@ -38,7 +41,7 @@ package struct DoctorCheck: Hashable, Sendable {
     commands: [String] = []
   ) {
     var error = error.redacted
-    if error.subject == subject { error.subject = "" }  // it stands in a column of its own
+    if error.subject == subject { error.subject = "" }  // The subject is shown separately.
     self.init(name, on: subject, state, error.description)
     fix = error.advice
     knownFault = KnownFaults.of(error)?.id
@@ -53,10 +56,10 @@ package struct DoctorCheck: Hashable, Sendable {
   }
 }
 
-/// Looks at everything that could stand in the way of `up`, in one pass: this machine, the files,
-/// the hypervisors.
+/// Checks the workstation, the input files and the hypervisors in one pass for anything that could
+/// make `up` fail.
 ///
-/// Nodes are not asked; `plan` and `repair` do that. Nothing is changed.
+/// It changes nothing. It does not query the nodes, which is left to `plan` and `repair`.
 package struct Doctor: Sendable {
   let spec: ClusterSpec
   let root: String
@@ -64,13 +67,15 @@ package struct Doctor: Sendable {
   let clock: any ForgeClock
   let workstation: Workstation
 
-  /// What `doctor` calls the machine on which it runs.
+  /// This is the subject of every check that concerns the workstation.
   static let here = "this machine"
 
-  /// The prefix of a command that needs root.
+  /// Returns the prefix for a suggested command that needs root privileges.
   var sudo: String { workstation.isRoot ? "" : "sudo " }
 
-  /// Makes a look at a cluster's surroundings; `root` holds the state folders of all clusters.
+  /// Creates the operation.
+  ///
+  /// `root` is the directory that contains the state directories of all clusters.
   package init(
     _ spec: ClusterSpec, root: String, hypervisors: Hypervisors, clock: any ForgeClock,
     workstation: Workstation
@@ -82,7 +87,7 @@ package struct Doctor: Sendable {
     self.workstation = workstation
   }
 
-  /// Makes all checks.
+  /// Runs all checks.
   package func examine() async -> [DoctorCheck] {
     let (keys, directory) = stateDirectory()
     let (image, contents) = await self.contents()
@@ -103,7 +108,8 @@ package struct Doctor: Sendable {
       guard workstation.missingPrograms.contains(program) else {
         return DoctorCheck(program.rawValue, on: Self.here, .ok, purpose)
       }
-      // Without it only the evidence of a failure is lost.
+      // A missing `tar` is only a warning, because it only prevents saving the evidence of a
+      // failure.
       let state: HealthState = program == .tar ? .warn : .fail
       return DoctorCheck(program.rawValue, on: Self.here, state, "not installed: it \(purpose)")
         .fixed(by: "install it", ["\(sudo)apt-get install \(program.debianPackage)"])
@@ -132,7 +138,9 @@ package struct Doctor: Sendable {
     }
   }
 
-  /// The keys are nil when they cannot be read.
+  /// Checks the state directory, and returns the cluster's keys with the result.
+  ///
+  /// The keys are nil if the check fails.
   private func stateDirectory() -> (ClusterKeys?, DoctorCheck) {
     let path = "\(root)/\(spec.name)"
     do throws(ForgeError) {

@@ -8,8 +8,8 @@ import ForgePorts
 package import ForgeRedaction
 import ForgeSupport
 
-/// Collects everything that may explain a fault: from all nodes at once, the hypervisor, and this
-/// machine.
+/// Collects diagnostic data that may explain a failure from all nodes, the hypervisors and the
+/// workstation.
 package struct Evidence: Sendable {
   private let spec: ClusterSpec
   private let hypervisors: Hypervisors
@@ -17,9 +17,9 @@ package struct Evidence: Sendable {
   private let clock: any ForgeClock
   private let redaction: Redaction
 
-  /// How long it may take all in all.
+  /// This is the timeout for the whole collection.
   package static let limit = Duration.seconds(55)
-  /// The last lines of a console's log that are taken.
+  /// This many lines are collected from the end of each VM's console log.
   private static let consoleLines = 1000
 
   package init(
@@ -32,16 +32,20 @@ package struct Evidence: Sendable {
     self.redaction = redaction
   }
 
-  /// A file of this machine, or why there is none.
+  /// Pairs the path of a workstation file with its content, or with the error that prevented
+  /// reading it.
   package typealias LocalFile = (path: String, content: Result<String, ForgeError>)
 
-  /// What one of the asked gave.
+  /// Contains the files that were collected from one node or hypervisor, and the reasons for any
+  /// that are missing.
   private struct Part: Sendable {
     var files: [(path: String, text: String)] = []
     var gaps: [(path: String, reason: String)] = []
   }
 
-  /// Collects within ``limit``; what fails or comes too late stands in the manifest.
+  /// Collects the evidence within ``limit``.
+  ///
+  /// Anything that fails or times out is listed in the bundle's manifest.
   package func collect(occasion: String, local: [LocalFile]) async -> EvidenceBundle {
     var bundle = EvidenceBundle(
       of: spec.name, at: clock.wallMilliseconds, occasion: occasion, redaction: redaction)
@@ -70,7 +74,9 @@ package struct Evidence: Sendable {
     return spec.nodes.compactMap { try? parts[$0.name]?.get() }
   }
 
-  /// Asks one node; what came before it fell silent is kept.
+  /// Collects the evidence from one node.
+  ///
+  /// If the node stops responding, the output received so far is kept.
   private func ask(_ node: NodeSpec, until deadline: Moment) async -> Part {
     let request = EvidenceRequest(
       role: node.role, version: spec.dcos.version, address: node.address)
@@ -189,7 +195,8 @@ package struct Evidence: Sendable {
     }
     lines += table.lines + [""]
     lines += try await hypervisor.networks().map { "network \($0.name), active: \($0.isActive)" }
-    // First the look inside: a pool without its folder is stopped by it.
+    // The pool's contents are read before its state, because that scan stops a pool whose directory
+    // is missing.
     let contents = try await hypervisor.poolContents(uuid: ClusterIdentity(spec).poolUUID)
     lines += try await hypervisor.pools().map { "pool \($0.name), active: \($0.isActive)" }
     if let contents {

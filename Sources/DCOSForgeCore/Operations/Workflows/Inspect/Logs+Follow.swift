@@ -6,15 +6,17 @@ import ForgePorts
 import ForgeSupport
 
 extension Logs {
-  /// The pauses before a node is asked again: doubled from the first to the longest.
+  /// The pause before a node is queried again starts at `first`, and doubles up to `longest`.
   private static let pauses = (first: Duration.seconds(1), longest: Duration.seconds(15))
 
-  /// Reads all nodes, then follows each until the task is cancelled.
+  /// Reads the existing logs of all nodes, and then follows each node until the task is canceled.
   ///
-  /// `show` gets what was there, all nodes by time, then what comes, as it comes; `say` what there
-  /// is to know besides: a node that does not answer is said once and asked again, from the place
-  /// where it was left. Throws category `configuration` when no node has what is asked for; returns
-  /// early only when no node can be followed for good.
+  /// `show` first receives the existing entries of all nodes, sorted by time, and then new entries
+  /// as they arrive. `say` receives status messages. An unreachable node is reported once and then
+  /// retried, resuming where its log left off.
+  ///
+  /// Throws an error of category `configuration` if no node has the requested logs. Returns early
+  /// only if every node has failed permanently.
   package func follow(
     _ query: Query, on nodes: [NodeSpec], show: @escaping @Sendable ([LogEntry]) async -> Void,
     say: @escaping @Sendable (String) -> Void
@@ -36,7 +38,9 @@ extension Logs {
     }
   }
 
-  /// Follows one node: until it was read once, that is tried; then its journal and its container.
+  /// Follows the journal and the container log of one node.
+  ///
+  /// If the node's existing logs have not been read yet, it retries that first.
   private func follow(
     _ node: NodeSpec, _ query: Query, from known: Snapshot?, _ redactor: LogRedactor,
     show: @escaping @Sendable ([LogEntry]) async -> Void, say: @escaping @Sendable (String) -> Void
@@ -58,7 +62,8 @@ extension Logs {
       }
     }
     guard let snapshot else { return }
-    // A secret may have begun in what was there.
+    // Following continues with the same redactor, because a multi-line secret may have started in
+    // the existing entries.
     let left = redactor
     let units = units(of: node, query)
     async let journal: Void = follow(
@@ -70,7 +75,8 @@ extension Logs {
     _ = await (journal, container)
   }
 
-  /// Follows one source of a node, exchange by exchange.
+  /// Follows one log source of a node, with a series of requests that each resume at the previous
+  /// cursor.
   private func follow(
     _ node: NodeSpec, _ source: LogRequest?, at cursor: String?, since first: LogReport,
     _ redactor: LogRedactor, _ voice: ReachabilityNotifier,
@@ -102,7 +108,8 @@ extension Logs {
         if exchange.cursor != request.cursor || clock.now.since(began) > pause {
           pause = .zero
         } else if !hasComplained {
-          // One that ends at once has nothing to follow: there is no such container, no journal.
+          // A request that ends immediately had nothing to follow, because the container or the
+          // journal does not exist.
           hasComplained = true
           voice.complain(exchange.reading.complaint)
         }
@@ -118,7 +125,7 @@ extension Logs {
   }
 }
 
-/// One exchange's reading, and the place it has come to.
+/// Parses the response to one follow request, and tracks the cursor that it has reached.
 private final class Exchange: Sendable {
   private struct State {
     var reading: LogReport
@@ -138,7 +145,9 @@ private final class Exchange: Sendable {
   var cursor: String? { state.withLock(\.cursor) }
   var reading: LogReport { state.withLock(\.reading) }
 
-  /// The new entries; Docker begins with the one that was the last before.
+  /// Parses more output and returns the new entries.
+  ///
+  /// Docker repeats the last entry of the previous request, so that entry is dropped.
   func feed(_ bytes: [UInt8]) -> [LogEntry] {
     state.withLock { state in
       let known = state.cursor ?? ""
@@ -149,7 +158,7 @@ private final class Exchange: Sendable {
   }
 }
 
-/// Says once that a node does not answer, and once that it does again.
+/// Reports once when a node becomes unreachable, and once when it is reachable again.
 private final class ReachabilityNotifier: Sendable {
   private let node: NodeName
   private let isSilent: Locked<Bool>

@@ -10,32 +10,36 @@ import ForgeSupport
 
 /// Reads and follows the journals of nodes.
 package struct Logs: Sendable {
-  /// What is read.
+  /// Selects the log entries to read.
   package struct Query: Hashable, Sendable {
-    /// The named parts; empty for what a node of its role usually shows.
+    /// These are the components whose logs are read.
+    ///
+    /// If the list is empty, the default components for each node's role are read.
     package var sources: [LogSource] = []
-    /// The most lines of a node, the newest; nil for as many as the byte limit allows.
+    /// At most this many of each node's newest lines are read.
+    ///
+    /// If it is nil, as many lines are read as the byte limit allows.
     package var lines: Int?
-    /// Where to begin; nil for the oldest.
+    /// If this is nil, reading starts at the oldest entry.
     package var start: LogRequest.Start?
-    /// Whether lines of earlier boots are left out.
     package var isThisBootOnly = false
 
-    /// Makes a query for everything.
+    /// Creates a query with the default components and no limits.
     package init() {}
   }
 
-  /// What was read.
+  /// Contains the log entries that were read, and any problems in reading them.
   package struct Report: Sendable {
-    /// The entries of all nodes by time, without secrets.
+    /// The entries of all nodes are sorted by time, and their secrets are redacted.
     package var entries: [LogEntry] = []
-    /// What could not be read, in the order of the nodes.
+    /// The errors are in the order of the nodes.
     package var failures: [ForgeError] = []
-    /// What is missing because it was too much.
+    /// These notes tell the operator which lines were omitted, because they were unreadable or
+    /// exceeded a size limit.
     package var notes: [String] = []
   }
 
-  /// The most memory that the entries of all nodes take together, in bytes.
+  /// The entries of all nodes together may use at most this many bytes of memory.
   static let keptLimit = 64 << 20
 
   let spec: ClusterSpec
@@ -52,16 +56,18 @@ package struct Logs: Sendable {
     self.redaction = redaction
   }
 
-  /// What is asked of a node: units and a container, or nothing.
+  /// Returns the systemd units and the container whose logs the query selects on a node.
+  ///
+  /// The result may be empty.
   package func units(of node: NodeSpec, _ query: Query) -> LogSource.Units {
     query.sources.isEmpty
       ? LogSource.usual(for: node.role, spec.dcos.version)
       : LogSource.units(of: query.sources, for: node.role, spec.dcos.version)
   }
 
-  /// Reads all nodes at once.
+  /// Reads the logs of all nodes concurrently.
   ///
-  /// Throws category `configuration` when none of them has what is asked for.
+  /// Throws an error of category `configuration` if no node has the requested components.
   package func read(
     _ query: Query, on nodes: [NodeSpec]
   ) async throws(ForgeError) -> Report {
@@ -77,11 +83,11 @@ package struct Logs: Sendable {
       advice: "components depend on the role: select other nodes")
   }
 
-  /// What one node had, and where to go on.
+  /// Contains one node's existing log entries, and the cursors at which following continues.
   struct Snapshot: Sendable {
     var entries: [LogEntry]
     var reading: LogReport
-    /// Whether more came than was kept.
+    /// This is true if entries were dropped because of the memory limit.
     var isFull: Bool
     var journalCursor: String?
     var containerCursor: String?
@@ -129,9 +135,9 @@ package struct Logs: Sendable {
     return (report, byNode, redactor)
   }
 
-  /// Reads what one node has.
+  /// Reads the existing log entries of one node.
   ///
-  /// `room` is how much memory its entries may take, in bytes.
+  /// `room` is the memory that those entries may use, in bytes.
   func snapshot(
     _ query: Query, _ node: NodeSpec, room: Int = keptLimit
   ) async throws(ForgeError) -> Snapshot {
@@ -163,9 +169,9 @@ package struct Logs: Sendable {
   }
 }
 
-/// The logs of one node as they come.
+/// Parses one node's log output as it arrives, and keeps entries up to a memory limit.
 private struct IncomingLogs {
-  /// What an entry takes beside its text, in bytes.
+  /// Each entry is counted as this many bytes of memory in addition to its text.
   private static let entrySize = 256
 
   private(set) var reading: LogReport
@@ -196,7 +202,8 @@ private struct IncomingLogs {
   }
 }
 
-/// Takes the secrets out of entries; one that goes over several entries of a unit is known as well.
+/// Redacts secrets from log entries, including a secret that spans several entries of the same
+/// process.
 struct LogRedactor: Sendable {
   private struct Source: Hashable {
     var node: NodeName
@@ -209,7 +216,9 @@ struct LogRedactor: Sendable {
 
   init(_ redaction: Redaction) { self.redaction = redaction }
 
-  /// The next entries, oldest first, without their secrets.
+  /// Returns the entries with their secrets redacted.
+  ///
+  /// Pass the entries oldest first, continuing from the previous call.
   mutating func redacted(_ entries: [LogEntry]) -> [LogEntry] {
     var entries = entries
     let sources = Dictionary(grouping: entries.indices) { index in

@@ -6,15 +6,21 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 
-/// The state of a cluster: its VMs, every component on every node, and its drift.
+/// Reads the state of a cluster: its VMs, the health of every component on every node, and its
+/// configuration drift.
 package struct Status: Sendable {
   private var reader: HealthReader
-  /// The cluster with the agents that are not selected.
+  /// This is the complete cluster, including any agents that the command did not select.
   package var whole: ClusterSpec
-  /// Reads `genconf/`; called only where a node's record may not hold.
+  /// Reads the local `genconf/` directory.
+  ///
+  /// It is called only if a node reports a configuration that has to be checked for drift.
   package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
-  /// `deadline` is for each node, connecting and responding together; default: `limits.answer`.
+  /// Creates the operation.
+  ///
+  /// `deadline` is each node's total timeout for connecting and responding, and defaults to
+  /// `limits.answer`.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil,
     isBuiltIn: Bool = false
@@ -24,19 +30,21 @@ package struct Status: Sendable {
     whole = spec
   }
 
-  /// Queries the hypervisors and all nodes at once; whatever does not respond is unknown.
+  /// Queries the hypervisors and all nodes concurrently.
+  ///
+  /// Anything that does not respond is reported as unknown.
   package func read() async -> ClusterHealth {
     await reader.connections.closing { await health() }
   }
 
-  /// Reads again and again over the same connections, until `next` returns false.
+  /// Reads the status repeatedly over the same connections, until `next` returns false.
   package func watch(_ next: (ClusterHealth) async throws -> Bool) async throws {
     try await reader.connections.closing {
       while try await next(await health()) {}
     }
   }
 
-  /// The same reading with the drift that ``read()`` would report.
+  /// Returns `health` with the drift added that ``read()`` would report.
   package func addingDrift(to health: ClusterHealth) async -> ClusterHealth {
     await reader.connections.closing { await withDrift(health) }
   }
@@ -64,7 +72,10 @@ package struct Status: Sendable {
       nodes.map { ($0.node, $0.active.flatMap { changes[$0] }?.map(\.description) ?? []) })
   }
 
-  /// The list is long, so it is read only if the leader counts more agents than are registered.
+  /// Returns the addresses of agents that Mesos lists but the cluster file does not.
+  ///
+  /// The agent list is long, so it is read only if the leader counts more agents than the cluster
+  /// file accounts for.
   private func unlistedAgents(_ nodes: [NodeHealth]) async -> [String] {
     guard let leader = nodes.first(where: \.leadsMesos), let master = whole.node(leader.node)
     else { return [] }

@@ -7,7 +7,7 @@ import ForgePlanning
 import ForgePorts
 package import ForgeRedaction
 
-/// `diagnose --trial`: runs a task on every agent of the spec.
+/// Runs a trial task on every agent, for `diagnose --trial`.
 package struct Trial: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext

@@ -6,12 +6,12 @@ package import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// Waits for a condition of a cluster.
+/// Waits until a cluster reaches a given state of health.
 package struct Wait: Sendable {
   package enum Goal: String, CaseIterable, Sendable {
     /// Every check on every node passes.
     case healthy
-    /// ZooKeeper serves on every master, with exactly one leader.
+    /// ZooKeeper is serving on every master, and there is exactly one leader.
     case quorum
     /// Every check on every master passes.
     case masters
@@ -21,21 +21,25 @@ package struct Wait: Sendable {
 
   private let reader: HealthReader
 
-  /// `deadline` is that of ``Status``.
+  /// Creates the operation.
+  ///
+  /// `deadline` is the timeout for each node, as it is in ``Status``.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
   ) {
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
   }
 
-  /// Polls until the goal is reached or, with `nodes`, until these are healthy; returns the last
-  /// reading.
+  /// Polls until the goal is reached, or until all of `nodes` are healthy if any are given, and
+  /// returns the last health reading.
   ///
-  /// `seen` gets the status whenever it changes. Throws category `timeout` with the last status.
+  /// `seen` receives the status text whenever it changes. Throws an error of category `timeout`
+  /// that contains the last status.
   package func until(
     _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration, seen: (String) -> Void
   ) async throws(ForgeError) -> ClusterHealth {
-    // A first Ctrl-C lets `snapshot restore` finish, this wait included; only cancellation ends it.
+    // The wait ignores the first Ctrl-C, so that `snapshot restore` can finish. Only cancellation
+    // ends it.
     var context = reader.context
     context.stop = StopSignal()
     let deadline = context.clock.now.advanced(by: timeout)
@@ -63,7 +67,7 @@ package struct Wait: Sendable {
     }
   }
 
-  /// Why the goal is not reached; nil once it is.
+  /// Returns the reason why the goal is not reached yet, or nil if it is reached.
   private static func unmet(
     _ goal: Goal, of selected: [NodeSpec], in health: ClusterHealth
   ) -> String? {

@@ -2,17 +2,19 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import Subprocess
 
-/// Asks web pages from this machine, with its `curl`: what answers here, a browser here can open.
+/// Probes web pages with the workstation's `curl`, to show whether a browser on the workstation
+/// could open them.
 package struct WebCheck: Sendable {
-  /// How long one page may take, in seconds.
+  /// This is the timeout for each page, in seconds.
   private static let limit = 5
 
   package init() {}
 
-  /// Asks all pages at once, past any proxy; the readings stand in the order of the URLs.
+  /// Probes all URLs concurrently without using any proxy, and returns the readings in the same
+  /// order.
   ///
-  /// `sockets` names for a URL the socket of this machine that leads there. Throws category
-  /// `configuration` when there is no `curl`.
+  /// `sockets` maps a URL to the local Unix socket through which it is reached. Throws an error of
+  /// category `configuration` if `curl` cannot be run.
   package func ask(_ urls: [String], through sockets: [String: String] = [:])
     async throws(ForgeError) -> [HTTPReading]
   {
@@ -54,8 +56,10 @@ package struct WebCheck: Sendable {
 }
 
 extension HTTPReading {
-  /// Whether the page is there: a redirect or a question for a login will do, a gateway without its
-  /// service or another server's error will not.
+  /// This is true if the page is available.
+  ///
+  /// A redirect or a login prompt counts as available, but a gateway error or any other HTTP error
+  /// does not.
   package var isAnswer: Bool {
     status == 0 && ((200..<400).contains(http) || [401, 403].contains(http))
   }

@@ -5,17 +5,17 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// The node that an installer is recovered from, and the one that it is compared with.
+/// Selects the node from which an installer is recovered, and a second node to compare it with.
 struct InstallerSource: Sendable {
   let node: NodeSpec
   private(set) var second: NodeSpec?
   let build: DCOSBuild
   private(set) var warnings: [String] = []
 
-  /// Agents go first, because masters have more to do.
+  /// Selects the nodes, and prefers agents because masters are busier.
   ///
-  /// `chosen` also lifts the refusal of a cluster with mixed versions: its upgrade may be what
-  /// needs the installer.
+  /// Passing `chosen` also allows a cluster with mixed DC/OS versions, because its unfinished
+  /// upgrade may be the reason that the installer is needed.
   init(
     _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
   ) async throws(ForgeError) {

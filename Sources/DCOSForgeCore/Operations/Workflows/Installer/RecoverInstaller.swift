@@ -7,7 +7,8 @@ package import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Writes a `dcos_generate_config.sh` from the packages of a running node; only reads on nodes.
+/// Builds a `dcos_generate_config.sh` from the packages on a running node, without changing
+/// anything on the nodes.
 package struct RecoverInstaller: Sendable {
   package struct Outcome: Sendable {
     package let path: String
@@ -22,15 +23,20 @@ package struct RecoverInstaller: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
   private let clock: any ForgeClock
-  /// The node to read; nil for the first agent that responds.
+  /// The packages are read from this node.
+  ///
+  /// If it is nil, the first agent that responds is used.
   package var node: NodeSpec?
-  /// Whether that node's files are taken although no second node confirms them.
+  /// If this is true, the source node's files are used even if no second node confirms them.
   package var acceptsRisk = false
-  /// Gets what is going on, and how many of its bytes are done; 0 of 0 where bytes do not count.
+  /// Receives a description of the current activity, the bytes done and the total bytes.
+  ///
+  /// Both counts are 0 for an activity that is not measured in bytes.
   package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
 
-  /// How many files a message names; those that need `--accept-risk` are all listed.
+  /// A message lists at most this many files, except that files that need `--accept-risk` are
+  /// always listed in full.
   private static let shownFiles = 20
 
   package init(
@@ -41,7 +47,7 @@ package struct RecoverInstaller: Sendable {
     self.clock = clock
   }
 
-  /// Continues what an earlier run to the same path has left.
+  /// Writes the installer to `path`, and resumes any earlier run that was writing to the same path.
   package func run(to path: String) async throws(ForgeError) -> Outcome {
     if let unsupported = spec.unsupported { throw unsupported }
     let parts = try InstallerParts(for: path)
@@ -101,7 +107,9 @@ package struct RecoverInstaller: Sendable {
     return packages
   }
 
-  /// Names the files that differ; throws if the source node's may not be DC/OS's own.
+  /// Warns about package files that differ between the nodes.
+  ///
+  /// Throws if the source node's files may have been modified, unless the risk is accepted.
   private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
     func names(_ files: (ComparedPackage) -> [String]) -> [String] {
       packages.flatMap(files).map { $0.printable.shortened(to: 200) }

@@ -5,7 +5,8 @@ package import ForgePlanning
 import ForgePorts
 
 extension ClusterOwnership {
-  /// Reads the cluster's VMs or, without any, the disks in its pools.
+  /// Determines ownership from the cluster's VMs or, if it has none, from the kept disks in its
+  /// pools.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) async throws(ForgeError) -> ClusterOwnership {

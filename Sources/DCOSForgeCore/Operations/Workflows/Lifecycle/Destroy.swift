@@ -4,22 +4,29 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// Removes everything of a cluster from its hypervisors: VMs, volumes, pools and networks.
+/// Removes all of a cluster's VMs, volumes, pools and networks from its hypervisors.
 package struct Destroy: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
   private let keepsImage: Bool
-  /// Without them, the question cannot name the apps whose volumes are erased.
+  /// These keys are optional.
+  ///
+  /// Without them, the confirmation prompt cannot name the apps whose persistent volumes will be
+  /// erased.
   package var keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
-  /// With `keepingImage` the pools stay, with the base images and the prepared layers.
+  /// Creates the operation.
+  ///
+  /// If `keepingImage` is true, the pools are kept, with their base images and prepared layers.
   package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
     self.identity = ClusterIdentity(spec)
     self.context = context
     self.keepsImage = keepingImage
   }
 
-  /// What the hypervisors hold of the cluster and would lose, in words; empty when nothing is left.
+  /// Describes each of the cluster's objects that would be removed from the hypervisors.
+  ///
+  /// The list is empty if nothing is left.
   package func inventory() async throws(ForgeError) -> [String] {
     let observed = try await Observer.holdings(of: identity.spec, context)
     return context.hypervisors.names.flatMap { name in
@@ -51,7 +58,9 @@ package struct Destroy: Sendable {
       context: context)
   }
 
-  /// Unlike ``run(delegate:)`` it does not start an inactive pool.
+  /// Returns the plan without running it.
+  ///
+  /// Unlike ``run(delegate:)``, this does not start an inactive pool.
   package func plan() async throws(ForgeError) -> Plan {
     guard try await !inventory().isEmpty else { return Plan(steps: []) }
     var plan = try await workflow.plan()
@@ -62,13 +71,14 @@ package struct Destroy: Sendable {
     return plan
   }
 
-  /// Removes everything that ``inventory()`` names, then looks again; returns what was there.
+  /// Removes everything that ``inventory()`` lists, verifies that nothing is left, and returns the
+  /// descriptions of the removed objects.
   ///
-  /// Throws category `refused`, before anything is removed, when a pool holds volumes that are not
-  /// ours, or another domain uses one that is.
+  /// Throws an error of category `refused`, before removing anything, if a pool contains volumes
+  /// that do not belong to the cluster, or if another domain uses one of the cluster's volumes.
   @discardableResult
   package func run(delegate: some RunDelegate) async throws -> [String] {
-    // Its volumes can be listed only while it runs.
+    // A pool's volumes can be listed only while the pool is active.
     for name in context.hypervisors.names { try await startPool(on: name) }
     let removed = try await inventory()
     guard !removed.isEmpty else { return [] }
@@ -85,9 +95,11 @@ package struct Destroy: Sendable {
     return removed
   }
 
-  /// A failed `up` may have left a pool whose directory cannot be created.
+  /// Starts the cluster's pool, or removes the pool if it cannot start and the cluster has no VMs
+  /// on that hypervisor.
   ///
-  /// It holds nothing.
+  /// A failed `up` may have left a pool whose directory cannot be created. Such a pool contains
+  /// nothing.
   private func startPool(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     do throws(ForgeError) {

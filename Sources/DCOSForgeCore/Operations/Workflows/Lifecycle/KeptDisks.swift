@@ -4,7 +4,8 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// The disks that retired agents, replaced VMs and restored snapshots have left.
+/// Lists and deletes the kept disks that retired agents, replaced VMs and restored snapshots have
+/// left behind.
 package struct KeptDisks: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
@@ -14,7 +15,9 @@ package struct KeptDisks: Sendable {
     self.context = context
   }
 
-  /// Throws category `refused` while a pool that may hold some cannot be listed.
+  /// Returns the kept disks and the unused prepared layers.
+  ///
+  /// Throws an error of category `refused` if a pool that may contain kept disks cannot be listed.
   package func list(
     warn: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (disks: [KeptDisk], layers: [UnusedLayer]) {
@@ -44,16 +47,20 @@ package struct KeptDisks: Sendable {
     for found in observed.hypervisors.values {
       if let pool = identity.inactivePools(found).first { throw .inactivePool(pool) }
     }
-    // A VM on an unreachable host may use a disk in a shared pool, or have left its last copy here.
+    // Nodes whose VM was not found are excluded. Such a VM may be on an unreachable hypervisor, and
+    // may be using a disk in a shared pool or have left the last copy of its disk here.
     let unlocated = Set(observed.unlocatedNodes(of: spec).map(\.name))
     return observed.keptDisks.filter { !unlocated.contains($0.node) }.sorted {
       ($0.node, $0.generation, $1.purpose) < ($1.node, $1.generation, $0.purpose)
     }
   }
 
-  /// Erases the kept disks of these volumes or nodes; nil selects all of them except layers.
+  /// Erases the kept disks that `names` selects by volume name or node name.
   ///
-  /// An agent is marked gone with its last disk; `keys` are for reaching the masters.
+  /// If `names` is nil, all kept disks are erased, but no prepared layers.
+  ///
+  /// An agent is marked gone in Mesos when its last disk is erased. `keys` are needed to reach the
+  /// masters for that.
   package func delete(_ names: [String]?, keys: ClusterKeys, delegate: some RunDelegate)
     async throws
   {

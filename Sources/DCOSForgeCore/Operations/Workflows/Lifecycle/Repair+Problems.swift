@@ -9,12 +9,12 @@ import ForgePorts
 import ForgeRedaction
 
 extension Repair {
-  /// On how many nodes one round reads a journal.
+  /// One round of `repair` reads the journals of at most this many nodes.
   private static let diagnosedNodes = 10
 
-  /// Looks for problems; changes nothing.
+  /// Finds the cluster's problems without changing anything.
   ///
-  /// Nil if the cluster does not exist, empty only if it is healthy.
+  /// Returns nil if the cluster does not exist, and an empty list only if the cluster is healthy.
   package func problems() async throws(ForgeError) -> [Problem]? {
     var repair = self
     return try await repair.findProblems(awaitingShutdowns: false)
@@ -44,23 +44,28 @@ extension Repair {
     return await healthProblems(planner.plan(), besides: problems)
   }
 
-  /// Adds what is wrong inside nodes, or else the root cause that `status` reports.
+  /// Returns `problems` together with the problems inside running nodes.
+  ///
+  /// If there are none of either kind but the cluster is unhealthy, returns the root cause that
+  /// `status` reports.
   private func healthProblems(_ plan: Plan, besides problems: [Problem]) async -> [Problem] {
     let diagnoses = await Diagnose(
       wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
     ).runOnFailingNodes(limit: Self.diagnosedNodes)
     let health = diagnoses[0].health
     guard !health.isHealthy else { return problems.isEmpty ? clockProblems(health) : problems }
-    // Any other refusal may mean that the cluster file does not describe these nodes.
+    // Nothing is repaired inside nodes if a refusal is unrelated to the known problems, because it
+    // may mean that the cluster file does not describe these nodes.
     let refusal = plan.refusals.first { refusal in
       refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
     }
     var inside = refusal == nil ? await nodeProblems(diagnoses) : []
     if problems.contains(where: { $0.resolution == .rebuild }) {
-      // The rebuild replaces the data of a minority.
+      // A rebuild replaces the data of the surviving minority of masters, so repairing that data
+      // separately is unnecessary.
       inside.removeAll { !$0.hasQuorum || [.copyLog, .byHand].contains($0.resolution) }
     }
-    // Changes in the cluster file wait: applying them needs a quorum.
+    // Changes in the cluster file are postponed, because applying them requires a quorum.
     guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
     guard problems.isEmpty else { return problems }
     let node = health.firstCause?.node
@@ -74,12 +79,14 @@ extension Repair {
     ]
   }
 
-  /// The moves of the first fault that does not lead back to `repair`.
+  /// Returns the remedies of the first diagnosis that does not simply advise running `repair`
+  /// again.
   private static func manualRemedies(_ diagnoses: [Diagnosis]) -> [Remedy]? {
     diagnoses.map(\.next).first { $0.first?.action != Remedy.repair.action }
   }
 
-  /// Clocks that are apart, and data that ZooKeeper or Mesos cannot use.
+  /// Returns the problems inside nodes: clocks that disagree, and data that ZooKeeper or Mesos
+  /// cannot use.
   private func nodeProblems(_ diagnoses: [Diagnosis]) async -> [Problem] {
     let health = diagnoses[0].health
     var problems = clockProblems(health)
@@ -104,8 +111,11 @@ extension Repair {
       + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
   }
 
-  /// A difference from this machine alone counts only if NTP vouches for this machine's clock, and
-  /// the nodes are behind: a standstill never puts them ahead, but this machine may have had one.
+  /// Returns a problem for each node whose clock must be stepped.
+  ///
+  /// A difference from the workstation's clock alone counts only if the workstation is synchronized
+  /// by NTP and the nodes are behind it. A pause can only make a clock fall behind, so if the nodes
+  /// are ahead, the workstation may have been paused.
   private func clockProblems(_ health: ClusterHealth) -> [Problem] {
     let trustsWorkstation =
       wanted.workstation?.isClockSynchronised == true && health.lagsWorkstation
@@ -120,7 +130,8 @@ extension Repair {
     guard problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) else {
       return problems
     }
-    // Clocks are compared with their median, which is wrong itself if most have jumped.
+    // If the bootstrap node's clock is wrong, all other clocks are stepped too. Clocks are compared
+    // with their median, which is itself wrong if most of them have jumped.
     let others = health.nodes.filter { node in
       node[.clock]?.state.isGood == true && !problems.contains { $0.node == node.node }
     }
@@ -130,7 +141,12 @@ extension Repair {
       }
   }
 
-  /// The smallest cure comes first, and may give the others a quorum; nil if it applies to none.
+  /// Checks the given masters for partially written ZooKeeper epoch files.
+  ///
+  /// Returns nil if none of them has any.
+  ///
+  /// This least invasive repair is tried first, because it may restore the quorum for the other
+  /// masters.
   private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
     var problems: [Problem] = []
     for master in torn.compactMap(wanted.spec.node) {
@@ -151,7 +167,9 @@ extension Repair {
     }
   }
 
-  /// `first` is what other masters need before this can be repaired.
+  /// Returns the problems of masters whose ZooKeeper cannot load its data.
+  ///
+  /// `first` contains any remedies that other masters need before these can be repaired.
   private func zooKeeperProblems(on torn: [NodeName], _ health: ClusterHealth, first: [Remedy]?)
     -> [Problem]
   {
@@ -164,8 +182,9 @@ extension Repair {
     {
       return torn.map { Problem(.zooKeeperData, on: $0, seen: seen, .resync) }
     }
-    // Just enough for a quorum, which then includes every intact master.
-    // A master that was just replaced runs ZooKeeper too, but has no data.
+    // Only as many masters are emptied as a quorum needs, so that the quorum includes every intact
+    // master. Running ZooKeeper is not proof of intact data, because a master that was just
+    // replaced runs it without any.
     let isKnown =
       intact.contains { $0.hasEmptyReplica == false } && intact.count + torn.count == masters.count
     let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
@@ -204,9 +223,12 @@ extension Repair {
     return problem
   }
 
-  /// A new ID loses nothing only while no task runs there.
+  /// Returns the problem of an agent that cannot use its Mesos ID.
   ///
-  /// From 1.8 on, Marathon gives up its reservations on an agent that is marked gone, and destroys
+  /// Registering with a new ID is offered only if the agent runs no task, because otherwise the
+  /// tasks would be lost.
+  ///
+  /// Marathon 1.8 and later releases its reservations on an agent that is marked gone, and destroys
   /// their volumes once they are offered again (`InstanceUpdater.scala`).
   private func agentProblem(
     _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec

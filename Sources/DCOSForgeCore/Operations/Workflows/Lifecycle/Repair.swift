@@ -5,11 +5,14 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// Finds drift from what dcosforge created, and repairs what it can without losing the quorum.
+/// Finds where a cluster has drifted from what dcosforge created, and repairs whatever it can
+/// without losing the quorum.
 package struct Repair: Sendable {
-  /// That of a round that repairs VMs; the other rounds differ in their action.
+  /// This is the workflow for a round that repairs VMs.
+  ///
+  /// Other rounds use a copy of its request with a different action.
   private(set) var workflow: Workflow
-  /// What the last problems were found in.
+  /// This is the observation in which the most recent problems were found.
   var observed: ObservedCluster?
 
   package init(
@@ -24,9 +27,11 @@ package struct Repair: Sendable {
   var wanted: WantedCluster { workflow.wanted }
   var context: ForgeContext { workflow.context }
 
-  /// Finds problems and repairs them; nil if there are none.
+  /// Finds the cluster's problems and repairs them.
   ///
-  /// `list` gets the problems at first, and again before a round that repairs new ones.
+  /// Returns nil if there are none.
+  ///
+  /// `list` receives the problems at the start, and again before each round that repairs new ones.
   package func run(
     delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
   ) async throws -> RunReport? {
@@ -45,7 +50,7 @@ package struct Repair: Sendable {
     return try await repair.run(found, delegate: delegate, list: list)
   }
 
-  /// The plan of the first round; what later ones do depends on its outcome.
+  /// Returns the plan of the first round only, because later rounds depend on its outcome.
   package func plan() async throws(ForgeError) -> Plan {
     var repair = self
     let problems: [Problem]
@@ -68,16 +73,21 @@ package struct Repair: Sendable {
     return plan
   }
 
-  /// All that can be repaired while one of several hypervisors is unreachable.
+  /// Prepares a round that starts stopped VMs, which is the only repair possible while one of
+  /// several hypervisors is unreachable.
+  ///
+  /// Returns nil for any other error, or if no VM needs starting.
   private func startRound(despite error: ForgeError) async throws(ForgeError) -> Prepared? {
     guard error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 else { return nil }
     let start = try await prepare(.start)
     return start.plan.steps.isEmpty ? nil : start
   }
 
-  /// Repairs and observes in turn, until the cluster is healthy; returns the last round's report.
+  /// Alternates between repairing and observing until the cluster is healthy, and returns the last
+  /// round's report.
   ///
-  /// Each problem is tried once. Throws category `refused` when only manual repairs remain.
+  /// Each problem is tried once. Throws an error of category `refused` when only manual repairs
+  /// remain.
   func run(
     _ first: [Problem], delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
   ) async throws -> RunReport {
@@ -102,7 +112,8 @@ package struct Repair: Sendable {
           problems = try await repair.findProblems() ?? []
           continue
         }
-        // Nodes that have just started may yet settle what looks manual inside another.
+        // A problem that seems to need a manual repair may still resolve itself once the nodes that
+        // were just started are up.
         let isSettling = last?.awaitedHealth == false && manual?.kind.needsQuorum != false
         if let manual, !isSettling { throw refusal(manual) }
         if let last, !isSettling { return last }
@@ -125,11 +136,12 @@ package struct Repair: Sendable {
     }
   }
 
-  /// The plan of the next round, and the problems that it is for.
+  /// Returns the plan of the next round, and the problems that this round repairs.
   private func nextRound(_ fresh: [Problem], among all: [Problem], _ delegate: (any RunDelegate)?)
     async throws(ForgeError) -> (Prepared, [Problem])
   {
-    // A clock's time server may be among the VMs that are off.
+    // Stopped VMs are started before clocks are repaired, because the time server may be one of
+    // them.
     let stopped = fresh.filter { $0.resolution == .start }
     if !stopped.isEmpty, try await mustStartFirst(among: all),
       case let start = try await prepare(.start), !start.plan.steps.isEmpty
@@ -152,7 +164,8 @@ package struct Repair: Sendable {
     return try await Workflow(request, wanted, context: context).prepare(reusing: observed)
   }
 
-  /// Whether the whole plan would be refused, or wait in vain, before stopped VMs are back.
+  /// Returns true if the stopped VMs must be started in a separate round, because the full plan
+  /// would otherwise be refused or would time out.
   private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
     if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
     return try await !workflow.prepare(reusing: observed).abandon().refusals.isEmpty

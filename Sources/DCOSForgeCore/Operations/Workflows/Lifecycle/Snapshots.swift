@@ -4,7 +4,7 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// The requests that each `snapshot` command consists of.
+/// Implements the `snapshot` commands, each as a sequence of requests.
 package struct Snapshots: Sendable {
   private let wanted: WantedCluster
   private let context: ForgeContext
@@ -19,9 +19,9 @@ package struct Snapshots: Sendable {
       .snapshots
   }
 
-  /// Shuts the cluster down, makes a snapshot of every VM, and starts the VMs again.
+  /// Shuts the cluster down, creates a snapshot of every VM, and starts the VMs again.
   ///
-  /// Whatever fails, the VMs are started again, and what was made of the snapshot is deleted.
+  /// After any failure, the partial snapshot is deleted and the VMs are still started again.
   package func create(_ name: String, delegate: some RunDelegate) async throws {
     let id = SnapshotRecord.name(for: name, at: context.clock.wallMilliseconds)
     let runner = PlanRunner(context, delegate)
@@ -43,7 +43,7 @@ package struct Snapshots: Sendable {
     try await updateKeys(name, delegate)
   }
 
-  /// Gives every VM back what the snapshot holds, and starts them.
+  /// Reverts every VM to the snapshot, and starts the VMs.
   package func restore(_ name: String, delegate: some RunDelegate) async throws {
     try await unstoppable(delegate).run(try await prepare(.restore, name)).check()
     let key = Blueprint.userKeyPart(wanted.keys.userPublicLine)
@@ -75,7 +75,7 @@ package struct Snapshots: Sendable {
     try await Workflow(Request(.snapshot(phase, name: name)), wanted, context: context).prepare()
   }
 
-  /// For what must end once it has begun, also after the first Ctrl-C.
+  /// Returns a runner that ignores the first Ctrl-C, for work that must finish once it has started.
   private func unstoppable(_ delegate: some RunDelegate) -> PlanRunner {
     var runner = PlanRunner(context, delegate)
     runner.context.stop = StopSignal()

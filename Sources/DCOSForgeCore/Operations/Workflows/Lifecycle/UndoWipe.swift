@@ -5,9 +5,10 @@ import ForgePlanning
 import ForgePorts
 
 extension Workflow {
-  /// `wipe --undo`: returns the request's nodes to their old disks, and starts them.
+  /// Implements `wipe --undo`, which returns the request's nodes to their old disks and starts
+  /// them.
   ///
-  /// It can be interrupted anywhere and repeated, because the old disks are not touched.
+  /// It can be interrupted at any point and repeated, because it does not modify the old disks.
   package func undoWipe(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare())
@@ -21,7 +22,8 @@ extension Workflow {
     }
     var wanted = wanted
     let generations = prepared.plan.restoredGenerations
-    // The state directory comes first: a replacement without a later generation is none.
+    // The state directory is restored before the VMs' metadata, because a pending replacement has
+    // no effect unless the state directory has a later generation.
     wanted.keys = try delegate.restoreKeys(of: generations)
     for var vm in prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
     where vm.metadata.isCondemned && generations[vm.metadata.node] != nil {
