@@ -1,13 +1,19 @@
 import ForgeModel
 
-/// Rules about what cloud-init sets up on a VM: keys, account, hostname and resolvers.
+/// These rules check the settings that cloud-init applies to a VM: SSH keys, account, hostname and
+/// resolvers.
 extension ClusterRules {
-  /// In bytes; `json_lines` in settings.sh reads 300 kB, keys that were added by hand included.
+  /// The limit is in bytes.
+  ///
+  /// `json_lines` in settings.sh reads at most 300 kB, which must also cover keys that were added
+  /// by hand.
   private static let keyListLimit = 250_000
-  /// Linux's `HOST_NAME_MAX`.
+  /// The value is Linux's `HOST_NAME_MAX`.
   private static let hostnameLimit = 64
-  /// cloud-init takes `default` for the image's own account; the others are el7's accounts without
-  /// a shell, and its groups, whose names useradd refuses.
+  /// cloud-init cannot create a login with any of these names.
+  ///
+  /// It treats `default` as the image's own account. The other names are EL7 accounts without a
+  /// shell, or EL7 groups, whose names useradd refuses.
   private static let reservedUsers: Set<String> = [
     "default", "adm", "bin", "daemon", "ftp", "games", "halt", "lp", "mail", "nobody", "operator",
     "shutdown", "sshd", "sync", "audio", "disk", "man", "sys", "tty", "users", "video", "wheel",
@@ -22,7 +28,8 @@ extension ClusterRules {
         "reserved-user", "cloud-init cannot create ssh.user \(file.ssh.user): the name is reserved",
         hint: "use root, or a name that is no system account or group", at: place("ssh.user"))
     }
-    // On RHEL's family, cloud-init makes the full name the hostname (cloudinit/distros/rhel.py).
+    // On RHEL and its derivatives, cloud-init uses the fully qualified name as the hostname
+    // (cloudinit/distros/rhel.py).
     let domain = Self.cluster(of: file, nodes: []).domain
     if let node = vms.first(where: { "\($0.name).\(domain)".utf8.count > Self.hostnameLimit }) {
       warn(
@@ -49,7 +56,8 @@ extension ClusterRules {
       hint: "list fewer keys, or one CA's key with the option cert-authority", at: place(path))
   }
 
-  /// Only warnings, because DC/OS does not get these if its configuration has its own.
+  /// Reports problems in `network.resolvers` as warnings only, because DC/OS does not use that list
+  /// if its config.yaml sets its own resolvers.
   private mutating func checkResolvers(_ nodes: [NodeSpec]) {
     let path = "network.resolvers"
     guard decoder.isSound(path) else { return }

@@ -1,18 +1,21 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Rules about the image, the installer and the packages.
+/// These rules check the OS image, the DC/OS installer and the packages.
 extension ClusterRules {
-  /// The installer's own preflight would refuse the node, after minutes.
+  /// Warns about a malformed Docker version, or one that the DC/OS installer's preflight check
+  /// would reject only minutes into a run.
   mutating func checkDocker() {
     let written = file.packages.dockerVersion
     guard decoder.isSound("packages.docker.version") else { return }
-    // An RPM's version may have an epoch: 3:20.10.24-3.el7.
+    // An RPM version may start with an epoch, as in 3:20.10.24-3.el7.
     let version = written.split(separator: ":").last ?? ""
     let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
-    // Docker 17 to 20 are numbered by year and month, and yum takes only whole versions.
+    // Docker 17 to 20 are numbered by year and two-digit month, and yum accepts only complete
+    // versions.
     let parts = version.split(separator: ".")
-    if parts.count < 3 || (17...20).contains(numbers.first ?? 0) && parts[1].count != 2 {
+    let isDateBased = (17...20).contains(numbers.first ?? 0)
+    if parts.count < 3 || (isDateBased && parts[1].count != 2) {
       warn(
         "unknown-docker", "unknown Docker version \(written)",
         hint: "use the full package version, such as 18.09.9", at: place("packages.docker.version"))
@@ -28,6 +31,9 @@ extension ClusterRules {
       at: place("packages.docker.version"))
   }
 
+  /// Warns if the configured Docker version cannot pull the default nginx image, which is in OCI
+  /// format.
+  ///
   /// Docker reads OCI images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue 39727).
   mutating func checkNginxImage() {
     let nginx = file.dcos.nginx
@@ -44,7 +50,7 @@ extension ClusterRules {
       at: place("packages.docker.version"))
   }
 
-  /// What works only with an image that was prepared for it.
+  /// Warns about settings that work only with an OS image that was customized for them.
   mutating func checkStockImage() {
     if file.ssh.port != 22, file.nodes.contains(where: { $0.existing.hostKey == nil }) {
       warn(

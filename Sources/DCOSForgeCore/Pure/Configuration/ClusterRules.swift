@@ -1,32 +1,33 @@
 import ForgeDCOS
 import ForgeModel
 
-/// The rules that look at several keys at once, and the cluster that comes of a file that keeps
-/// them.
+/// Validates the rules that involve several keys of a cluster file, and converts a valid file into
+/// a `ClusterSpec`.
 struct ClusterRules {
-  /// The most nodes that a cluster may have.
   static let maximumNodes = NodeSet.maximumCount
 
-  /// The numbers of masters that DC/OS accepts.
+  /// DC/OS accepts only these numbers of masters.
   static let masterCounts = [1, 3, 5, 7, 9]
 
-  /// Of one kind, so that a long list's warnings do not add up to the error `too-many-findings`.
+  /// At most this many warnings with the same ID are reported for list items, so that a long list
+  /// does not trigger the error `too-many-findings`.
   static let maximumItemWarnings = 20
 
-  /// The file as decoded.
   let file: ClusterFile
-  /// Findings and places.
+  /// The decoder collects the findings and knows the source position of each key.
   var decoder: ClusterFileDecoder
-  /// Where the file begins, for findings that have no better place.
+  /// Findings that belong to no key are reported at this position, the start of the file.
   let start: SourcePosition
 
-  /// A node and the entry it comes from.
+  /// Pairs a node with the key path of the `nodes` item that defines it, such as `nodes[2]`.
   private struct Entry {
     var node: NodeSpec
     var path: String
   }
 
-  /// Checks everything and expands the nodes; they are of use only without errors.
+  /// Runs every check and returns the expanded list of nodes.
+  ///
+  /// The list is valid only if no error was reported.
   mutating func check() -> [NodeSpec] {
     checkVersion()
     checkRelease()
@@ -58,7 +59,8 @@ struct ClusterRules {
 
   // MARK: reporting
 
-  /// The place of the first of the paths that is in the file.
+  /// Returns the position of the first of the key paths that appears in the file, or the start of
+  /// the file if none does.
   func place(_ paths: String...) -> SourcePosition {
     for path in paths {
       if let place = decoder.places[path] { return place }
@@ -100,7 +102,8 @@ struct ClusterRules {
         "unknown-release", "DC/OS \(version) was never released",
         hint: "the latest version in that series is \(newest)", at: place("dcos.version"))
     }
-    // An imported cluster runs what it runs; the commands that would change it refuse.
+    // An imported cluster may run an unsupported version. Only the commands that would change such
+    // a cluster refuse it.
     guard !version.isSupported, !file.isImported else { return }
     error(
       "unsupported-release", "DC/OS \(version) is not supported",
@@ -354,7 +357,9 @@ struct ClusterRules {
 
   // MARK: result
 
-  /// The cluster of a file without errors and its nodes, with every local path absolute.
+  /// Builds the cluster specification from a cluster file and its expanded nodes.
+  ///
+  /// The file must have no errors, and its local paths must already be absolute.
   static func cluster(of resolved: ClusterFile, nodes: [NodeSpec]) -> ClusterSpec {
     let network = resolved.network
     let source = resolved.dcos

@@ -1,10 +1,13 @@
 import ForgeModel
 
-/// Finds settings that were uncommented without their section.
+/// Finds settings that were uncommented while their parent section is still commented out.
 ///
-/// YAML gives such a line to the section before, where it is an error or, as `port`, another key.
+/// YAML assigns such a line to the preceding section, where it is either an error or, like `port`,
+/// a valid key with a different meaning.
 enum CommentedParents {
-  /// A line with a key or a list item; the starter comments it out with `#` in the first column.
+  /// Represents a line that contains a key or a list item.
+  ///
+  /// The file that `init` writes comments out such a line with `#` in the first column.
   private struct Line {
     var number: Int
     var indent: Int
@@ -22,7 +25,8 @@ enum CommentedParents {
     }
   }
 
-  /// The findings with the cause in place of the errors that follow from it.
+  /// Adds a `commented-parent` finding for each setting whose section is commented out, and removes
+  /// the other errors on that setting's line.
   static func explaining(_ findings: [Finding], in source: SourceText, file: String) -> [Finding] {
     var findings = findings
     var open: [Line] = []

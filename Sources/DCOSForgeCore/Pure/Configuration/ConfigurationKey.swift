@@ -1,47 +1,48 @@
 import ForgeSupport
 
-/// One key of the cluster file: everything that is known about it.
+/// Defines how one key of the cluster file is decoded and documented.
 ///
-/// The table of these (``ClusterFile/keys``) is the only place that knows the file's form.
-/// Decoding, suggestions for misspelt keys, `config show`, the starter file, the JSON Schema and
-/// the reference page all come from it.
+/// The table ``ClusterFile/keys`` is the only definition of the file's structure. Decoding,
+/// suggestions for misspelled keys, `config show`, the starter file, the JSON Schema and the
+/// reference page are all derived from it.
 struct Key<Root>: Sendable {
   let name: String
-  /// Whether a mapping without it is refused.
+  /// A mapping that lacks a required key is rejected.
   let isRequired: Bool
-  /// Reads the value into its place.
+  /// Decodes the YAML node at the given key path, and stores the value in the root.
   let decode: @Sendable (YAMLNode, String, inout ClusterFileDecoder, inout Root) -> Void
-  /// Describes the key with the value it has in a root.
+  /// Returns the key's description, including its current value in the given root.
   let describe: @Sendable (Root) -> KeyDescription
 }
 
-/// What is reported about a key.
+/// Describes a key of the cluster file for `config show`, the starter file, the JSON Schema and the
+/// reference page.
 package struct KeyDescription: Sendable {
   var name: String
-  /// What it is for, one sentence without its final stop.
+  /// The summary states the key's purpose in one sentence, without a final period.
   var summary: String
-  /// What its value may be.
+  /// This text names the accepted values, such as "true or false".
   var kind: String
   var schema: JSONValue
-  /// Whether a mapping without it is refused.
+  /// A mapping that lacks a required key is rejected.
   var isRequired = false
-  /// Whether the starter file only shows it in a comment.
+  /// The starter file shows a minor key only as a comment.
   var isMinor = false
-  /// Its value; nil when it has none.
+  /// This is nil if the key is not set.
   var value: JSONValue?
-  /// A value for keys that have none by default.
+  /// The example is shown for a key that has no default value.
   var example: JSONValue?
-  /// The keys of a section, or of each item of a list of sections.
+  /// The children are the keys of a section, or of each item in a list of sections.
   var children: [KeyDescription] = []
-  /// Whether it is a list of sections.
+  /// This is true only for a list of sections, not for a list of scalars.
   var isList = false
 }
 
 extension Key {
-  /// What the reader's table says about one value.
+  /// A target is the key path of the property that stores a decoded value.
   typealias Target<Value> = any WritableKeyPath<Root, Value> & Sendable
 
-  /// A key with a default.
+  /// Creates a scalar key whose default is the initial value of the target property.
   static func value<Value>(
     _ name: String, _ target: Target<Value>, _ type: ScalarType<Value>, _ summary: String,
     minor isMinor: Bool = false, required isRequired: Bool = false, example: JSONValue? = nil
@@ -56,7 +57,6 @@ extension Key {
     }
   }
 
-  /// A key without a default that must be given.
   static func required<Value>(
     _ name: String, _ target: Target<Value>, _ type: ScalarType<Value>, _ summary: String,
     example: JSONValue
@@ -64,7 +64,7 @@ extension Key {
     .value(name, target, type, summary, required: true, example: example)
   }
 
-  /// A key without a default.
+  /// Creates a scalar key that has no default value.
   static func optional<Value>(
     _ name: String, _ target: Target<Value?>, _ type: ScalarType<Value>, _ summary: String,
     required isRequired: Bool = false, example: JSONValue
@@ -79,7 +79,9 @@ extension Key {
     }
   }
 
-  /// A list of scalars; with `orOne` a single scalar stands for a list of one.
+  /// Creates a key whose value is a list of scalars.
+  ///
+  /// If `orOne` is true, a single scalar is accepted as a list of one item.
   static func list<Value>(
     _ name: String, _ target: Target<[Value]>, _ type: ScalarType<Value>, _ summary: String,
     orOne: Bool = false, minor isMinor: Bool = true, required isRequired: Bool = false,
@@ -101,7 +103,7 @@ extension Key {
     }
   }
 
-  /// A mapping with keys of its own.
+  /// Creates a key whose value is a mapping with its own keys.
   static func section<Part>(
     _ name: String, _ target: Target<Part>, _ keys: [Key<Part>], _ summary: String
   ) -> Key {
@@ -115,7 +117,9 @@ extension Key {
     }
   }
 
-  /// A list of mappings, each read into a copy of `blank`.
+  /// Creates a key whose value is a list of mappings.
+  ///
+  /// Each mapping is decoded into a copy of `blank`.
   static func sections<Part: Sendable>(
     _ name: String, _ target: Target<[Part]>, of blank: Part, _ keys: [Key<Part>],
     _ summary: String, minor isMinor: Bool = false,
@@ -140,18 +144,18 @@ extension Key {
 }
 
 extension ScalarType {
-  /// The JSON Schema of a scalar in the file, which may hold references to the environment.
+  /// This JSON Schema accepts either a value of the type or a reference to an environment variable.
   var fileSchema: JSONValue {
     .object(["anyOf": .array([schema, .object(["$ref": "#/$defs/reference"])])])
   }
 }
 
 extension JSONValue {
-  /// An object of the values that keys have, keys without a value left out.
+  /// Returns an object with the values of the keys, omitting keys that are not set.
   static func values(of keys: [KeyDescription]) -> JSONValue {
     .object(
       keys.compactMap { key in
-        // A section of which nothing is set is not shown.
+        // Omit a section in which no key is set.
         key.value.flatMap { value in
           !key.children.isEmpty && value == .object([:])
             ? nil : Member(name: key.name, value: value)
@@ -159,7 +163,7 @@ extension JSONValue {
       })
   }
 
-  /// The JSON Schema of a mapping.
+  /// Returns the JSON Schema of a mapping with the given keys.
   static func section(_ keys: [KeyDescription]) -> JSONValue {
     let properties = keys.map { key in
       let isDefault = !key.isRequired && key.children.isEmpty

@@ -1,19 +1,21 @@
 import ForgeModel
 import ForgeSupport
 
-/// The references to environment variables in the values of one file.
+/// Expands references to environment variables in the values of one cluster file.
 struct EnvironmentReferences {
-  /// The most bytes that all references of a file may come to, as many as a file may have.
+  /// The expanded references of one file may total at most this many bytes, which is also the
+  /// maximum file size.
   private static let referenceLimit = YAMLReader.Limits().bytes
 
-  /// The variables that `${env:NAME}` stands for.
   let environment: [String: String]
-  /// How many bytes references came to.
+  /// This is the total size of all values substituted so far.
   private var referenceBytes = 0
 
   init(environment: [String: String]) { self.environment = environment }
 
-  /// Replaces `${env:NAME}` and `${env:NAME:-default}`; `$${` stands for `${`.
+  /// Expands `${env:NAME}` and `${env:NAME:-default}` in the text.
+  ///
+  /// The sequence `$${` produces a literal `${`.
   mutating func replace(
     in text: String, of node: YAMLNode
   ) throws(Finding) -> String {

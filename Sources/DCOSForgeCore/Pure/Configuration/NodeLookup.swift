@@ -1,7 +1,10 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Finds nodes by what dcosforge, libvirt or DC/OS print for them, alone or in a list.
+/// Resolves command-line arguments to nodes.
+///
+/// It accepts the names and addresses that dcosforge, libvirt or DC/OS print for a node, singly or
+/// in lists.
 package struct NodeLookup: Sendable {
   private let spec: ClusterSpec
   private let isErasing: Bool
@@ -17,7 +20,9 @@ package struct NodeLookup: Sendable {
     }
   }
 
-  /// Adds a node, which need not be in the cluster file, or more aliases of one.
+  /// Registers a node, or adds aliases to a registered one.
+  ///
+  /// The node need not be in the cluster file.
   package mutating func add(_ name: NodeName, aliases more: [String?]) {
     names.insert(name)
     for case let alias? in ["\(name).\(spec.domain)", "\(spec.name)-\(name)"] + more {
@@ -25,9 +30,10 @@ package struct NodeLookup: Sendable {
     }
   }
 
-  /// The nodes that the arguments name, and the words that name none.
+  /// Returns the nodes that the arguments name, and the words that match no node.
   ///
-  /// Throws category `configuration` for an invalid node set, or an alias of several nodes.
+  /// Throws an error of category `configuration` for an invalid node set, or for an alias that
+  /// matches several nodes.
   package func find(_ texts: [String]) throws(ForgeError) -> (
     names: Set<NodeName>, unknown: [String]
   ) {
@@ -40,7 +46,8 @@ package struct NodeLookup: Sendable {
       if let name = NodeName(host), names.contains(name) {
         found.insert(name)
       } else if host == "master.mesos" {
-        // It reads like the name of one node.
+        // `master.mesos` looks like a single node but matches every master, so commands that erase
+        // nodes refuse it.
         guard !isErasing else {
           throw ForgeError(
             .configuration, "matches every master", on: word, advice: "name the nodes to erase")
@@ -60,11 +67,14 @@ package struct NodeLookup: Sendable {
     return (found, unknown)
   }
 
-  /// The nodes in file order; also throws for an unknown word, with `observed` as the reason.
+  /// Returns the nodes that the arguments name, in the order of the cluster file.
+  ///
+  /// Throws if a word matches no node, and includes `observed` in that error as the reason.
   package func nodes(_ texts: [String], observed: String = "") throws(ForgeError) -> [NodeSpec] {
     let (found, unknown) = try find(texts)
     guard let word = unknown.first else { return spec.nodes.filter { found.contains($0.name) } }
-    // With another domain, it may be a node of another cluster.
+    // A known name with a different domain is only suggested, because it may belong to another
+    // cluster.
     let near = NodeName(word.prefix { $0 != "." }).flatMap(spec.node)
     let all = spec.nodes.map(\.name.description).joined(separator: ", ")
     throw ForgeError(
@@ -72,10 +82,10 @@ package struct NodeLookup: Sendable {
       advice: near.map { "did you mean \($0.name)?" } ?? "the cluster's nodes are \(all)")
   }
 
-  /// The items of a list in lower case, with node sets expanded.
+  /// Splits a list into lowercase items, and expands any node sets among them.
   private static func words(in text: String) throws(ForgeError) -> [String] {
     let lower = text.lowercased()
-    // A JSON or YAML list, such as master_list.
+    // Remove the brackets around a JSON or YAML list, such as the value of master_list.
     let list =
       lower.contains { $0.isLetter || $0 == "." } ? lower.wholeMatch(of: /\[([^\]]*)\]/) : nil
     var isInside = false
@@ -95,9 +105,10 @@ package struct NodeLookup: Sendable {
     return words
   }
 
-  /// The host of `(HOST)`, `HOST.`, `HOST:PORT`, a URL, or a process ID of Mesos or dcos-net.
+  /// Extracts the host from `(HOST)`, `HOST.`, `HOST:PORT`, a URL, or a process ID of Mesos or
+  /// dcos-net.
   ///
-  /// `USER@HOST` and a subnet are left as they are, since they mean something else.
+  /// `USER@HOST` and subnets are returned unchanged, because they mean more than a host.
   private static func host(in word: String) -> String {
     var host = word[...]
     if host.hasPrefix("("), host.hasSuffix(")") { host = host.dropFirst().dropLast() }

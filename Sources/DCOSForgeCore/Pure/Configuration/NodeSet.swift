@@ -1,24 +1,24 @@
 package import ForgeModel
 import ForgeSupport
 
-/// A set of node names in the short form that cluster tools share: `lxzk0[1-3]`, `n[08-11]`,
-/// `a,b[1,3]`.
+/// Represents node names in the compact notation of cluster tools, such as `lxzk0[1-3]`, `n[08-11]`
+/// or `a,b[1,3]`.
 ///
-/// Items are separated by commas; an item may hold several brackets, which are expanded from left
-/// to right. A range counts up; leading zeros in its first number fix the width of all.
+/// Commas separate items. An item may contain several brackets, which are expanded from left to
+/// right. A range must be ascending, and leading zeros in its first number set the width of all its
+/// numbers.
 package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
-  /// The most names that one set may stand for.
+  /// A set may expand to at most this many names.
   package static let maximumCount = 8192
-  /// The longest text that is read as a set, in bytes.
+  /// The text of a set may be at most this many bytes long.
   static let maximumLength = 4096
 
-  /// Why a text is no node set.
+  /// Explains why a text is not a valid node set.
   package struct Fault: Error, Hashable, Sendable {
-    /// What is wrong with it.
     package var reason: String
   }
 
-  /// A stretch of an item: text as it is, or the numbers of a bracket.
+  /// Represents one part of an item: either literal text or the numbers in a bracket.
   private enum Piece: Hashable {
     case text(Substring)
     case numbers([Numbers])
@@ -30,7 +30,6 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       }
     }
 
-    /// The texts it stands for.
     var texts: [String] {
       switch self {
       case .text(let text): [String(text)]
@@ -38,7 +37,9 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       }
     }
 
-    /// The longest of these; all are made of the same characters.
+    /// Returns the longest string that the piece expands to.
+    ///
+    /// Validating this one is enough, because all expansions use the same kinds of characters.
     var longest: String {
       switch self {
       case .text(let text): String(text)
@@ -48,7 +49,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// A number or a range, written with at least `width` digits.
+  /// Represents a number or a range whose values are zero-padded to `width` digits.
   private struct Numbers: Hashable {
     var range: ClosedRange<Int>
     var width: Int
@@ -61,13 +62,13 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The set as it was written.
+  /// The description is the original text of the set.
   package let description: String
-  /// How many names it stands for.
+  /// This is the number of names after expansion.
   package let count: Int
   private let items: [[Piece]]
 
-  /// The names in the order they were written; repeated names are kept.
+  /// The names are in the order in which they were written, and duplicates are kept.
   package var names: [NodeName] { texts.compactMap { NodeName($0) } }
 
   var texts: [String] {
@@ -79,7 +80,8 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Reads a set; what it costs depends on the text, not on how many names it stands for.
+  /// Parses a set without expanding it, so the cost depends on the length of the text and not on
+  /// the number of names.
   package init(_ text: some StringProtocol, onlyNames: Bool = true) throws(Fault) {
     guard text.utf8.count <= Self.maximumLength else {
       throw Fault(reason: "longer than \(Self.maximumLength) bytes")
@@ -112,7 +114,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     self.count = total
   }
 
-  /// Splits at the commas outside brackets.
+  /// Splits the text at commas that are outside brackets.
   private static func split(_ text: String) throws(Fault) -> [Substring] {
     var items: [Substring] = []
     var start = text.startIndex
@@ -145,7 +147,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     return pieces + [.text(rest)]
   }
 
-  /// The numbers of a bracket: `1-3,7`.
+  /// Parses the contents of a bracket, such as `1-3,7`.
   private static func numbers(in text: Substring) throws(Fault) -> [Numbers] {
     var all: [Numbers] = []
     for range in text.split(separator: ",", omittingEmptySubsequences: false) {

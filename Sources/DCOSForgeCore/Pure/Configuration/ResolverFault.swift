@@ -1,17 +1,23 @@
-/// What is wrong with a list of DNS servers, in the cluster file or in DC/OS's configuration.
+/// Describes a problem in a list of DNS servers, either in the cluster file or in DC/OS's
+/// config.yaml.
 package struct ResolverFault: Sendable {
   package var id: String
-  /// Nil for the whole list.
+  /// This is the index of the offending server, or nil if the problem concerns the whole list.
   package var index: Int?
   package var message: String
   package var fix = "use a DNS server outside the cluster"
-  /// Whether DC/OS's DNS cannot work with it.
+  /// This is true if the problem prevents DC/OS's DNS from working at all.
   package var isFatal = false
 
-  /// dcos-net listens on port 53 of these; on other local addresses a cache may.
+  /// dcos-net listens on port 53 of these addresses.
+  ///
+  /// Other local addresses are omitted because a DNS cache may legitimately listen there.
   private static let own = ["198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0"]
 
-  /// Each item is an address with an optional port; `nodes` are the cluster's addresses.
+  /// Returns all problems in a list of DNS servers.
+  ///
+  /// Each item is an address with an optional port, and `nodes` contains the addresses of the
+  /// cluster's nodes.
   package static func all(in items: [String], nodes: [String]) -> [ResolverFault] {
     var faults: [ResolverFault] = []
     if items.count > 3 {

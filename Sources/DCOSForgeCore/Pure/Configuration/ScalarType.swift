@@ -3,32 +3,35 @@ import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// How one kind of scalar in the cluster file is read, written and described.
+/// Defines how one type of scalar value in the cluster file is parsed, written and described.
 struct ScalarType<Value: Sendable>: Sendable {
-  /// What it is called after "must be": `an IPv4 address such as 10.1.1.8`.
+  /// This phrase follows "must be" in error messages, as in `an IPv4 address such as 10.1.1.8`.
   let name: String
   let schema: JSONValue
-  /// Reads the text, references to the environment already replaced; the error completes the
-  /// message.
+  /// Parses a text whose environment references are already expanded.
+  ///
+  /// The reason of a thrown error is added to the error message.
   let read: @Sendable (String) throws(ScalarFault) -> Value
   let write: @Sendable (Value) -> JSONValue
-  /// Whether a leading `~/` stands for the home directory.
+  /// If this is true, a leading `~/` is expanded to the home directory.
   var isPath = false
 
-  /// Whether only an unquoted scalar is of this kind: numbers and truth values.
+  /// This is true for numbers and Booleans, which must not be quoted in YAML.
   var isPlainOnly: Bool {
     schema.members.contains { $0.name == "type" && $0.value != .string("string") }
   }
 }
 
-/// Why a text is not of a kind.
+/// Reports that a text is not a valid value of a scalar type.
 struct ScalarFault: Error {
-  /// The reason, where there is more to say than the kind's name.
+  /// The reason is empty if the type's name already explains the error.
   var reason = ""
 }
 
 extension ScalarType {
-  /// A kind of text.
+  /// Creates a type that is a string in the JSON Schema.
+  ///
+  /// `read` returns nil for invalid text.
   init(
     _ name: String, pattern: String, write: @escaping @Sendable (Value) -> String,
     read: @escaping @Sendable (String) -> Value?
@@ -42,7 +45,8 @@ extension ScalarType {
     }
   }
 
-  /// The same kind, whose faults have the reason that the closure finds in the text.
+  /// Returns a copy of the type whose parse errors carry the reason that the closure derives from
+  /// the invalid text.
   func explained(by reason: @escaping @Sendable (String) -> String) -> ScalarType {
     ScalarType(
       name: name, schema: schema,
@@ -52,7 +56,7 @@ extension ScalarType {
       }, write: write, isPath: isPath)
   }
 
-  /// A kind of text whose value prints itself.
+  /// Creates a string type whose values are written using their `description`.
   init(_ name: String, pattern: String, read: @escaping @Sendable (String) -> Value?)
   where Value: CustomStringConvertible {
     self.init(name, pattern: pattern, write: \.description, read: read)
@@ -60,7 +64,7 @@ extension ScalarType {
 }
 
 extension ScalarType where Value == Int {
-  /// A whole decimal number.
+  /// Accepts a decimal integer in the range, without a sign or leading zeros.
   static func integer(_ range: ClosedRange<Int>) -> ScalarType {
     ScalarType(
       name: "a whole number from \(range.lowerBound) to \(range.upperBound)",
@@ -79,7 +83,7 @@ extension ScalarType where Value == Int {
 }
 
 extension ScalarType where Value == Bool {
-  /// `true` or `false`.
+  /// Accepts `true`, `yes`, `on`, `false`, `no` and `off`, ignoring case.
   static var boolean: ScalarType {
     ScalarType(
       name: "true or false", schema: .object(["type": "boolean"]),
@@ -94,10 +98,12 @@ extension ScalarType where Value == Bool {
 }
 
 extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValue == String {
-  /// One of the cases of an enumeration.
+  /// Accepts the raw value of any case of the enumeration, ignoring letter case.
   static var choice: ScalarType { choice(or: []) { Value(rawValue: $0.lowercased()) } }
 
-  /// One of the cases of an enumeration, which has other spellings too.
+  /// Accepts any case of the enumeration, as parsed by `read`.
+  ///
+  /// The aliases are additional spellings for the JSON Schema.
   static func choice(
     or aliases: [String], _ read: @escaping @Sendable (String) -> Value?
   ) -> ScalarType {
@@ -123,7 +129,9 @@ extension ScalarType where Value == NodeRole {
 }
 
 extension ScalarType where Value == String {
-  /// The name of a check, as `status` shows it.
+  /// Accepts the name of a health check as `status` shows it.
+  ///
+  /// The quorum checks are rejected because they cannot be ignored.
   static var healthCheck: ScalarType {
     let check = ScalarType<HealthComponent>.choice
     return ScalarType(
@@ -138,7 +146,9 @@ extension ScalarType where Value == String {
 }
 
 extension ScalarType where Value == ByteCount {
-  /// A size with a binary unit.
+  /// Accepts a size in the range.
+  ///
+  /// All units are binary, so GB means GiB.
   static func size(_ range: ClosedRange<ByteCount>) -> ScalarType {
     ScalarType(
       "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB (G, Gi and "
@@ -149,14 +159,12 @@ extension ScalarType where Value == ByteCount {
     }
   }
 
-  /// Main memory of a machine.
   static var memory: ScalarType { .size(.mebibytes(256) ... .gibibytes(16 << 10)) }
-  /// A system disk.
   static var disk: ScalarType { .size(.gibibytes(1) ... .gibibytes(256 << 10)) }
 }
 
 extension ScalarType where Value == Duration {
-  /// A limit of a wait.
+  /// Accepts a timeout from one second to one week.
   static var duration: ScalarType {
     ScalarType(
       "a duration from 1s to 168h such as 90s, 10m or 1h30m",
@@ -187,7 +195,6 @@ extension ScalarType where Value == IPv4Network {
 }
 
 extension ScalarType where Value == MACAddress {
-  /// A hardware address.
   static var mac: ScalarType {
     ScalarType(
       "a MAC address such as 52:54:00:12:34:56",
@@ -219,7 +226,6 @@ extension ScalarType where Value == SHA256Sum {
 }
 
 extension ScalarType where Value == DCOSVersion {
-  /// A release of DC/OS.
   static var release: ScalarType {
     ScalarType("a version such as 1.11.2", pattern: "^[vV]?[0-9]+\\.[0-9]+\\.[0-9]+$") {
       DCOSVersion(spelling: $0)
@@ -244,7 +250,6 @@ extension ScalarType where Value == NodeSet {
 }
 
 extension ScalarType where Value == TimeSpec.Server {
-  /// A source of time.
   static var timeServer: ScalarType {
     ScalarType(
       "bootstrap, a host name or an address", pattern: "^[A-Za-z0-9:][A-Za-z0-9.:-]*$",
@@ -265,7 +270,10 @@ extension ScalarType where Value == TimeSpec.Server {
 }
 
 extension StringProtocol {
-  /// Whether it has the characters and the colons of an IPv6 address, without brackets or a zone.
+  /// This is true if the text has the characters and colons of an IPv6 address, without brackets or
+  /// a zone.
+  ///
+  /// It is not a full validation.
   var isIPv6Address: Bool {
     (String(self).contains("::") || count { $0 == ":" } == 7)
       && allSatisfy { $0.isASCII && ($0.isHexDigit || $0 == ":" || $0 == ".") }

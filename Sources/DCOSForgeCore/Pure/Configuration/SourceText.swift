@@ -2,14 +2,19 @@ package import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// The text of an input and its lines, for carets.
+/// Stores the lines of an input file, so that an error message can quote a line and point to a
+/// column.
 package struct SourceText: Hashable, Sendable {
-  /// The longest line that a finding quotes, in characters.
+  /// A finding does not quote a line that is longer than this many bytes.
   static let maximumQuotedLine = 500
-  /// How many lines a value may span: the reach of searches for secrets and hidden characters.
+  /// A value is assumed to span at most this many lines.
+  ///
+  /// This bounds the searches for secrets and invisible characters.
   private static let lookahead = 200
 
-  /// The lines, split where YAML splits them; bytes that are no UTF-8 are replaced.
+  /// The text is split at YAML's line breaks.
+  ///
+  /// Invalid UTF-8 bytes are replaced with U+FFFD.
   package let lines: [Substring]
 
   package init(_ bytes: [UInt8]) {
@@ -18,14 +23,16 @@ package struct SourceText: Hashable, Sendable {
     self.lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
   }
 
-  /// The line at a position; nil past the end, and for one that is too long or not text.
+  /// Returns the line at a position, or nil if the line does not exist, is too long or contains a
+  /// NUL byte.
   package func line(at position: SourcePosition) -> String? {
     guard lines.indices.contains(position.line - 1) else { return nil }
     let line = lines[position.line - 1]
     return line.utf8.count <= Self.maximumQuotedLine && !line.utf8.contains(0) ? String(line) : nil
   }
 
-  /// Gives each finding the line it points to, and takes the file's secrets out of both.
+  /// Attaches the source line to each finding, and redacts the file's secrets from the line, the
+  /// message and the hint.
   package func quote(in findings: [Finding]) -> [Finding] {
     let secrets = secrets(for: findings.compactMap(\.position))
     return findings.map { finding in
@@ -39,16 +46,17 @@ package struct SourceText: Hashable, Sendable {
     }
   }
 
-  /// The secrets that findings at these positions could quote.
+  /// Returns the secrets that findings at these positions could quote.
   package func secrets(for positions: [SourcePosition]) -> SourceSecrets {
     let count = positions.map(\.line).max().map { $0 + Self.lookahead } ?? 0
     return SourceSecrets(lines.prefix(count).map(String.init))
   }
 
-  /// A hint about the first character that cannot be seen on the line of an error, comments aside.
+  /// Returns a hint about the first invisible character on the line of an error, ignoring comments.
   ///
-  /// With `orBefore` also on the line before, and blanks further up: they turn a key into text, and
-  /// a parser notices that only where the text ends.
+  /// If `orBefore` is true, the previous line is searched too, and earlier lines are searched for
+  /// characters that look like spaces. Such a character turns a key into plain text, and the YAML
+  /// parser reports the error only where that text ends.
   package func hiddenCharacter(near position: SourcePosition, orBefore: Bool) -> String? {
     for distance in 0...(orBefore ? Self.lookahead : 0) {
       let number = position.line - distance
@@ -69,16 +77,16 @@ package struct SourceText: Hashable, Sendable {
   }
 }
 
-/// What ``Redaction`` hides in the lines of a file, for the messages that quote parts of them.
+/// Collects the secrets that ``Redaction`` finds in a file, so that they can be removed from
+/// messages that quote parts of the file.
 package struct SourceSecrets {
-  /// The lines without their secrets.
+  /// These are the file's lines with their secrets redacted.
   let lines: [String]
-  /// The secrets with the numbers of their lines.
   private var secrets: [(text: Substring, line: Int)] = []
 
-  /// A shorter secret is looked for only in findings on its own line.
+  /// A secret shorter than this is removed only from findings on its own line.
   private static let shortest = 4
-  /// The most that are looked for in a message.
+  /// A message is searched for at most this many secrets.
   private static let limit = 500
 
   fileprivate init(_ written: [String]) {
@@ -90,7 +98,7 @@ package struct SourceSecrets {
     }
   }
 
-  /// The parts of a line that stand where the redacted one has a mark.
+  /// Returns the parts of the original line that the redacted line replaces with a placeholder.
   private static func differences(_ written: String, _ shown: String) -> [Substring] {
     let kept = shown.replacing(Redaction.keyPlaceholder, with: Redaction.placeholder)
       .split(separator: Redaction.placeholder, omittingEmptySubsequences: false)
@@ -102,12 +110,13 @@ package struct SourceSecrets {
         ? rest.dropLast(next.count)
         : rest[..<(rest.firstRange(of: next)?.lowerBound ?? rest.endIndex)]
       rest = rest.dropFirst(secret.count + next.count)
-      // A message shows the value without YAML's quotes and escapes.
+      // Split at quotes and backslashes, because a message shows the value without YAML's quoting.
       return secret.split { "\"'\\".contains($0) }
     }.filter { $0.contains { $0.isLetter || $0.isNumber } }
   }
 
-  /// A message without them, also where an excerpt cuts one off.
+  /// Returns the message with all secrets redacted, including a secret that an excerpt has
+  /// truncated.
   package func removed(from message: String, at position: SourcePosition?) -> String {
     var message = message
     for (secret, line) in secrets where secret.count >= Self.shortest || line == position?.line {
@@ -133,7 +142,9 @@ package struct SourceSecrets {
 }
 
 extension String {
-  /// The text without the password of a URL that is malformed, which ``Redaction`` takes for none.
+  /// Returns the text with the password of a malformed URL redacted.
+  ///
+  /// ``Redaction`` misses such a password because it does not recognize the URL.
   var withoutURLPassword: String {
     guard utf8.count <= SourceText.maximumQuotedLine, contains("@") else { return self }
     return replacing(/(:\/\/[^:\s]+:|(?:^|url: *["']?)[^:\/\s]+:(?!\/\/| )).+@/) {

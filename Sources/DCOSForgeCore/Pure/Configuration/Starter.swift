@@ -2,13 +2,15 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// The cluster file that `init` writes: the built-in cluster, with what people change first.
+/// Generates the cluster file that `init` writes, which contains the default cluster and the most
+/// commonly changed settings.
 package struct Starter: Sendable {
   private var file = ClusterFile()
 
-  /// Takes the values of `init`'s options; throws category `configuration` naming a wrong one.
+  /// Creates a starter file from the options of `init`.
   ///
-  /// `image` is the name of a ``CloudImage``, a path or a URL.
+  /// `image` is the name of a ``CloudImage``, a path or a URL. Throws an error of category
+  /// `configuration` that names the invalid option.
   package init(
     masters: Int = 3, agents: Int = 3, memory: String? = nil, version: DCOSVersion? = nil,
     cidr: String? = nil, image: String? = nil
@@ -27,7 +29,10 @@ package struct Starter: Sendable {
     try place(masters: masters, agents: agents)
   }
 
-  /// A small copy of a cluster, with names of its own; an option that is nil follows the original.
+  /// Creates the file for a small practice copy of a cluster, with different cluster and node
+  /// names.
+  ///
+  /// A nil `masters`, `agents` or `version` is derived from the original cluster.
   package init(
     copying source: ClusterSpec, masters: Int?, agents: Int?, memory: String?,
     version: DCOSVersion?, cidr: String, image: String?
@@ -35,22 +40,24 @@ package struct Starter: Sendable {
     let masters = masters ?? source.nodes(.master).count
     let agents = agents ?? min(3, source.nodes(.agent).count)
     let publicAgents = min(1, source.nodes(.publicAgent).count)
-    // A count that is out of range is passed on as it is, to be refused.
+    // An out-of-range count is passed on unchanged, so that the other initializer rejects it.
     let all = (0...ClusterRules.maximumNodes).contains(agents) ? agents + publicAgents : agents
     try self.init(
       masters: masters, agents: all, memory: memory, version: version ?? source.dcos.version,
       cidr: cidr, image: image)
-    // Names have at most 63 characters, and the shortened one must not be the original's.
+    // A cluster name has at most 63 characters, and the shortened name must differ from the
+    // original's.
     let head = String(source.name.prefix(54))
     file.cluster = head + (head + "-practice" == source.name ? "-copy" : "-practice")
     file.network.name = file.cluster
     file.packages.dockerPackage = source.packages.dockerPackage
     file.packages.dockerVersion = source.packages.dockerVersion
     file.packages.el8DockerVersion = source.packages.el8DockerVersion
-    // A VM has its node's name, and the original may be on the same hypervisor.
+    // Node names must differ too, because a VM is named after its node and the original cluster may
+    // use the same hypervisor.
     let short = String(head.prefix(12)).replacing("_", with: "-") + "-practice"
     let stem = short + "-"
-    // Linux limits a host name, which may include the domain, to 64 characters.
+    // Linux limits a hostname, which may include the domain, to 64 characters.
     if head.count > 12 { file.network.domain = short + ".internal" }
     file.nodes[0].names = try? NodeSet(stem + "boot")
     file.nodes[1].names = try? NodeSet(Self.names(stem + "m", masters, digits: 1))
@@ -72,12 +79,14 @@ package struct Starter: Sendable {
     }
   }
 
-  /// Takes the value of `--name`, also for the network: two clusters cannot share one.
+  /// Applies the `--name` option.
+  ///
+  /// The network is renamed too, because two clusters cannot share one network.
   package mutating func rename(_ name: String) throws(ForgeError) {
     file.cluster = try Self.read(name, .clusterName, "--name")
     guard name != ClusterFile().cluster else { return }
     file.network.name = String("dcosforge-\(name)".suffix(63).drop { $0 == "-" })
-    // Linux limits a host name, which may include the domain, to 64 characters.
+    // Linux limits a hostname, which may include the domain, to 64 characters.
     if name.count > 32 { file.network.domain = "dcos.internal" }
   }
 
@@ -85,7 +94,9 @@ package struct Starter: Sendable {
 
   package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
 
-  /// Lists the key of a `.pub` file, if that is one Ed25519 key.
+  /// Sets `ssh.authorized_keys` from the contents of a `.pub` file.
+  ///
+  /// It does nothing unless the file contains exactly one Ed25519 key.
   package mutating func authorize(_ text: String) {
     let lines = text.split(whereSeparator: \.isNewline).map(String.init)
       .filter { line in !line.hasPrefix("#") && line.contains { !$0.isWhitespace } }
@@ -107,11 +118,16 @@ package struct Starter: Sendable {
     file.image.source.location = try Self.read(image, .pathOrURL, "--image")
   }
 
-  /// The nodes keep their places in the built-in range where they fit; else they follow each other.
+  /// Assigns names and addresses to the nodes.
+  ///
+  /// The nodes use the default host numbers if those fit in the subnet, and consecutive addresses
+  /// otherwise.
   private mutating func place(masters: Int, agents: Int) throws(ForgeError) {
     let cidr = file.network.cidr
     let size = 1 << (32 - cidr.prefixLength)
-    let firsts = size >= 64 && agents <= 36 ? [8, 49, 13] : [2, 3, 3 + masters]
+    let fitsDefaultLayout = size >= 64 && agents <= 36
+    // The first host numbers are those of the bootstrap node, the masters and the agents.
+    let firsts = fitsDefaultLayout ? [8, 49, 13] : [2, 3, 3 + masters]
     guard firsts[2] + agents < size else {
       throw Self.invalid("--cidr", "larger than \(cidr) for \(1 + masters + agents) nodes")
     }
@@ -125,7 +141,7 @@ package struct Starter: Sendable {
     if agents == 0 { file.nodes.removeLast() }
   }
 
-  /// `lxb001`, `lxb00[1-3]`, `lxb0[01-12]`.
+  /// Returns a node set of `count` numbered names, such as `lxb001`, `lxb00[1-3]` or `lxb0[01-12]`.
   private static func names(_ stem: String, _ count: Int, digits: Int) -> String {
     let width = String(count).count
     let head = stem + String(repeating: "0", count: max(0, digits - width))
@@ -146,14 +162,17 @@ package struct Starter: Sendable {
     ForgeError(.configuration, "\(option) must be \(wanted)", advice: why)
   }
 
-  /// The file, with every other key in a comment.
+  /// Renders the cluster file.
+  ///
+  /// Minor keys that have their default values appear as comments.
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
         .map(settingChanges).filter { $0.name != "imported" })
   }
 
-  /// A key that differs from its default is no comment, and an example fits this cluster.
+  /// Adjusts a key for the starter file, so that a non-default value is not commented out and its
+  /// example matches this cluster.
   private func settingChanges(
     _ key: KeyDescription, _ standard: KeyDescription
   ) -> KeyDescription {

@@ -1,7 +1,7 @@
 package import ForgeModel
 import FoundationEssentials
 
-// The kinds of scalar whose value is the text itself.
+// These scalar types validate a text and keep it as a `String`.
 extension ScalarType where Value == String {
   private static func text(
     _ name: String, pattern: String, where isGood: @escaping @Sendable (String) -> Bool
@@ -9,7 +9,10 @@ extension ScalarType where Value == String {
     ScalarType(name, pattern: pattern, write: { $0 }, read: { isGood($0) ? $0 : nil })
   }
 
-  /// A text of certain ASCII characters.
+  /// Creates a type for ASCII words.
+  ///
+  /// `first` and `rest` are regular-expression character classes for the first character and for
+  /// all characters.
   private static func word(
     _ name: String, first: String, rest: String, length: ClosedRange<Int>
   ) -> ScalarType {
@@ -20,7 +23,8 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Whether a byte is in a set written as in a regular expression: `a-z0-9_`.
+  /// Returns true if the byte is in a character class written as in a regular expression, such as
+  /// `a-z0-9_`.
   private static func within(_ byte: UInt8, _ set: String) -> Bool {
     let bytes = Array(set.utf8)
     var index = 0
@@ -42,26 +46,26 @@ extension ScalarType where Value == String {
         + "with a letter or digit at each end",
       pattern: "^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$"
     ) { name in
-      // An underscore may stand where a hyphen may.
+      // An underscore is allowed wherever a hyphen is.
       NodeName(String(name.map { $0 == "_" ? "-" : $0 })) != nil
     }
   }
 
-  /// libvirt's name of a network, or a host bridge.
+  /// Accepts the name of a libvirt network or of a host bridge.
   static var networkName: ScalarType {
     word(
       "a name of letters, digits, dots, hyphens and underscores",
       first: "A-Za-z0-9_", rest: "A-Za-z0-9_.-", length: 1...63)
   }
 
-  /// What the file calls a hypervisor.
   static var hypervisorName: ScalarType {
     word(
       "1 to 32 lower-case letters, digits and hyphens", first: "a-z0-9", rest: "a-z0-9-",
       length: 1...32)
   }
 
-  /// A DNS domain, short enough for a name of 63 characters before it (RFC 1035: 253 in all).
+  /// Accepts a DNS domain that leaves room for a 63-character node name within the 253 characters
+  /// that RFC 1035 allows.
   static var domainName: ScalarType {
     let label = "[a-z0-9]([a-z0-9-]*[a-z0-9])?"
     return text(
@@ -73,7 +77,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// An account that cloud-init can create with useradd.
+  /// Accepts a user name that cloud-init can create with useradd.
   static var account: ScalarType {
     word("a user name", first: "A-Za-z_", rest: "A-Za-z0-9_.-", length: 1...32).explained { _ in
       "at most 32 letters, digits, dots, hyphens and underscores, starting with a letter or "
@@ -81,7 +85,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// An account that exists already, perhaps in a directory service.
+  /// Accepts the name of an existing account, which may come from a directory service.
   static var login: ScalarType {
     text("a user name", pattern: "^[^- ]", where: OperatorLogin.isUser).explained { _ in
       #"a name such as centos, jo@corp.example or CORP\jo, without quotes or shell operators"#
@@ -92,7 +96,7 @@ extension ScalarType where Value == String {
     word("a cluster ID", first: "A-Za-z0-9", rest: "A-Za-z0-9-", length: 1...64)
   }
 
-  /// A host as `ssh` takes it; it cannot be mistaken for an option.
+  /// Accepts a destination for `ssh` that cannot be mistaken for an option.
   static var sshDestination: ScalarType {
     text(
       "a host name, an address or an ssh_config alias", pattern: "^[^- ][^ ]*$",
@@ -100,32 +104,34 @@ extension ScalarType where Value == String {
     ).explained { _ in "write it as for ssh, such as jo@bastion or ssh://jo@bastion:2222" }
   }
 
-  /// The id of a yum repository.
+  /// Accepts the ID of a yum repository.
   static var repositoryID: ScalarType {
     word(
       "a name of letters, digits and ._:+-",
       first: "A-Za-z0-9_", rest: "A-Za-z0-9._:+-", length: 1...200)
   }
 
-  /// The name of an RPM package.
+  /// Accepts the name of an RPM package.
   static var packageName: ScalarType {
     word(
       "a name of letters, digits and ._+-",
       first: "A-Za-z0-9", rest: "A-Za-z0-9._+-", length: 1...100)
   }
 
-  /// The version of an RPM package, with or without epoch and release.
+  /// Accepts the version of an RPM package, with an optional epoch and release.
   static var packageVersion: ScalarType {
     word("a version such as 18.09.9", first: "0-9", rest: "A-Za-z0-9._+~:-", length: 1...100)
   }
 
-  /// An attribute of a Mesos agent: a name, a colon, and a text, a number or ranges.
+  /// Accepts a Mesos agent attribute of the form `NAME:VALUE`, where the value is a text, a number
+  /// or ranges.
   ///
-  /// Source: `Attributes::parse` in Mesos. Nodes keep it in single quotes in an environment file.
+  /// The syntax follows `Attributes::parse` in Mesos. Nodes store the attribute in single quotes in
+  /// an environment file.
   static var mesosAttribute: ScalarType {
     let name = "A-Za-z0-9_./-"
     let value = "A-Za-z0-9_./:,+=@-"
-    // DC/OS knows its public agents by public_ip.
+    // `public_ip` is reserved because DC/OS uses that attribute to identify public agents.
     return text(
       "NAME:VALUE, such as rack:r1 (public_ip is reserved)",
       pattern: #"^(?!public_ip:)[\#(name)]+:([\#(value)]+|\[[0-9, -]+\])$"#
@@ -141,7 +147,9 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Where a data disk may be mounted: not over what the guest needs before it mounts the disk.
+  /// Accepts a mount point for a data disk.
+  ///
+  /// Directories that the guest needs before it mounts the disk are rejected.
   static var mountPoint: ScalarType {
     let trees = [
       "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys",
@@ -151,7 +159,7 @@ extension ScalarType where Value == String {
       ["/", "/home", "/var", "/var/lib"].contains(path)
         || trees.contains { (path + "/").hasPrefix($0 + "/") }
     }
-    // DC/OS would not offer it (make_disk_resources.py).
+    // DC/OS offers a volume to Mesos only if it is named /dcos/volumeN (make_disk_resources.py).
     @Sendable func isMisspeltVolume(_ path: String) -> Bool {
       path.hasPrefix("/dcos/volume") && path.wholeMatch(of: #//dcos/volume[0-9]+/#) == nil
     }
@@ -173,7 +181,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// A reference to a container image, in the grammar of Docker's reference package.
+  /// Accepts a container image reference in the grammar of Docker's `reference` package.
   static var containerImage: ScalarType {
     let registry = #"([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:]+\])(:[0-9]+)?"#
     let part = "[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*"
@@ -188,10 +196,9 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Any text on one line.
+  /// Accepts any non-empty text on one line.
   static var line: ScalarType { text("a string", pattern: "^.+$") { !$0.isEmpty } }
 
-  /// The URI of a libvirt connection.
   static var libvirtURI: ScalarType {
     text("a libvirt URI such as qemu:///system", pattern: "^[a-z][a-z0-9+.-]*://") { uri in
       guard let end = uri.firstRange(of: "://") else { return false }
@@ -200,16 +207,18 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// An absolute path on the hypervisor's host.
+  /// Accepts an absolute path on the hypervisor host.
   static var hostPath: ScalarType {
     text("an absolute path on the hypervisor host", pattern: "^(/|~/)") { $0.hasPrefix("/") }
       .asPath
   }
 
-  /// A path on this machine; a relative one begins at the cluster file's folder.
+  /// Accepts a path on the workstation.
+  ///
+  /// A relative path is resolved against the cluster file's directory.
   static var path: ScalarType { text("a path", pattern: "^([^~]|~/)") { isPath($0) }.asPath }
 
-  /// A path on this machine or a URL.
+  /// Accepts a path on the workstation, or an `http`, `https` or `file` URL.
   static var pathOrURL: ScalarType {
     text("a path or a URL: http, https, file:///PATH", pattern: "^([^~]|~/)") { text in
       text.contains("://") ? isURL(text, schemes: ["http", "https", "file"]) : isPath(text)
@@ -230,7 +239,8 @@ extension ScalarType where Value == String {
   private static func urlHint(_ text: String) -> String {
     guard text.contains("://"), !text.hasPrefix("file:") else { return "" }
     let fault = URLAuthority(of: text).fault
-    // A password's / ? or # ends the authority early, so that the user reads as the host.
+    // An unencoded /, ? or # in a password ends the URL's authority early, so the user name is
+    // parsed as the host.
     let isCut = fault != nil && text.contains("@") && !authority(of: text).contains("@")
     return isCut || hasRawPassword(text) ? encodingHint : fault ?? ""
   }
@@ -239,21 +249,25 @@ extension ScalarType where Value == String {
     url[(url.firstRange(of: "://")?.upperBound ?? url.startIndex)...].prefix { !"/?#".contains($0) }
   }
 
-  /// Whether curl would split a URL at an `@` or a `#` of its user or password.
+  /// Returns true if the URL's user name or password contains an unencoded `@` or `#`, at which
+  /// curl would split the URL.
   private static func hasRawPassword(_ url: String) -> Bool {
     let authority = authority(of: url)
     let rest = url[authority.endIndex...]
-    return authority.count { $0 == "@" } > 1 || rest.hasPrefix("#") && rest.contains("@")
+    let hasExtraAtSign = authority.count { $0 == "@" } > 1
+    let hasNumberSign = rest.hasPrefix("#") && rest.contains("@")
+    return hasExtraAtSign || hasNumberSign
   }
 
-  /// An `http` or `https` URL.
   static var httpURL: ScalarType {
     text("an http or https URL", pattern: "^https?://.") { url in
       isURL(url, schemes: ["http", "https"]) && !url.contains { "\"\\".contains($0) }
     }.explained { url in url.contains("@") ? encodingHint : urlHint(url) }
   }
 
-  /// A proxy that both curl and Docker can use; like them, it takes `HOST:PORT` for HTTP.
+  /// Accepts a proxy URL that both curl and Docker can use.
+  ///
+  /// As in those tools, a bare `HOST:PORT` means an HTTP proxy.
   static var proxyURL: ScalarType {
     ScalarType(
       "an http, https or socks5 URL", pattern: "://.|:[0-9]+/?$", write: { $0 },
@@ -271,7 +285,9 @@ extension ScalarType where Value == String {
     ).explained { hasEncodedUser($0) ? urlHint($0) : encodingHint }
   }
 
-  /// Whether all before the last `@` is a userinfo of RFC 3986, as Docker (Go's net/url) demands.
+  /// Returns true if the URL's credentials, if any, are a valid RFC 3986 userinfo.
+  ///
+  /// Docker (through Go's net/url) requires this of everything before the last `@`.
   private static func hasEncodedUser(_ url: String) -> Bool {
     let parts = url[authority(of: url).startIndex...]
     guard let end = parts.lastIndex(of: "@") else { return true }
@@ -279,12 +295,13 @@ extension ScalarType where Value == String {
       .allSatisfy { within($0, "A-Za-z0-9._~!$&'()*+,;=:-") }
   }
 
-  /// An entry of `no_proxy`, or several with commas, as in the environment variable.
+  /// Accepts one `no_proxy` entry, or several separated by commas as in the environment variable.
   static var proxyException: ScalarType {
     ScalarType(
       "a host, a .domain, an address or a CIDR", pattern: "^[^-, ]", write: { $0 },
       read: { text in
-        // curl knows no wildcard, and Docker takes *.domain as .domain.
+        // Convert *.domain to .domain, because curl does not support wildcards and Docker treats
+        // both forms alike.
         let entries = text.replacing(", ", with: ",").split(separator: ",").map {
           $0.dropFirst($0.hasPrefix("*.") ? 1 : 0)
         }
@@ -297,27 +314,28 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// What yum accepts as the place of a repository or key: URLs with its variables, and spaces
-  /// between them.
+  /// Accepts the location of a yum repository or key, which is one or more space-separated URLs
+  /// that may contain yum variables.
   static var repositoryURL: ScalarType {
     text("an http, https, ftp or file URL", pattern: "^(https?|ftp|file)://.") { text in
-      // Other names in upper case are a shell's variables, which nothing would expand.
+      // Allow only yum's own variables. Other uppercase names are shell variables, which nothing
+      // would expand.
       let urls = text.replacing(/\$\{?(?:[a-z][a-z0-9_]*|YUM[0-9])\}?/, with: "x")
-        // The curl of el7 splits at the last @, so that a login may be an e-mail address.
+        // The curl of EL7 splits at the last @, so the user name may be an email address.
         .replacing(/@(?=[^\/ ]*@)/, with: "%40").split(separator: " ")
       return !urls.isEmpty
         && urls.allSatisfy { isURL(String($0), schemes: ["http", "https", "ftp", "file"]) }
     }.explained(by: urlHint)
   }
 
-  /// The line of an Ed25519 host key's `.pub` file.
+  /// Accepts the line in the `.pub` file of an Ed25519 host key.
   static var hostKey: ScalarType {
     text("a public host key such as ssh-ed25519 AAAA…", pattern: "^ssh-ed25519 [A-Za-z0-9+/]+=*") {
       HostKey.publicKey(inLine: $0) != nil
     }
   }
 
-  /// A line of an authorized_keys file.
+  /// Accepts one line of an authorized_keys file.
   static var authorizedKey: ScalarType {
     text("a public key in authorized_keys format", pattern: "(ssh|ecdsa|sk)-[^ ]+ [A-Za-z0-9+/]+=*")
     {
@@ -359,9 +377,10 @@ extension ScalarType where Value == String {
 }
 
 extension OperatorLogin {
-  /// Whether `ssh -l` takes a name, and no shell would act on it.
+  /// Returns true if the text is a valid user name for `ssh -l` and contains nothing that a shell
+  /// would act on.
   ///
-  /// Source: `valid_ruser` in OpenSSH's ssh.c. A machine account ends in `$`.
+  /// This follows `valid_ruser` in OpenSSH's ssh.c. A trailing `$` is allowed for machine accounts.
   package static func isUser(_ text: String) -> Bool {
     let name = text.hasSuffix("$") ? text.dropLast() : text[...]
     guard let first = name.first, let last = name.last, text.utf8.count <= 255 else { return false }
@@ -370,9 +389,11 @@ extension OperatorLogin {
       && name.allSatisfy { $0.isLetter || $0.isNumber || #"_.@\+:#%=/ -"#.contains($0) }
   }
 
-  /// Whether a text is `[ssh://][USER@]HOST[:PORT]`, or several with commas as for `ssh -J`.
+  /// Returns true if the text is `[ssh://][USER@]HOST[:PORT]`, or a comma-separated list of these
+  /// as for `ssh -J`.
   ///
-  /// ssh decodes a jump host's URI and hands the parts to a shell without quotes.
+  /// The allowed characters are restricted because ssh decodes a jump host's URI and passes its
+  /// parts to a shell unquoted.
   package static func isDestination(_ text: String) -> Bool {
     let hops = text.split(separator: ",", omittingEmptySubsequences: false)
     return text.utf8.count <= 1024

@@ -1,11 +1,10 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// What the step from the installed release to the wanted one means, as findings.
+/// Produces the errors and warnings for an upgrade from the installed DC/OS version to the
+/// requested one.
 package struct UpgradeFindings: Sendable {
-  /// The installed release.
   package let installed: DCOSVersion
-  /// The wanted release.
   package let wanted: DCOSVersion
 
   package init(from installed: DCOSVersion, to wanted: DCOSVersion) {
@@ -13,16 +12,16 @@ package struct UpgradeFindings: Sendable {
     self.wanted = wanted
   }
 
-  /// Whether the documentation has the step, as a sentence.
+  /// This sentence states whether DC/OS's documentation lists the upgrade as supported.
   package var summary: String {
     if installed == wanted { return "DC/OS stays at \(wanted); only its configuration changes" }
     let isDocumented = UpgradePaths.isDocumented(from: installed, to: wanted)
     return "DC/OS \(installed) → \(wanted): \(isDocumented ? "" : "not ")a documented upgrade"
   }
 
-  /// The findings, all at the place that names the wanted release.
+  /// Returns the findings, all located at `place`, where the requested version is set.
   ///
-  /// An error is what `up` refuses without more ado.
+  /// A finding of severity error describes an upgrade that `up` refuses by default.
   package func findings(at place: SourcePosition?) -> [Finding] {
     if let reason = UpgradePaths.refusal(from: installed, to: wanted) {
       return [

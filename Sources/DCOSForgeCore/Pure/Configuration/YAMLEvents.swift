@@ -1,35 +1,34 @@
 import CYAML
 
-/// What libyaml reports, one thing after the other.
+/// Represents one event from libyaml's parser.
 package struct YAMLEvent {
-  /// libyaml's kinds of event.
   package enum Kind {
     case streamStart, streamEnd, documentStart, documentEnd, alias, scalar
     case sequenceStart, sequenceEnd, mappingStart, mappingEnd
   }
 
-  /// What was met.
   package var kind: Kind
-  /// Where it begins, both from 1.
+  /// The line and column of the event's start both count from 1.
   package var line: Int
   package var column: Int
-  /// Where it stands, in Unicode scalars from the start.
+  /// The range is measured in Unicode scalars from the start of the input.
   package var range: Range<Int>
-  /// The anchor of a node, or the target of an alias.
+  /// This is the anchor that a node defines, or the anchor that an alias refers to.
   package var anchor: String?
-  /// The explicit tag.
+  /// This is nil unless the node has an explicit tag.
   var tag: String?
-  /// A scalar's content.
+  /// The text is meaningful only for a scalar event.
   package var text: String
-  /// A scalar's style.
+  /// The style is meaningful only for a scalar event.
   package var style: YAMLNode.Style
 }
 
-/// Why the events ended early.
+/// Describes the error that stopped libyaml's parser.
 package struct YAMLFault: Error {
-  /// libyaml's own words.
+  /// The message comes from libyaml.
   package var problem: String
-  /// Where; line and column from 1, or only bytes from the start when the encoding is at fault.
+  /// The location is a line and column, both counted from 1, or a byte offset for an encoding
+  /// error.
   var place: Place
 
   enum Place {
@@ -38,11 +37,11 @@ package struct YAMLFault: Error {
   }
 }
 
-/// libyaml's parser over one input.
+/// Wraps libyaml's parser, and yields the events of one input.
 @safe package struct YAMLEvents: ~Copyable {
   private let parser: OpaquePointer
 
-  /// Starts at the first byte; the bytes are copied.
+  /// Creates a parser over a copy of the bytes.
   package init(_ bytes: [UInt8]) throws(YAMLFault) {
     let opened = unsafe bytes.withUnsafeBufferPointer { buffer in
       unsafe cyaml_open(buffer.baseAddress, buffer.count)
@@ -55,7 +54,9 @@ package struct YAMLFault: Error {
 
   deinit { unsafe cyaml_close(parser) }
 
-  /// The next event; the last one is of kind `streamEnd`, and nothing may be asked after it.
+  /// Returns the next event.
+  ///
+  /// The last event is `streamEnd`, and this method must not be called again after it.
   package mutating func next() throws(YAMLFault) -> YAMLEvent {
     var raw = unsafe cyaml_event()
     var fault = unsafe cyaml_fault()

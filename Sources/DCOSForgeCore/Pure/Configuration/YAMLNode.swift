@@ -1,42 +1,48 @@
 package import ForgeModel
 
-/// A node of a YAML document as it was written: nothing is resolved, merged or converted.
+/// Represents a YAML node exactly as written, without resolving types or merge keys.
 ///
-/// Plain scalars keep their text, so that each reader applies the schema it needs (the cluster file
-/// is read by the type that a key wants, DC/OS's own file by YAML 1.1 as PyYAML does).
+/// Plain scalars keep their text, so that each reader can apply its own schema. The cluster file is
+/// read by the type that each key expects, and DC/OS's config.yaml by YAML 1.1 as PyYAML implements
+/// it.
 package struct YAMLNode: Hashable, Sendable {
-  /// How a scalar is written.
   package enum Style: Sendable {
-    /// Without quotes; only such a scalar can be a number, a truth value or null.
+    /// The scalar is unquoted.
+    ///
+    /// Only a plain scalar can be a number, a Boolean or null.
     case plain
     case singleQuoted
     case doubleQuoted
-    /// A `|` block.
+    /// The scalar is a block that starts with `|`.
     case literal
-    /// A `>` block.
+    /// The scalar is a block that starts with `>`.
     case folded
   }
 
-  /// What the node is.
   package enum Content: Hashable, Sendable {
-    /// A scalar: its text after unescaping and folding.
+    /// The text is already unescaped and folded.
     case scalar(String, Style)
     case sequence([YAMLNode])
-    /// A mapping in file order; keys may be anything and may repeat.
+    /// The pairs are in file order.
+    ///
+    /// Keys may be any node, and may repeat.
     case mapping([YAMLPair])
   }
 
-  /// What the node is.
   package var content: Content
-  /// The explicit tag, resolved (`tag:yaml.org,2002:str`, `!mine`, `!`); nil when none is written.
+  /// This is the resolved explicit tag, such as `tag:yaml.org,2002:str`, `!mine` or `!`.
+  ///
+  /// It is nil if the node has no tag.
   package var tag: String?
-  /// Where the node begins; of an alias, where the alias stands.
+  /// This is where the node starts.
+  ///
+  /// For an alias, it is the position of the alias and not of the anchor.
   package var position: SourcePosition
-  /// How many nodes it holds, itself included, with every alias counted in full.
+  /// This is the number of nodes in the subtree, including this node, with every alias expanded.
   var weight: Int
-  /// The bytes of its scalars and tags, with every alias counted in full.
+  /// This is the total size of the subtree's scalars and tags, with every alias expanded.
   var textBytes: Int
-  /// How many levels it has, itself included.
+  /// This is the number of nesting levels in the subtree, including this node.
   var height: Int
 
   package init(_ content: Content, tag: String? = nil, position: SourcePosition) {
@@ -56,9 +62,8 @@ package struct YAMLNode: Hashable, Sendable {
   }
 }
 
-/// A key and its value in a mapping.
 package struct YAMLPair: Hashable, Sendable {
-  /// The key, which need not be a scalar.
+  /// The key need not be a scalar.
   package var key: YAMLNode
   package var value: YAMLNode
 

@@ -2,55 +2,65 @@ import CYAML
 package import ForgeModel
 import ForgeSupport
 
-/// Reads any bytes as YAML: documents with positions, or one finding that says why not.
+/// Parses untrusted bytes as YAML into documents with source positions, or into one finding that
+/// explains the failure.
 ///
-/// The reader is neutral: it delivers what is written, repeated keys, tags and quoting included,
-/// and leaves the meaning of scalars and merge keys to its callers. Memory and time are bounded by
-/// ``Limits`` whatever the input.
+/// The reader preserves what is written, including repeated keys, tags and quoting, and leaves the
+/// interpretation of scalars and merge keys to its callers. ``Limits`` bounds its memory and time
+/// for any input.
 package struct YAMLReader: Sendable {
-  /// What an input may cost.
+  /// These limits bound the memory and time that parsing one input may take.
   package struct Limits: Sendable {
-    /// The size of the input.
+    /// The input may be at most this many bytes long.
     package var bytes = 1 << 20
-    /// Levels of nesting, those inside aliases included; libyaml's time grows with its square.
+    /// This limits the nesting depth, including the levels inside aliases.
+    ///
+    /// libyaml's running time grows with the square of the depth.
     package var depth = 64
-    /// Nodes as written.
+    /// This limits the number of nodes before aliases are expanded.
     package var nodes = 100_000
-    /// Nodes when every alias is written out.
+    /// This limits the number of nodes after all aliases are expanded.
     package var expandedNodes = 200_000
-    /// Scalars and tags when every alias and tag prefix is written out.
+    /// This limits the total size of scalars and tags after all aliases and tag prefixes are
+    /// expanded.
     package var expandedBytes = 4 << 20
-    /// `%TAG` lines, which libyaml compares with each other.
+    /// This limits the number of `%TAG` lines, because libyaml compares each one with all the
+    /// others.
     package var directives = 100
 
     package init() {}
   }
 
-  /// The library behind it, with its number.
+  /// Returns the name and version of the underlying YAML library.
   package static var library: String {
     "libyaml " + (unsafe String(cString: cyaml_version()))
   }
 
-  /// What was read.
+  /// Contains the parsed documents and the error, if any, that stopped the parser.
   package struct Reading: Sendable {
-    /// The documents before the first fault; an empty document is an empty plain scalar.
+    /// These are the documents before the first error.
+    ///
+    /// An empty document is represented as an empty plain scalar.
     package var documents: [YAMLNode]
-    /// The fault that ended the reading, without its source line; nil when all was read.
+    /// This is the error that stopped the parser, or nil if the whole input was read.
+    ///
+    /// Its source line is not yet attached.
     package var fault: Finding?
   }
 
-  /// What an input may cost.
   package var limits: Limits
 
   package init(limits: Limits = Limits()) { self.limits = limits }
 
-  /// Reads every document of the input; `file` is the name in positions.
+  /// Parses every document in the input.
+  ///
+  /// `file` is the file name to use in source positions.
   package func read(_ bytes: [UInt8], file: String) -> Reading {
-    let hasVMMetadata = bytes.starts(with: SavedText.byteOrderMark)
+    let hasByteOrderMark = bytes.starts(with: SavedText.byteOrderMark)
     var reading = Reading(documents: [], fault: nil)
     do throws(Finding) {
       try refuseUnreadable(bytes, file: file)
-      let content = hasVMMetadata ? Array(bytes.dropFirst(3)) : bytes
+      let content = hasByteOrderMark ? Array(bytes.dropFirst(3)) : bytes
       var composer = try YAMLComposer(content, file: file, limits: limits)
       while let document = try composer.nextDocument() { reading.documents.append(document) }
     } catch { reading.fault = error }
@@ -77,14 +87,15 @@ package struct YAMLReader: Sendable {
   }
 }
 
-/// Builds trees from events.
+/// Builds `YAMLNode` trees from libyaml's events while enforcing the reader's limits.
 private struct YAMLComposer: ~Copyable {
   private var events: YAMLEvents
   private let bytes: [UInt8]
   private let file: String
   private let limits: YAMLReader.Limits
   private var anchors: [String: YAMLNode] = [:]
-  /// Anchors whose node is not complete yet.
+  /// These anchors belong to nodes that are still being parsed, so an alias to one of them is
+  /// recursive.
   private var open: Set<String> = []
   private var nodes = 0
   private var expandedNodes = 0
@@ -99,7 +110,7 @@ private struct YAMLComposer: ~Copyable {
     }
   }
 
-  /// The next document, or nil at the end.
+  /// Returns the next document, or nil at the end of the input.
   mutating func nextDocument() throws(Finding) -> YAMLNode? {
     while true {
       let event = try next()

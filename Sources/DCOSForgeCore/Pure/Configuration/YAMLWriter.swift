@@ -1,12 +1,11 @@
 import CYAML
 
-/// Writes nodes as YAML text by libyaml's emitter, in block style and without line breaks of its
-/// own.
+/// Serializes nodes as block-style YAML with libyaml's emitter, without wrapping long lines.
 ///
-/// Plain scalars stay plain where YAML allows it, so that what is a number stays one; positions do
-/// not matter.
+/// Plain scalars stay unquoted where YAML allows it, so that a number remains a number. Source
+/// positions are ignored.
 package enum YAMLWriter {
-  /// The text of one document; nil when a tag or a text is none that YAML can hold.
+  /// Returns the node as one YAML document, or nil if a tag or text cannot be represented in YAML.
   package static func text(of node: YAMLNode) -> String? {
     guard let writer = unsafe cyaml_writer_open() else { return nil }
     defer { unsafe cyaml_writer_close(writer) }

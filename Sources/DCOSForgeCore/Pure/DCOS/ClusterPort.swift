@@ -1,19 +1,20 @@
 package import ForgeModel
 
-/// A TCP port that DC/OS needs between nodes, the most important first.
+/// Lists the TCP ports that DC/OS needs between nodes, most important first.
 ///
-/// Source: `gen/dcos-config.yaml` and `packages/` of dcos/dcos 1.11.13, 1.13.9 and 2.2.1. The other
-/// ports of DC/OS's ports page are local, unused, or for TLS and Enterprise.
+/// The sources are `gen/dcos-config.yaml` and `packages/` in dcos/dcos 1.11.13, 1.13.9 and 2.2.1.
+/// The other ports in DC/OS's documentation are local, unused, or only for TLS and DC/OS
+/// Enterprise.
 package enum ClusterPort: Int, CaseIterable, Sendable {
   case zooKeeperElection = 3888
-  /// Only ZooKeeper's leader listens.
+  /// Only the ZooKeeper leader listens on this port.
   case zooKeeperQuorum = 2888
   case mesosMaster = 5050
   case mesosAgent = 5051
   case zooKeeperClient = 2181
-  /// Only Marathon's leader listens.
+  /// Only the Marathon leader listens on this port.
   case marathonDriver = 15101
-  /// Only Metronome's leader listens.
+  /// Only the Metronome leader listens on this port.
   case metronomeDriver = 15201
   case etcdPeer = 2380
   case cockroachDB = 26257
@@ -24,11 +25,11 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
   case agentRouter = 61001
   case dcosNet = 62501
 
-  /// The ports to probe between two members of the cluster.
+  /// Returns the ports to probe from a node of one role to a node of another.
   package static func list(
     from source: NodeRole, to target: NodeRole, _ version: DCOSVersion
   ) -> [ClusterPort] {
-    // Between agents, 5051 stands for the ports of their tasks.
+    // Between agents, port 5051 is probed as a representative of the ports that tasks use.
     guard target == .master else {
       return source == .master ? [.mesosAgent, .agentRouter, .dcosNet] : [.mesosAgent, .dcosNet]
     }
@@ -43,7 +44,7 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     ]
   }
 
-  /// The component that listens on it.
+  /// Returns the component that listens on this port.
   package var component: HealthComponent {
     switch self {
     case .zooKeeperElection, .zooKeeperQuorum, .zooKeeperClient, .exhibitor: .exhibitor
@@ -57,7 +58,9 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     }
   }
 
-  /// Its unit, if a master may lack that: before an upgrade, or by configuration.
+  /// Returns the systemd unit behind this port if a master may lack that unit, and nil otherwise.
+  ///
+  /// A unit can be missing before an upgrade, or because the configuration disables it.
   package var optionalUnit: String? {
     switch self {
     case .etcdPeer, .etcdClient: "dcos-etcd.service"

@@ -1,31 +1,31 @@
 package import ForgeModel
 
-/// How the `dcos` command line is made to know a cluster.
+/// Builds the `dcos cluster setup` command that connects the DC/OS CLI to a cluster.
 package struct DCOSCLISetup: Hashable, Sendable {
   private let dashboard: String
   private let wantsLogin: Bool
   private let options: [String]
 
-  /// Makes the set-up from the URL of a dashboard; `options` are further ones for `dcos cluster
-  /// setup`.
+  /// `dashboard` is the URL of the DC/OS dashboard, and `options` are extra arguments for `dcos
+  /// cluster setup`.
   package init(dashboard: String, wantsLogin: Bool, options: [String]) {
     self.dashboard = dashboard
     self.wantsLogin = wantsLogin
     self.options = options
   }
 
-  /// The command.
+  /// Returns the command and its arguments.
   ///
-  /// A token must not cross the network in the clear, so a login goes to https, with the
-  /// certificate that Admin Router signed itself. The options are the same from dcos-cli 0.5, which
-  /// came with DC/OS 1.10, on.
+  /// If a login is required, the command uses HTTPS and accepts Admin Router's self-signed
+  /// certificate, because the token must not cross the network unencrypted. The options are valid
+  /// since dcos-cli 0.5, which shipped with DC/OS 1.10.
   package var words: [String] {
     let place = dashboard.hasSuffix("/") ? String(dashboard.dropLast()) : dashboard
     let url = wantsLogin ? place.replacing("http://", with: "https://", maxReplacements: 1) : place
     return ["dcos", "cluster", "setup", url] + (wantsLogin ? ["--insecure"] : []) + options
   }
 
-  /// What to know before.
+  /// Returns the warnings to show to the operator before the command runs.
   package var notes: [String] {
     wantsLogin
       ? [
@@ -35,7 +35,7 @@ package struct DCOSCLISetup: Hashable, Sendable {
       ] : []
   }
 
-  /// What to say when there is no such program.
+  /// Returns the error to report when the `dcos` program is not in PATH.
   package static func missing(_ version: DCOSVersion) -> ForgeError {
     ForgeError(
       .configuration, "the dcos CLI was not found in PATH",

@@ -1,23 +1,24 @@
 package import ForgeModel
 
-/// A systemd unit that DC/OS puts on a node.
+/// Describes a systemd unit that DC/OS installs on a node.
 ///
-/// Which units must run is up to the node's `dcos.target.wants`; this table says what they are for.
-/// Source: the `build` and unit files under `packages/` of each release.
+/// The node's `dcos.target.wants` decides which units must run, and this table only classifies
+/// them. The sources are the `build` and unit files under `packages/` in each DC/OS release.
 package struct DCOSUnit: Hashable, Sendable {
-  /// When the unit counts as well.
+  /// Specifies when a unit is expected to be running.
   package enum Duty: Hashable, Sendable {
-    /// It runs all the time: a service with `Restart=always`, a timer, a socket.
+    /// The unit must always be active, like a service with `Restart=always`, a timer or a socket.
     case always
-    /// It runs all the time, unless a setting switches it off.
+    /// The unit must always be active, unless a DC/OS setting disables it.
     case conditional
-    /// It runs when its timer says so, or once; a failed run is a warning.
+    /// The unit runs once or when its timer fires.
+    ///
+    /// A failed run is only a warning.
     case onDemand
   }
 
-  /// The name with its suffix.
+  /// The name includes the suffix, such as `.service`.
   package var name: String
-  /// When it counts as well.
   package var duty: Duty
 
   package init(_ name: String, _ duty: Duty = .always) {
@@ -25,7 +26,9 @@ package struct DCOSUnit: Hashable, Sendable {
     self.duty = duty
   }
 
-  /// The units of a node of the role under `dcos.target`, by name; none for the bootstrap node.
+  /// Returns the units under `dcos.target` for a role, sorted by name.
+  ///
+  /// The bootstrap node has none.
   package static func list(for role: NodeRole, _ version: DCOSVersion) -> [DCOSUnit] {
     let units =
       switch role {
@@ -36,29 +39,30 @@ package struct DCOSUnit: Hashable, Sendable {
     return units.sorted { $0.name < $1.name }
   }
 
-  /// The duties of each role's units in all supported releases, by name.
+  /// Maps each role and unit name to the unit's ``Duty``, across all supported DC/OS versions.
   private static let duties = Dictionary(
     uniqueKeysWithValues: NodeRole.allCases.map { role in
       let units = DCOSVersion.newest.flatMap { list(for: role, $0) }
       return (role, Dictionary(units.map { ($0.name, $0.duty) }) { first, _ in first })
     })
 
-  /// The unit of that name on a node of the role; one that the table lacks need not be running.
+  /// Returns the unit with this name for a role.
+  ///
+  /// An unknown unit is classified as on demand, so it need not be running.
   package static func named(_ name: String, on role: NodeRole) -> DCOSUnit {
     DCOSUnit(name, duties[role]?[name] ?? .onDemand)
   }
 
-  /// A service that runs all the time.
   private static func daemon(_ name: String) -> [DCOSUnit] { [DCOSUnit("\(name).service")] }
-  /// A service that runs all the time, and the socket of the same name.
+  /// Returns an always-running service and the socket of the same name.
   private static func listening(_ name: String) -> [DCOSUnit] {
     daemon(name) + [DCOSUnit("\(name).socket")]
   }
-  /// A service that the timer of the same name starts.
+  /// Returns an on-demand service and the timer that starts it.
   private static func timed(_ name: String) -> [DCOSUnit] {
     [DCOSUnit("\(name).service", .onDemand), DCOSUnit("\(name).timer")]
   }
-  /// A service that a setting can switch off.
+  /// Returns a service that a DC/OS setting can disable.
   private static func optional(_ name: String) -> [DCOSUnit] {
     [DCOSUnit("\(name).service", .conditional)]
   }

@@ -1,60 +1,64 @@
 package import ForgeModel
 
-/// Where the releases differ, each named once.
+/// These properties name the differences between DC/OS versions, so that each is defined in one
+/// place.
 ///
-/// Source: the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
+/// The sources are the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 extension DCOSVersion {
-  /// The branches whose rules are known here, in words.
+  /// This text describes the supported range of DC/OS versions in messages.
   package static let supported = "1.11 to 2.2"
 
-  /// Whether it belongs to ``supported``.
   package var isSupported: Bool { self >= DCOSVersion(1, 11, 0) && self < DCOSVersion(2, 3, 0) }
 
-  /// The newest release of each branch.
+  /// Lists the newest patch release of each supported minor version.
   package static let newest = [
     DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 10), DCOSVersion(2, 0, 6),
     DCOSVersion(2, 1, 3), DCOSVersion(2, 2, 1),
   ]
 
-  /// The newest release of its branch; nil for a branch that is not supported.
+  /// Returns the newest patch release of the same minor version, or nil if that minor version is
+  /// not supported.
   package var newestOfBranch: DCOSVersion? { Self.newest.first(where: isOfBranch) }
 
-  /// Whether it belongs to the same branch, such as 1.11, as another release.
+  /// Returns true if both versions have the same major and minor number, such as 1.11.
   func isOfBranch(_ other: DCOSVersion) -> Bool { (major, minor) == (other.major, other.minor) }
 
-  /// From 1.12 on telegraf takes the place of dcos-metrics, and dcos-check-runner runs the checks.
+  /// Starting with 1.12, Telegraf replaces dcos-metrics, and dcos-check-runner runs the checks.
   package var hasTelegraf: Bool { self >= DCOSVersion(1, 12, 0) }
-  /// From 1.13 on fluent-bit ships logs.
+  /// Starting with 1.13, Fluent Bit ships the logs.
   package var hasFluentBit: Bool { self >= DCOSVersion(1, 13, 0) }
-  /// From 1.13 on bouncer (over cockroach) takes the place of dcos-oauth.
+  /// Starting with 1.13, Bouncer, which stores its data in CockroachDB, replaces dcos-oauth.
   package var hasBouncer: Bool { self >= DCOSVersion(1, 13, 0) }
-  /// From 2.1 on there are calico and etcd.
+  /// Starting with 2.1, DC/OS includes Calico and etcd.
   package var hasCalico: Bool { self >= DCOSVersion(2, 1, 0) }
-  /// Up to 2.0 there is dcos-history.
+  /// DC/OS includes the dcos-history service up to 2.0.
   package var hasHistory: Bool { self < DCOSVersion(2, 1, 0) }
 
-  /// Up to 2.1 masters report to the makers by dcos-signal.
+  /// Up to 2.1, masters send telemetry to the vendor with dcos-signal.
   var hasSignal: Bool { self < DCOSVersion(2, 2, 0) }
 
-  /// From 1.12.5 and 1.13.4 on masters have dcos-diagnostics-mesos-state.
+  /// Starting with 1.12.5 and 1.13.4, masters run the dcos-diagnostics-mesos-state service.
   var savesMesosState: Bool {
     self >= DCOSVersion(1, 13, 4) || (major, minor) == (1, 12) && patch >= 5
   }
 
-  /// From 2.0 on (Mesos 1.9) the master drains agents itself.
+  /// Starting with 2.0 (Mesos 1.9), the Mesos master can drain agents itself.
   package var drainsAgents: Bool { self >= DCOSVersion(2, 0, 0) }
 
-  /// Whether marking an unreachable agent gone is sure to end its tasks (MESOS-9545, Mesos 1.9).
+  /// Starting with 2.0 (Mesos 1.9), marking an unreachable agent as gone reliably terminates its
+  /// tasks (MESOS-9545).
   package var endsUnreachableTasks: Bool { self >= DCOSVersion(2, 0, 0) }
 
-  /// 1.11 sets `MESOS_SLAVE_REMOVAL_RATE_LIMIT=1/20mins` (`gen/dcos-config.yaml`).
+  /// DC/OS 1.11 sets `MESOS_SLAVE_REMOVAL_RATE_LIMIT=1/20mins` in `gen/dcos-config.yaml`.
   package var limitsAgentRemoval: Bool { self < DCOSVersion(1, 12, 0) }
 
-  /// Up to 2.0.4 an agent that was drained while empty drops the next task it gets (MESOS-10118).
+  /// In 2.0.0 to 2.0.4, an agent that was drained while it had no tasks drops the next task that it
+  /// receives (MESOS-10118).
   package var dropsTaskAfterDrain: Bool { drainsAgents && self < DCOSVersion(2, 0, 5) }
 
-  /// Whether the installer's preflight takes docker-init's version for Docker's, which fails
-  /// every Docker from 19.03 on.
+  /// This is true if the installer's preflight check mistakes docker-init's version for Docker's.
+  ///
+  /// Such a check rejects Docker 19.03 and later.
   package var misreadsDockerVersion: Bool {
     switch (major, minor) {
     case (1, 11): patch <= 11
@@ -64,7 +68,7 @@ extension DCOSVersion {
     }
   }
 
-  /// Whether the installer's preflight demands the group `nogroup`.
+  /// This is true if the installer's preflight check requires the group `nogroup` to exist.
   package var demandsNogroup: Bool {
     switch (major, minor) {
     case (1, 11): patch <= 11
@@ -74,9 +78,11 @@ extension DCOSVersion {
     }
   }
 
-  /// Whether dcos-net cannot start on an Enterprise Linux that has NetworkManager's unit.
+  /// This is true if dcos-net cannot start on Enterprise Linux when NetworkManager's unit is
+  /// installed.
   ///
-  /// `add_config` in `dcos-net-setup.py` takes its file for its directory; 2.1.3 has the fix.
+  /// The cause is that `add_config` in `dcos-net-setup.py` mistakes a file path for its directory.
+  /// DC/OS 2.1.3 contains the fix.
   package var failsWithNetworkManager: Bool {
     switch (major, minor, patch) {
     case (2, 1, 2), (2, 2, ...1): true
@@ -84,13 +90,15 @@ extension DCOSVersion {
     }
   }
 
-  /// Whether SELinux may enforce the `targeted` policy.
+  /// This is true if DC/OS supports SELinux in enforcing mode with the `targeted` policy.
   package var allowsEnforcingSELinux: Bool { self >= DCOSVersion(1, 12, 0) }
 
-  /// Whether masters keep data together besides ZooKeeper's: CockroachDB's.
+  /// This is true if the masters replicate a CockroachDB database in addition to ZooKeeper's data.
   package var hasSharedDatabase: Bool { self >= DCOSVersion(1, 13, 0) }
 
-  /// The form in which dcos-net stores its state; no release reads a later one.
+  /// This is the version of the format in which dcos-net stores its state.
+  ///
+  /// No DC/OS release can read a newer format than its own.
   package var netStateForm: Int {
     switch (major, minor, patch) {
     case (2, 2..., _), (3..., _, _): 3
@@ -99,7 +107,7 @@ extension DCOSVersion {
     }
   }
 
-  /// How many masters must serve before the release's own services go on.
+  /// Returns the ZooKeeper condition that a master's services wait for before they start.
   package var masterStart: MasterStart {
     switch (major, minor, patch) {
     case (2, 1, 1...), (2, 2..., _), (3..., _, _): .localServer
@@ -108,13 +116,14 @@ extension DCOSVersion {
     }
   }
 
-  /// What the services of a master wait for (`dcos_internal_utils/exhibitor.py`).
+  /// Specifies the ZooKeeper condition that a master's services wait for at startup
+  /// (`dcos_internal_utils/exhibitor.py`).
   package enum MasterStart: Sendable {
-    /// Exhibitor says that all masters serve and exactly one leads.
+    /// Exhibitor must report that all masters are serving and exactly one is the leader.
     case allMasters
-    /// Exhibitor says that a majority serves and exactly one leads.
+    /// Exhibitor must report that a majority of masters is serving and exactly one is the leader.
     case majority
-    /// The master's own ZooKeeper leads or follows.
+    /// The master's own ZooKeeper server must be the leader or a follower.
     case localServer
   }
 }

@@ -1,18 +1,16 @@
 package import ForgeModel
 
-/// A web page of the cluster, served by every master.
+/// Identifies one of the cluster's web UIs on one master.
 package struct Endpoint: Hashable, Sendable {
-  /// What answers there.
   package enum Service: String, CaseIterable, Sendable {
-    /// The web dashboard of DC/OS, behind Admin Router.
+    /// Admin Router serves the DC/OS dashboard.
     case dashboard = "Dashboard"
-    /// Exhibitor, which keeps ZooKeeper.
+    /// Exhibitor supervises ZooKeeper.
     case exhibitor = "Exhibitor"
     case marathon = "Marathon"
-    /// The Mesos master.
     case mesos = "Mesos"
 
-    /// The port and the path.
+    /// Returns the part of the URL after the host, which is the port and the path.
     fileprivate var place: String {
       switch self {
       case .dashboard: "/"
@@ -23,21 +21,17 @@ package struct Endpoint: Hashable, Sendable {
     }
   }
 
-  /// What answers there.
   package var service: Service
-  /// The master.
   package var node: NodeName
-  /// The address of the page.
   package var url: String
 
-  /// Makes the endpoint of a service on a master.
   package init(_ service: Service, on node: NodeSpec) {
     self.service = service
     self.node = node.name
     url = "http://\(node.address)\(service.place)"
   }
 
-  /// All endpoints, service by service.
+  /// Returns the endpoints on all masters, grouped by service.
   package static func list(of spec: ClusterSpec) -> [Endpoint] {
     Service.allCases.flatMap { service in
       spec.nodes(.master).map { Endpoint(service, on: $0) }

@@ -1,53 +1,52 @@
 package import ForgeModel
 
-/// A part of a node or of DC/OS on it whose health is distinguished from the others'.
+/// Identifies a part of a node, or of DC/OS on that node, whose health is reported separately.
 ///
-/// The order is the one in which an operator looks for a cause: the machine from the outside in,
-/// then on masters the services in troubleshooting order, Exhibitor first; an agent's own parts as
-/// they start.
+/// The cases are in the order in which an operator looks for a cause. The VM and its operating
+/// system come first, then a master's services in troubleshooting order starting with Exhibitor,
+/// then an agent's services in startup order.
 package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
-  /// The domain with our mark.
+  /// This check covers the libvirt domain that carries dcosforge's metadata for the node.
   case machine
-  /// The node's address: planned, leased, taken, and known to DC/OS.
+  /// This check compares the node's planned IP address with its DHCP lease, its actual address, and
+  /// the address that DC/OS uses.
   case address
-  /// The way in.
   case ssh
-  /// The clock, by itself and against the other nodes'.
+  /// This check covers the node's time synchronization and its offset from the other nodes.
   case clock
-  /// Room on the file systems that DC/OS writes to.
+  /// This check covers the free space on the file systems that DC/OS writes to.
   case disk
-  /// The Docker daemon.
   case docker
-  /// What may keep packets between nodes.
+  /// This check looks for a firewall that could block traffic between nodes.
   case firewall
-  /// The TCP paths from this node to the others.
+  /// This check covers the TCP connections from this node to the other nodes.
   case connectivity
-  /// Exhibitor with the ZooKeeper that it keeps.
+  /// This check covers Exhibitor and the ZooKeeper server that it supervises.
   case exhibitor
   case mesosMaster = "mesos-master"
   case mesosDNS = "mesos-dns"
-  /// dcos-net, which answers DNS on every node.
+  /// This check covers dcos-net, which serves DNS on every node.
   case dnsForwarder = "dns-forwarder"
   case marathon
-  /// Metronome, which runs jobs.
+  /// This check covers Metronome, DC/OS's job scheduler.
   case jobs
-  /// Admin Router on a master.
+  /// This check covers Admin Router on a master.
   case adminRouter = "admin-router"
   case mesosAgent = "mesos-agent"
-  /// Admin Router on an agent.
+  /// This check covers Admin Router on an agent.
   case agentRouter = "agent-router"
-  /// All other units.
+  /// This check covers the DC/OS units that belong to no other component.
   case otherUnits = "other-units"
-  /// DC/OS's own checks of the node.
+  /// This check reports the results of DC/OS's own node checks.
   case nodeChecks = "node-checks"
-  /// Marathon's and Metronome's subscriptions to the Mesos leader.
+  /// This check verifies that Marathon and Metronome are subscribed to the Mesos leader.
   case frameworks
-  /// Whether recent tasks started on an agent.
+  /// This check verifies that recent tasks on an agent were able to start.
   case taskLaunch = "task-launch"
-  /// The bootstrap node's web server.
+  /// This check covers the web server on the bootstrap node, which serves the installation files.
   case installer
 
-  /// Orders by where to look first.
+  /// Orders components by declaration, which is the order in which to look for a cause.
   package static func < (one: HealthComponent, other: HealthComponent) -> Bool {
     one.ordinal < other.ordinal
   }
@@ -55,7 +54,7 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   private static let order = allCases
   private var ordinal: Int { Self.order.firstIndex(of: self) ?? 0 }
 
-  /// The parts that a node of the role has, in order.
+  /// Returns the components of a node with this role, in troubleshooting order.
   package static func list(for role: NodeRole) -> [HealthComponent] {
     let node: [HealthComponent] = [.machine, .address, .ssh, .clock, .disk, .docker]
     return switch role {
@@ -74,10 +73,11 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
     }
   }
 
-  /// Whether it is a service of DC/OS on the node.
+  /// This is true for the services of DC/OS that run on the node, as opposed to the VM and its
+  /// operating system.
   package var isOfDCOS: Bool { self >= .exhibitor && self <= .nodeChecks }
 
-  /// Whether a failure of this part explains one of another part on the same node.
+  /// Returns true if a failure of this component can cause a failure of `other` on the same node.
   package func explains(_ other: HealthComponent) -> Bool {
     switch self {
     case .machine, .address, .ssh: other > self
@@ -88,7 +88,10 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
     }
   }
 
-  /// The units that belong to the part on a node of the role; empty for those that take the rest.
+  /// Returns the systemd units of this component for a role.
+  ///
+  /// The list is empty for components without units, and for `otherUnits` and `nodeChecks`, which
+  /// cover the remaining units.
   package func units(for role: NodeRole) -> [String] {
     switch self {
     case .machine, .address, .ssh, .disk, .connectivity, .frameworks, .taskLaunch, .installer: []

@@ -1,15 +1,18 @@
 import ForgeSupport
 
-/// The script that prints a node's address, before it has run anywhere.
+/// Checks the text of DC/OS's `ip-detect` script, which prints a node's address, without running
+/// it.
 package enum IPDetectScript {
-  /// What is wrong with the text as DC/OS reads it, line ends converted; empty when nothing is.
+  /// Returns the problems that would keep DC/OS from using the script.
+  ///
+  /// The script's line endings must already be converted, as DC/OS's installer converts them.
   package static func findings(_ script: [UInt8]) -> [String] {
     guard !script.isEmpty else { return ["the file is empty"] }
     if let encoding = SavedText.foreignEncoding(of: script) {
       return ["the file is \(encoding); save it as ASCII"]
     }
     var findings: [String] = []
-    // The installer has no locale, and writes ASCII only (gen/__init__.py).
+    // The installer runs without a locale, so it can write only ASCII (gen/__init__.py).
     if let index = script.firstIndex(where: { $0 >= 0x80 }) {
       let line = script[..<index].count { $0 == 0x0A } + 1
       let character = SavedText.character(at: index, of: script)
@@ -23,7 +26,7 @@ package enum IPDetectScript {
     return findings
   }
 
-  /// The first word outside comments that looks like a template's, such as `<interface>`.
+  /// Returns the first unfilled template placeholder outside comments, such as `<interface>`.
   package static func placeholder(in script: [UInt8]) -> String? {
     let word = /[\s="'](<[A-Za-z][\w -]{0,40}\w>)/
     for line in script.split(separator: 0x0A) where line.contains(UInt8(ascii: "<")) {

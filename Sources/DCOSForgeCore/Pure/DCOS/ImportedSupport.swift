@@ -2,7 +2,10 @@ package import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// Why dcosforge must not change this imported cluster, with what works on it; nil if it may.
+  /// Returns the refusal to change an imported cluster that dcosforge does not support, or nil if
+  /// changes are allowed.
+  ///
+  /// The error lists the commands that still work.
   package var unsupported: ForgeError? {
     if imported?.variant == .enterprise { return Self.unsupported(name, isEnterprise: true, "") }
     guard imported != nil, !dcos.version.isSupported else { return nil }
@@ -14,7 +17,10 @@ extension ClusterSpec {
       disposition: .final)
   }
 
-  /// The same by what a node says of its origin.
+  /// Returns the refusal for a cluster that runs DC/OS Enterprise or came from a cloud template, or
+  /// nil for any other cluster.
+  ///
+  /// `provider` is the cloud provider that a node reports, or is empty.
   package static func unsupported(_ name: String, isEnterprise: Bool, _ provider: String)
     -> ForgeError?
   {

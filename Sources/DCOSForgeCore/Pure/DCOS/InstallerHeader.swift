@@ -1,16 +1,19 @@
 package import ForgeModel
 
-/// What the script at the start of a `dcos_generate_config.sh` says of its build.
+/// Parses the shell script at the start of `dcos_generate_config.sh` to identify the installer's
+/// build.
 ///
-/// Source: `make_installer_docker` in `gen/build_deploy/bash.py`.
+/// The format follows `make_installer_docker` in `gen/build_deploy/bash.py`.
 package struct InstallerHeader {
-  /// In bytes; a tar archive follows.
+  /// This is the script's length in bytes.
+  ///
+  /// A tar archive follows the script.
   package let length: Int
-  /// The first digits of the commit in the name of its Docker image.
+  /// This is the abbreviated Git commit in the name of the installer's Docker image.
   package let commit: String?
   package let isEnterprise: Bool
 
-  /// Nil without the line that ends the script.
+  /// Returns nil if the bytes do not contain the `#EOF#` line that ends the script.
   package init?(_ head: [UInt8]) {
     guard let end = head.firstRange(of: Array("\n#EOF#\n".utf8)) else { return nil }
     length = end.upperBound
@@ -19,10 +22,12 @@ package struct InstallerHeader {
     isEnterprise = script.contains("\n# variant: ee\n")
   }
 
-  /// Nil for a build that is no open-source release.
+  /// This is nil if the installer is not a known open-source release.
   package var version: DCOSVersion? { DCOSVersion(Self.releases[commit ?? ""] ?? "") }
 
-  /// The tags of `dcos/dcos`; 1.13.10, 2.1.1 and 2.1.3 have only a branch.
+  /// Maps the commit of each release tag in `dcos/dcos` to its version.
+  ///
+  /// 1.13.10, 2.1.1 and 2.1.3 have only a branch and no tag.
   private static let releases: [String: String] = [
     "14509fe1e7": "1.7.0", "586c049686": "1.8.0", "c1915a9f9f": "1.8.1",
     "4cfc235259": "1.8.2", "636f8b7228": "1.8.3", "e64024af95": "1.8.4",

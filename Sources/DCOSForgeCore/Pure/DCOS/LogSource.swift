@@ -1,52 +1,60 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What an operator calls a part of DC/OS whose journal is read, and the units behind it.
+/// Maps the name of a DC/OS component, as the operator types it, to the systemd units whose
+/// journals are read.
 package struct LogSource: Hashable, Sendable {
   private enum Kind: Hashable {
     case component(HealthComponent)
     case install, generate, serve
-    /// A unit as systemd names it, on any node.
+    /// The source is a single unit, given by its full systemd name.
     case unit(String)
   }
 
   private let kind: Kind
 
-  /// What one node is read.
+  /// Lists the logs to read on one node.
   package struct Units: Hashable, Sendable {
-    /// systemd's units, sorted.
+    /// The systemd unit names are sorted.
     package var units: [String]
-    /// A Docker container.
+    /// This is the name of a Docker container whose log is read too.
     package var container: String?
 
     package var all: [String] { units + (container.map { [$0] } ?? []) }
-    /// Whether there is nothing to read.
     package var isEmpty: Bool { units.isEmpty && container == nil }
   }
 
-  /// The names besides those of units, in the order in which they are reported.
+  /// Lists the accepted source names other than unit names, in the order in which messages show
+  /// them.
   package static let names =
     HealthComponent.allCases.filter(hasJournal).map(\.rawValue)
     + ["install", "dcos-setup", "generate", "serve"]
 
-  /// Whether there are units behind a component: not behind the machine, its address, or its disk.
+  /// Returns true if the component has systemd units.
+  ///
+  /// Components such as the VM, its address and its disk have none.
   private static func hasJournal(_ component: HealthComponent) -> Bool {
     component.isOfDCOS || !component.units(for: .master).isEmpty
   }
 
-  /// What brings DC/OS onto a node: its own two units and link-env, and ours around them.
+  /// These units install DC/OS on a node.
+  ///
+  /// Three belong to DC/OS, and `dcosforge-install.service` wraps them.
   static let installUnits = [
     "dcos-download.service", "dcos-link-env.service", "dcos-setup.service",
     "dcosforge-install.service",
   ]
-  /// The unit in which the bootstrap node generates the installation.
+  /// This unit generates the installation files on the bootstrap node.
   package static let generateUnit = "dcosforge-generate.service"
   static let servingContainer = "dcosforge-serve"
 
-  /// Reads a name: a component, one of ``names``, a unit of DC/OS with or without its ending and
-  /// `dcos-`, or any unit with its ending.
+  /// Parses the name of a log source.
   ///
-  /// Throws category `configuration` for any other, with the nearest name and all there are.
+  /// The name may be a component, one of ``names``, a DC/OS unit with or without its suffix and
+  /// `dcos-` prefix, or any other unit with its suffix.
+  ///
+  /// Throws an error of category `configuration` for any other name. The error suggests the closest
+  /// match and lists all valid names.
   package init(_ name: String, _ version: DCOSVersion) throws(ForgeError) {
     if let component = HealthComponent(rawValue: name), Self.hasJournal(component) {
       kind = .component(component)
@@ -77,7 +85,7 @@ package struct LogSource: Hashable, Sendable {
     return [name, "dcos-\(name)"].first { known.contains($0) }.map { $0 + ".service" }
   }
 
-  /// DC/OS's services of any role, without their ending.
+  /// Returns the names of DC/OS's services for all roles, without the `.service` suffix.
   private static func unitNames(_ version: DCOSVersion) -> [String] {
     let units = NodeRole.allCases.flatMap { services(for: $0, version) }
     return Set(units).sorted().map { String($0.dropLast(".service".count)) }
@@ -94,10 +102,10 @@ package struct LogSource: Hashable, Sendable {
       advice: "specify one of these, or any unit with its suffix, such as sshd.service")
   }
 
-  // MARK: what a node has
+  // MARK: units by role
 
-  /// The units of DC/OS on a node of the role that have a journal: for timers and sockets also the
-  /// service that they start.
+  /// Returns DC/OS's service units for a role, including the services that its timers and sockets
+  /// start.
   private static func services(for role: NodeRole, _ version: DCOSVersion) -> [String] {
     DCOSUnit.list(for: role, version).map(\.name).filter { $0.hasSuffix(".service") }
   }
@@ -106,14 +114,14 @@ package struct LogSource: Hashable, Sendable {
     DCOSUnit.list(for: role, version).map(\.name)
   }
 
-  /// What is read of a node when nothing is named.
+  /// Returns the logs to read on a node when the operator names no source.
   package static func usual(for role: NodeRole, _ version: DCOSVersion) -> Units {
     role == .bootstrap
       ? Units(units: ["docker.service", generateUnit], container: servingContainer)
       : Units(units: (all(for: role, version) + installUnits).sorted(), container: nil)
   }
 
-  /// What is read of a node when these are named.
+  /// Returns the logs to read on a node of this role for the given sources.
   package static func units(
     of sources: [LogSource], for role: NodeRole, _ version: DCOSVersion
   ) -> Units {
@@ -135,13 +143,16 @@ package struct LogSource: Hashable, Sendable {
     }
   }
 
-  /// A unit of DC/OS with the timer or socket of its name, on roles that have it.
+  /// Returns a DC/OS unit together with the timer or socket of the same name.
+  ///
+  /// The result is empty if the unit belongs only to other roles.
   private func family(
     of name: String, for role: NodeRole, _ version: DCOSVersion
   ) -> [String] {
     if role == .bootstrap { return [] }
     let known = Self.all(for: role, version) + Self.installUnits
-    // A unit that no release lists may be somebody's own.
+    // A dcos- unit that this version does not define may be the operator's own, so it is read as
+    // named.
     let isKnown = NodeRole.allCases.contains { other in
       (Self.all(for: other, version) + Self.installUnits).contains(name)
     }
@@ -149,7 +160,7 @@ package struct LogSource: Hashable, Sendable {
     return known.filter { $0 == name || Self.service(of: $0) == name }
   }
 
-  /// The service that a timer or socket starts.
+  /// Returns the service that a timer or socket starts, or the unit itself for any other unit.
   private static func service(of unit: String) -> String {
     for ending in [".timer", ".socket"] where unit.hasSuffix(ending) {
       return unit.dropLast(ending.count) + ".service"

@@ -1,9 +1,10 @@
-/// The classes of all parameters; the first row that has a name counts.
+/// This table classifies the effect of changing each DC/OS parameter, and the first matching row
+/// wins.
 ///
-/// Source: "Modifying DC/OS configuration" in the documentation's page "Patching" for what is
-/// documented; for the rest `gen/dcos-config.yaml`, `gen/cloud-config.yaml` and
-/// `gen/dcos-services.yaml` of the tags 1.11.2, 1.13.9 and 2.2.1 in `dcos/dcos`, and the services
-/// that read what these render.
+/// The documented changes come from "Modifying DC/OS configuration" on the "Patching" page of
+/// DC/OS's documentation. The rest is derived from `gen/dcos-config.yaml`, `gen/cloud-config.yaml`
+/// and `gen/dcos-services.yaml` at the tags 1.11.2, 1.13.9 and 2.2.1 of `dcos/dcos`, and from the
+/// services that read the rendered files.
 extension ParameterChange {
   static let rows = documentedRows + riskyRows + networkRows + newNodeRows + forbiddenRows
 

@@ -1,31 +1,38 @@
-/// What a changed parameter of DC/OS's configuration means for nodes that run.
+/// Classifies the effect of changing a DC/OS parameter on a running cluster.
 ///
-/// Every change restarts all of DC/OS on every node, as all of it lands in one package.
+/// Any change restarts all DC/OS services on every node, because the whole configuration is shipped
+/// in one package.
 package enum ParameterChange: Hashable, Sendable {
-  /// DC/OS documents that it may be changed in place.
+  /// DC/OS documents that the parameter can be changed on a running cluster.
   case documented
-  /// It takes effect in place by how it is read, but DC/OS does not document it: with
-  /// `--accept-risk`; the reason in one clause.
+  /// The change takes effect on a running cluster, but DC/OS does not document it, so it requires
+  /// `--accept-risk`.
+  ///
+  /// The associated value states the risk in one clause.
   case risky(String)
-  /// Nodes that run keep what they have; only new ones get it; why.
+  /// Running nodes keep the old value, and only new nodes get the new one.
+  ///
+  /// The associated value gives the reason.
   case newNodesOnly(String)
-  /// It cannot be changed on a running cluster; what would happen.
+  /// The parameter cannot be changed on a running cluster.
+  ///
+  /// The associated value says what would break.
   case forbidden(String)
 
-  /// What the change of a parameter means, or of a file such as `genconf/ip-detect`.
+  /// Classifies a change to a parameter, or to a file such as `genconf/ip-detect`.
   ///
-  /// The release itself is no parameter: see ``UpgradePaths``.
+  /// For a change of the DC/OS version, see ``UpgradePaths``.
   package static func of(_ parameter: String) -> ParameterChange {
     rows.first { $0.covers(parameter) }?.change ?? unknown
   }
 
-  /// What holds for a name that no row has.
+  /// This classification applies to any parameter that no row lists.
   static let unknown = ParameterChange.risky("dcosforge does not know which component reads it")
 
-  /// Parameters whose change means the same.
+  /// Groups the parameters that share one classification.
   struct Row: Sendable {
     let change: ParameterChange
-    /// The names; one that ends in `*` stands for all that begin so.
+    /// A name that ends in `*` matches every parameter with that prefix.
     let names: [String]
 
     init(_ change: ParameterChange, _ names: String...) {

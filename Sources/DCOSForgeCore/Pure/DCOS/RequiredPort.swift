@@ -1,29 +1,27 @@
 package import ForgeModel
 
-/// A port that a component of DC/OS listens on, so that nothing else may.
+/// Describes a port that must be free on a node because a DC/OS component listens on it.
 ///
-/// Source: the lists in `gen/build_deploy/bash.py` of each release, and DC/OS's ports page for what
-/// the installer's preflight leaves out. That preflight sees only ports whose four hexadecimal
-/// digits hold no letter (53, 80, 2181, 9000, 9990), so dcosforge checks all of them itself.
+/// The ports come from the lists in `gen/build_deploy/bash.py` of each release, plus those on
+/// DC/OS's ports page that the installer's preflight check omits. That check detects only ports
+/// whose four hexadecimal digits contain no letter (53, 80, 2181, 9000, 9990), so dcosforge checks
+/// every port itself.
 package struct RequiredPort: Hashable, Sendable {
-  /// A transport protocol, by the name that `ss` prints.
+  /// The raw values are the protocol names that `ss` prints.
   package enum Transport: String, CaseIterable, Sendable {
-    /// TCP.
     case tcp
-    /// UDP.
     case udp
   }
 
-  /// The port.
   package var number: Int
-  /// The component that needs it, as the installer names it.
+  /// This is the name that the DC/OS installer uses for the component that needs the port.
   package var component: String
-  /// The protocols that collide.
+  /// A listener on any of these protocols conflicts with DC/OS.
   package var transports: [Transport]
-  /// Whether the installer's own preflight lists it.
+  /// This is true if the DC/OS installer's own preflight check lists the port.
   package var isListed: Bool
 
-  /// Makes a port that the installer's preflight lists.
+  /// Creates a port that the installer's preflight check lists.
   init(_ number: Int, _ component: String) {
     self.number = number
     self.component = component
@@ -31,7 +29,7 @@ package struct RequiredPort: Hashable, Sendable {
     self.isListed = true
   }
 
-  /// Makes a port that DC/OS uses but its preflight does not list.
+  /// Creates a port that DC/OS uses but the installer's preflight check does not list.
   init(unlisted number: Int, _ component: String, _ transport: Transport = .tcp) {
     self.number = number
     self.component = component
@@ -39,7 +37,9 @@ package struct RequiredPort: Hashable, Sendable {
     self.isListed = false
   }
 
-  /// The ports that a node of the role needs, by number; none for the bootstrap node.
+  /// Returns the ports that a role needs, sorted by number.
+  ///
+  /// The bootstrap node needs none.
   package static func list(for role: NodeRole, _ version: DCOSVersion) -> [RequiredPort] {
     let ports =
       switch role {

@@ -1,9 +1,9 @@
 package import ForgeModel
 
-/// What an operator should know before a step.
 extension UpgradePaths {
-  /// What is known to go wrong on the step from one release to the other, and what changes without
-  /// a word: a sentence each, with what to do; empty when nothing is.
+  /// Returns the known problems and behavior changes of an upgrade between two versions.
+  ///
+  /// Each warning is one sentence that includes the remedy.
   package static func warnings(from: DCOSVersion, to: DCOSVersion) -> [String] {
     guard from <= to else {
       return [
@@ -19,15 +19,17 @@ extension UpgradePaths {
     return faults.map(\.text) + changes.map(\.text)
   }
 
-  /// A fault of releases as targets.
+  /// Describes a known problem with upgrading to certain versions.
   private struct Fault: Sendable {
-    /// The first release from which one runs into it.
+    /// The problem affects only upgrades that start from this version or a later one.
     var source = DCOSVersion(1, 11, 0)
     var targets: [ClosedRange<DCOSVersion>]
     var text: String
   }
 
-  /// Source: the release notes; each fault ends where they call it repaired.
+  /// These problems come from DC/OS's release notes.
+  ///
+  /// Each range ends before the version that the notes list as fixed.
   private static let faults = [
     Fault(
       targets: [DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 0)],
@@ -62,9 +64,10 @@ extension UpgradePaths {
       text: "the DC/OS maintainers advise against 2.2.0: use 2.2.1"),
   ]
 
-  /// What a branch changes, from its first release on.
+  /// Lists the behavior changes that each minor version introduces with its first release.
   ///
-  /// Source: the release notes, `gen/dcos-config.yaml` and the packages of the tags in `dcos/dcos`.
+  /// The sources are the release notes, `gen/dcos-config.yaml` and the packages at the tags of
+  /// `dcos/dcos`.
   private static let changes: [(release: DCOSVersion, text: String)] = [
     (
       DCOSVersion(1, 12, 0),

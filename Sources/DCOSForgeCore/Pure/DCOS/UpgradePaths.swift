@@ -1,17 +1,20 @@
 package import ForgeModel
 
-/// Which releases may follow which, as DC/OS's documentation has it.
+/// Encodes the upgrade paths that DC/OS's documentation supports.
 ///
-/// The installer and its upgrade script know nothing of this: they compare the installed release
-/// with the one they were made for, and that is all.
+/// The DC/OS installer and its upgrade script do not enforce these paths. They only compare the
+/// installed version with the version that they were generated for.
 package enum UpgradePaths {
-  /// One table of the documentation: the patch releases that a patch release may be followed by.
+  /// Represents one upgrade table in DC/OS's documentation.
+  ///
+  /// Each cell maps a patch number of the old minor version to the allowed patch numbers of the new
+  /// one.
   private struct Table: Sendable {
     let from: DCOSVersion
     let to: DCOSVersion
     let cells: [Int: ClosedRange<Int>]
 
-    /// Makes the table of two branches, each named by its first release.
+    /// Creates the table for two minor versions, each given as its `.0` release.
     init(_ from: DCOSVersion, _ to: DCOSVersion, _ cells: [Int: ClosedRange<Int>]) {
       self.from = from
       self.to = to
@@ -30,14 +33,16 @@ package enum UpgradePaths {
   private static let v2_1 = DCOSVersion(2, 1, 0)
   private static let v2_2 = DCOSVersion(2, 2, 0)
 
-  /// The tables leave this release out, so their ranges pass over it.
+  /// The documentation's tables omit this version, so it is never a valid target even where a range
+  /// includes it.
   private static let missing = DCOSVersion(1, 13, 8)
 
-  /// Source: the tables of "Upgrading" and "Patching" in the newest documentation of each branch
-  /// (`mesosphere/dcos-docs-site`, `installing/production`).
+  /// These tables come from "Upgrading" and "Patching" in the newest documentation of each minor
+  /// version (`mesosphere/dcos-docs-site`, `installing/production`).
   ///
-  /// Where a table of "Patching" ends too early, its first sentence counts: "from any current
-  /// release to the next". So it is with 1.13.8, from 2.1.1 on, and in 2.2, which has no table.
+  /// Where a "Patching" table is incomplete, the page's first sentence applies: "from any current
+  /// release to the next". This is the case for 1.13.8, for 2.1.1 and later, and for 2.2, which has
+  /// no table.
   private static let tables = [
     Table(
       v1_11, v1_11,
@@ -76,22 +81,25 @@ package enum UpgradePaths {
     Table(v2_2, v2_2, [0: 1...1]),
   ]
 
-  /// Whether the documentation has an upgrade from one release straight to the other.
+  /// Returns true if DC/OS documents a direct upgrade between the two versions.
   ///
-  /// A release to itself is a new configuration, which is documented everywhere. No way leads back.
+  /// Staying on the same version is a configuration change, which is always documented. A downgrade
+  /// is never documented.
   package static func isDocumented(from: DCOSVersion, to: DCOSVersion) -> Bool {
     from == to || to != missing && tables.contains { $0.holds(from, to) }
   }
 
-  /// Every release, in the order in which a way prefers them: the older branch first, as it brings
-  /// less that is new to a cluster that only passes through, and of a branch the newest release.
+  /// Lists every release in order of preference as an intermediate upgrade step.
+  ///
+  /// Older minor versions come first, because they introduce fewer changes to a cluster that only
+  /// passes through them. Within a minor version, the newest patch comes first.
   static let releases = DCOSVersion.newest.flatMap { newest in
     (0...newest.patch).reversed().map { DCOSVersion(newest.major, newest.minor, $0) }
   }
 
-  /// The releases to pass over on the way from one release to the other, oldest first.
+  /// Returns the versions between `from` and `to` that an upgrade should skip, oldest first.
   ///
-  /// Source: their release notes, or those of the next release.
+  /// The sources are their release notes, or those of the following release.
   package static func avoided(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion] {
     [
       DCOSVersion(1, 13, 0), missing, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),
@@ -99,8 +107,9 @@ package enum UpgradePaths {
     ].filter { $0 > from && $0 < to }
   }
 
-  /// The shortest documented way, both ends included, that passes through no release to avoid; nil
-  /// without one.
+  /// Returns the shortest documented upgrade path, including both ends, or nil if there is none.
+  ///
+  /// The path contains no version that should be avoided.
   package static func way(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion]? {
     let avoided = avoided(from: from, to: to)
     var ways = [[from]]
@@ -118,9 +127,10 @@ package enum UpgradePaths {
     return nil
   }
 
-  /// Why a release is never a target; nil for others.
+  /// Returns the reason why an upgrade to `to` is always refused, or nil if it is not.
   ///
-  /// Source: the warnings at the head of the release notes of 1.13.8, 2.0.3 and 2.1.0 to 2.1.3.
+  /// The sources are the warnings at the top of the release notes of 1.13.8, 2.0.3 and 2.1.0 to
+  /// 2.1.3.
   package static func refusal(from: DCOSVersion, to: DCOSVersion) -> String? {
     guard from != to else { return nil }
     switch (to.major, to.minor, to.patch) {

@@ -1,20 +1,21 @@
-/// A host of the vendor that packages and apps download from.
+/// Lists the DC/OS vendor's hosts from which packages and apps download files.
 package enum VendorHost: String, CaseIterable, Sendable {
   case downloads = "downloads.mesosphere.com"
-  /// Cosmos's default package repository.
+  /// This host is the default package repository of Cosmos, DC/OS's package manager.
   case catalog = "universe.mesosphere.com"
   case formerDownloads = "downloads.mesosphere.io"
   case releases = "downloads.dcos.io"
 
-  /// Whether its shutdown is on record; the others are only probably gone.
+  /// This is true if the host's shutdown is confirmed, whereas the other hosts are only probably
+  /// gone.
   ///
-  /// In d2iq-archive/universe#2638, users report both as down, and the vendor confirms it on
+  /// In d2iq-archive/universe#2638, users report both hosts as down, and the vendor confirms it on
   /// 2023-08-08.
   package var isKnownGone: Bool { self == .downloads || self == .catalog }
 
-  /// The hosts that a URL or a command line names, with or without a scheme.
+  /// Returns the vendor hosts that appear in a URL or command line, with or without a scheme.
   ///
-  /// The name as part of a path does not count: mirrors keep it there.
+  /// A hostname inside a URL's path is ignored, because mirrors keep the original name there.
   package static func named(in text: String) -> [VendorHost] {
     let slash = UInt8(ascii: "/")
     let words = text.lowercased().utf8.split { !wordBytes.contains($0) }

@@ -1,10 +1,11 @@
 import ForgeModel
 
-/// The scripts that a configuration names for finding a node's addresses.
+/// Locates the address detection scripts, such as `ip-detect`, that a DC/OS config.yaml refers to.
 ///
-/// Source: `calculate_ip_detect_contents` and its siblings in `gen/calc.py`.
+/// This follows `calculate_ip_detect_contents` and the related functions in `gen/calc.py`.
 package struct DetectScripts {
-  /// The parameters with a script's path, and those that give the script itself in its place.
+  /// Pairs each parameter that gives a script's path with the parameter that gives the script's
+  /// text instead.
   static let parameters = [
     (path: "ip_detect_filename", text: "ip_detect_contents"),
     (path: "ip_detect_public_filename", text: "ip_detect_public_contents"),
@@ -15,7 +16,9 @@ package struct DetectScripts {
 
   init(given: [String: String]) { self.given = given }
 
-  /// Reads a configuration; one that cannot be read names only the usual script.
+  /// Parses a config.yaml.
+  ///
+  /// If the file is invalid, only the default script `genconf/ip-detect` is assumed.
   package init(_ config: [UInt8]) {
     guard case .dictionary(let pairs)? = Self.value(of: config) else {
       self.init(given: [:])
@@ -24,12 +27,13 @@ package struct DetectScripts {
     self.init(given: GenconfTexts(pairs).texts)
   }
 
-  /// The latest release reads all that earlier ones do.
+  /// Parses YAML by the rules of DC/OS 2.2, which accepts everything that earlier versions accept.
   static func value(of text: [UInt8]) -> PythonValue? {
     try? PythonYAML.load(text, file: "", version: DCOSVersion(2, 2, 0)).value
   }
 
-  /// The paths that are read, as written, with their parameters.
+  /// Returns each script path that DC/OS would read, exactly as written, with the parameter that
+  /// sets it.
   var paths: [(parameter: String, path: String)] {
     Self.parameters.compactMap { path, text in
       let usual = path == "ip_detect_filename" ? GenconfContents.usualScript : ""
@@ -38,13 +42,13 @@ package struct DetectScripts {
     }
   }
 
-  /// The paths that lead into `genconf/`, relative to it.
+  /// Returns the script paths that are inside `genconf/`, relative to that directory.
   package var fileNames: [String] {
     paths.map { GenconfContents.normalized($0.path) }.filter { $0.hasPrefix("genconf/") }
       .map { String($0.dropFirst("genconf/".count)) }
   }
 
-  /// The script that nodes get as `detect_ip`; nil when it is missing.
+  /// Returns the script that the nodes receive as `detect_ip`, or nil if it is missing.
   package func ipDetect(among contents: GenconfContents) -> String? {
     if let text = given["ip_detect_contents"] {
       guard case .string(let script)? = Self.value(of: Array(text.utf8)) else { return text }

@@ -1,18 +1,21 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// What is to be said of a genconf folder before anything is made: DC/OS's answer and this tool's
-/// own.
+/// Validates a genconf directory before anything is created, combining DC/OS's own checks with
+/// those of dcosforge.
 package struct EvaluatedGenconf: Sendable {
-  /// The evaluation; positions lead into the operator's file.
+  /// The positions of the findings refer to the operator's file, not to the completed one.
   package let evaluation: GenconfEvaluation
-  /// What the installer gets.
+  /// This is the completed configuration that the installer receives.
+  ///
+  /// It is nil if the directory was validated without a cluster.
   package let filled: FilledGenconf?
 
-  /// Reviews the folder of a planned cluster: what follows from its nodes is filled in first.
+  /// Validates the genconf directory of a planned cluster, after filling in the parameters that its
+  /// nodes imply.
   ///
-  /// `config` and `file` are the operator's configuration and its name, `contents` the files beside
-  /// it. `installed` is the release that the nodes have, before an upgrade.
+  /// `config` and `file` are the operator's configuration and its file name, and `contents` are the
+  /// files next to it. `installed` is the version that the nodes run before an upgrade.
   package init(
     config: [UInt8], file: String, contents: GenconfContents, for cluster: ClusterSpec,
     installed: DCOSVersion? = nil, silenced: Set<String> = []
@@ -26,7 +29,7 @@ package struct EvaluatedGenconf: Sendable {
     self.filled = filled
   }
 
-  /// Reviews a folder by itself, for a release.
+  /// Validates a genconf directory for a DC/OS version, without a cluster.
   package init(
     config: [UInt8], file: String, contents: GenconfContents, version: DCOSVersion,
     installed: DCOSVersion? = nil, silenced: Set<String> = []
@@ -37,7 +40,9 @@ package struct EvaluatedGenconf: Sendable {
     filled = nil
   }
 
-  /// The findings with the lines of the operator's file; DC/OS's own say so.
+  /// Returns the findings with the source lines of the operator's file.
+  ///
+  /// A finding from DC/OS's own validation says so in its message.
   package func findings(of config: [UInt8], _ version: DCOSVersion) -> [Finding] {
     SourceText(config).quote(
       in: evaluation.findings.map { finding in
@@ -51,8 +56,9 @@ package struct EvaluatedGenconf: Sendable {
 }
 
 extension GenconfEvaluation {
-  /// The evaluation without the secrets of the file in its messages, and with the hidden characters
-  /// that explain an error.
+  /// Returns the evaluation with the file's secrets removed from its messages.
+  ///
+  /// It also adds a hint if an invisible character explains a YAML error.
   fileprivate func redacted(of config: [UInt8]) -> GenconfEvaluation {
     let source = SourceText(config)
     let secrets = source.secrets(for: findings.compactMap(\.position))

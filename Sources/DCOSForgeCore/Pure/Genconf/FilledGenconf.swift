@@ -1,27 +1,30 @@
 package import ForgeConfiguration
 package import ForgeModel
 
-/// DC/OS's configuration, with what follows from the planned nodes put in where the file says
-/// nothing.
+/// Completes DC/OS's config.yaml with the parameters that the cluster file implies.
+///
+/// Parameters that the operator has set are never replaced.
 package struct FilledGenconf: Sendable {
-  /// One parameter of the result.
+  /// Represents one parameter of the completed configuration.
   package struct Entry: Sendable {
-    /// The parameter.
     package var name: String
-    /// Its value.
     package var value: YAMLNode
-    /// Where the value comes from, in words.
+    /// This text tells the operator where the value comes from.
     package var origin: String
   }
 
-  /// The parameters: those of the file in its order, then those put in, by name.
+  /// The file's own parameters come first in file order, followed by the added ones sorted by name.
   ///
-  /// Empty for a file that cannot be read, which is then passed on as it is.
+  /// The list is empty if the file cannot be parsed, in which case the file is passed on unchanged.
   package let entries: [Entry]
-  /// The file for the installer: byte for byte the given one when nothing had to be put in.
+  /// This is the file that the installer receives.
+  ///
+  /// It is identical to the input if nothing had to be added.
   package let config: [UInt8]
 
-  /// Fills a file for a cluster; `file` is its name in origins.
+  /// Completes a configuration for a cluster.
+  ///
+  /// `file` is the file name to show in each entry's origin.
   package init(config: [UInt8], file: String, cluster: ClusterSpec) {
     let version = cluster.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -52,18 +55,18 @@ package struct FilledGenconf: Sendable {
     document.keys[name] ?? SourcePosition(file: "", line: 0, column: 0)
   }
 
-  /// The configuration with the origin of each value as a comment.
+  /// Returns the configuration with a comment that gives the origin of each value.
   package var annotated: String {
     Self.text(entries) { "# \($0.origin)\n" } ?? String(decoding: config, as: UTF8.self)
   }
 
-  /// What was put in, as lines to append to the file.
+  /// Returns the added parameters as lines that can be appended to the operator's file.
   package var additions: [UInt8] {
     let implied = entries.filter { $0.value.position.line == 0 }
     return Array(("\n" + (Self.text(implied) { _ in nil } ?? "")).utf8)
   }
 
-  /// Nil when a value cannot be written.
+  /// Serializes the entries as YAML, or returns nil if a value cannot be represented.
   static func text(_ entries: [Entry], _ comment: (Entry) -> String?) -> String? {
     var text = ""
     for entry in entries {
@@ -76,10 +79,10 @@ package struct FilledGenconf: Sendable {
     return text
   }
 
-  // MARK: what follows from the nodes
+  // MARK: parameters implied by the cluster file
 
   private static func implied(by cluster: ClusterSpec, given: PythonYAML.Document) -> [Entry] {
-    // Its nodes run the file as it is.
+    // Nothing is added for an imported cluster, because its nodes already run the file as it is.
     guard cluster.imported == nil else { return [] }
     var entries = [
       entry("bootstrap_url", cluster.bootstrapURL, "the bootstrap node and dcos.port"),
@@ -95,8 +98,8 @@ package struct FilledGenconf: Sendable {
       let resolvers = cluster.network.resolvers.map { scalar($0.description) }
       entries.append(entry("resolvers", .sequence(resolvers), "network.resolvers"))
     }
-    // From 1.13 on the second must follow the first (dcos/dcos, gen/calc.py,
-    // validate_dcos_l4lb_enable_ipv6).
+    // Starting with 1.13, dcos_l4lb_enable_ipv6 must be false if enable_ipv6 is
+    // (validate_dcos_l4lb_enable_ipv6 in gen/calc.py of dcos/dcos).
     if text("enable_ipv6", in: given) == "false" {
       entries.append(entry("dcos_l4lb_enable_ipv6", "false", "enable_ipv6"))
     }

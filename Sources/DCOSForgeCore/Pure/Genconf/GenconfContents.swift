@@ -1,14 +1,15 @@
 import ForgeModel
 import ForgeSupport
 
-/// The files beside the configuration, as the installer finds them under its working directory.
+/// Models the files next to config.yaml as the DC/OS installer sees them in its working directory.
 package struct GenconfContents: Sendable {
-  /// The contents by path relative to the installer's working directory, such as
-  /// `genconf/ip-detect`.
+  /// The keys are paths relative to the installer's working directory, such as `genconf/ip-detect`.
   package var contents: [String: [UInt8]]
-  /// Whether the folder of own check programs holds a folder.
+  /// This is true if the directory of custom check programs, `genconf/check_bins`, contains a
+  /// subdirectory.
   package var checkDirectoryHasSubdirectory: Bool
-  /// Whether the SSH installer's key is there, unencrypted and closed to others.
+  /// This is true if the private key for DC/OS's SSH installer exists, is unencrypted, and is not
+  /// accessible to other users.
   package var hasUsableKey: Bool
 
   package init(
@@ -20,17 +21,20 @@ package struct GenconfContents: Sendable {
     self.hasUsableKey = hasUsableKey
   }
 
-  /// What opening a path gives.
+  /// Describes what the installer finds when it opens a path.
   enum Finding: Hashable {
     case missing
     case directory
     case text
     case undecodable
-    /// A name that Python's file functions stop at.
+    /// The path contains a non-ASCII or NUL character, which makes Python's file functions raise an
+    /// exception.
     case impossible
   }
 
-  /// What a path leads to; relative ones start beside `genconf`, which the container has at `/`.
+  /// Looks up a path as the installer would.
+  ///
+  /// Relative paths start at `/`, where the installer's container has the `genconf` directory.
   func find(_ path: String) -> Finding {
     guard path.unicodeScalars.allSatisfy({ $0.isASCII && $0 != "\0" }) else { return .impossible }
     guard !path.isEmpty else { return .missing }
@@ -44,12 +48,12 @@ package struct GenconfContents: Sendable {
     return isDirectory ? .directory : .missing
   }
 
-  /// The one spelling of a path, such as `genconf/ip-detect` for `/genconf/./ip-detect`.
+  /// Returns the canonical form of a path, such as `genconf/ip-detect` for `/genconf/./ip-detect`.
   static func normalized(_ path: String) -> String {
     String(("/" + path).normalizedPath.dropFirst())
   }
 
-  /// A file as Python's text mode reads it: CR LF and CR become LF.
+  /// Returns a file's contents as Python's text mode reads them, with CR LF and CR converted to LF.
   func text(at path: String) -> [UInt8]? {
     guard let bytes = contents[Self.normalized(path)] else { return nil }
     guard bytes.contains(0x0D) else { return bytes }
@@ -60,15 +64,17 @@ package struct GenconfContents: Sendable {
     String(validating: bytes, as: UTF8.self) != nil
   }
 
-  /// What to do about a file that is not there; DC/OS needs the script of the usual name anyway.
+  /// Returns the advice for a missing file.
+  ///
+  /// Removing the key is not suggested for the default script, which DC/OS needs in any case.
   static func fix(of path: String) -> String {
     path == usualScript ? "add the file" : "add the file or remove the key"
   }
 
-  /// Where DC/OS looks for the script without `ip_detect_filename`.
+  /// DC/OS reads the script from this path if `ip_detect_filename` is not set.
   static let usualScript = "genconf/ip-detect"
 
-  /// Reads a file that is there already, or ends as Python does.
+  /// Throws the crash that DC/OS's installer would have if the path is not a readable UTF-8 file.
   func requireText(_ path: String) throws(GenconfFault) {
     switch find(path) {
     case .text: return

@@ -1,54 +1,53 @@
 package import ForgeModel
 
-/// What DC/OS would say to a configuration, and what it should have said.
+/// Contains DC/OS's predicted verdict on a configuration, and the problems that DC/OS would
+/// overlook.
 package struct GenconfEvaluation: Sendable {
-  /// DC/OS's own answer.
+  /// States whether DC/OS's own validation accepts the configuration.
   package enum Verdict: String, Codable, Sendable {
-    /// The parameters pass.
     case accepted
-    /// They do not, or the generator ends in a traceback.
+    /// A parameter is invalid, or the installer crashes with a Python traceback.
     case rejected
   }
 
-  /// DC/OS's own answer alone.
+  /// This is the result of DC/OS's own validation, or nil if the file exceeds a limit of dcosforge.
   ///
-  /// It is that of its validation: a value that passes and then breaks the rendering of the
-  /// templates counts as accepted here and has a finding `generation-fails`.
-  /// Nil when the file exceeds a limit of dcosforge.
+  /// A value that passes validation but then breaks template rendering counts as accepted, and has
+  /// a `generation-fails` finding.
   package var verdict: Verdict?
-  /// Whether DC/OS ends in a traceback that names no parameter.
+  /// This is true if DC/OS's installer would crash with a traceback that names no parameter.
   package var hasCrashed: Bool
-  /// The parameters that DC/OS names, in order; an empty name is the file itself.
+  /// Lists the parameters that DC/OS's error output would name, sorted.
+  ///
+  /// An empty name refers to the file as a whole.
   package var reportedParameters: [String]
-  /// The keys that DC/OS does not know and skips in silence, in order.
+  /// Lists the keys that DC/OS does not recognize and silently ignores, sorted.
   package var ignoredKeys: [String]
-  /// All findings, DC/OS's own first.
+  /// DC/OS's own findings come first, followed by those of dcosforge.
   package var findings: [GenconfFinding]
 }
 
-/// One thing that is wrong with a configuration, or likely to be.
+/// Describes a certain or likely problem in a DC/OS configuration.
 package struct GenconfFinding: Hashable, Codable, Sendable {
-  /// Who finds it.
+  /// Identifies the program that detects the problem.
   package enum Source: String, Codable, Sendable {
-    /// DC/OS's installer itself.
+    /// DC/OS's installer reports the problem itself.
     case dcos
-    /// Only this tool.
+    /// Only dcosforge reports the problem.
     case dcosforge
   }
 
-  /// A stable name of the rule, such as `unknown-parameter`.
+  /// The ID is the stable name of the rule, such as `unknown-parameter`.
   package var id: String
-  /// How bad it is: an error means that DC/OS refuses the file or that nodes break for certain.
+  /// An error means that DC/OS rejects the file or that nodes are certain to break.
   package var severity: Finding.Severity
-  /// The parameter; empty for the file itself.
+  /// This is empty if the finding concerns the file as a whole.
   package var parameter: String
-  /// Where it stands; nil when it is not in the file.
+  /// This is nil if the parameter does not appear in the file.
   package var position: SourcePosition?
-  /// What is wrong.
   package var message: String
-  /// What to do; empty when the message says it.
+  /// The remedy is empty if the message already implies it.
   package var fix: String
-  /// Who finds it.
   package var source: Source
 
   package init(

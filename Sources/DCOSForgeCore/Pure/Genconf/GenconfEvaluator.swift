@@ -1,19 +1,21 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Evaluates DC/OS's own configuration file as a release of DC/OS would, without running it.
+/// Predicts how a DC/OS version would validate a config.yaml, without running the installer.
 ///
-/// Source: `dcos_installer/config.py`, `gen/__init__.py`, `gen/internals.py`, `gen/calc.py` of the
-/// tags 1.11.0 to 2.2.1 of `dcos/dcos`.
+/// It follows `dcos_installer/config.py`, `gen/__init__.py`, `gen/internals.py` and `gen/calc.py`
+/// at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfEvaluator: Sendable {
-  /// The release.
   package let version: DCOSVersion
-  /// The release that the nodes have, before an upgrade.
+  /// This is the version that the nodes run before an upgrade.
   private let installed: DCOSVersion?
   private let parameters: [GenconfParameter]
   private let known: Set<String>
 
-  /// Makes the evaluator of a release; with `installed` it also compares with what that one reads.
+  /// Creates an evaluator for a DC/OS version.
+  ///
+  /// If `installed` is given, the evaluator also reports differences from the parameters that the
+  /// installed version reads.
   package init(version: DCOSVersion, installed: DCOSVersion? = nil) {
     self.version = version
     self.installed = installed
@@ -21,12 +23,14 @@ package struct GenconfEvaluator: Sendable {
     self.known = Set(parameters.map(\.name))
   }
 
-  /// Evaluates a file.
+  /// Validates a configuration, and returns DC/OS's verdict together with dcosforge's own findings.
   ///
-  /// `config` is what stands in `genconf/config.yaml`, `file` its name in positions. `isSSH` asks
-  /// for the rules of the SSH installer too, which releases from 2.0 on do not have. With `cluster`
-  /// the configuration is compared with the planned nodes. Findings of this tool whose id is in
-  /// `silenced` are left out. `written` is the file that positions lead into, when it is another.
+  /// - `config` contains the bytes of `genconf/config.yaml`, and `file` is its name in source
+  ///   positions.
+  /// - `isSSH` also applies the rules of DC/OS's SSH installer, which was removed in 2.0.
+  /// - `cluster`, if given, is compared with the configuration.
+  /// - `silenced` lists the IDs of dcosforge's own findings to omit.
+  /// - `written` is the file that source positions refer to, if it differs from `config`.
   package func evaluate(
     config: [UInt8], file: String, files: GenconfContents, isSSH: Bool = false,
     cluster: ClusterSpec? = nil, silenced: Set<String> = [], written: [UInt8]? = nil
@@ -69,7 +73,8 @@ package struct GenconfEvaluator: Sendable {
       values: values,
       reported: Set(evaluation.reportedParameters), contents: files, cluster: cluster,
       causes: causes, isSSH: isSSH)
-    // 96dbb5d reported the SSH installer's keys as unused or unknown.
+    // Silencing either of these IDs also silences `ssh-installer`, for compatibility with builds
+    // such as 96dbb5d, which report the SSH installer's keys under them.
     let aliases = ["unused-parameter", "unknown-parameter"].contains(where: silenced.contains)
     let silenced = silenced.union(aliases ? ["ssh-installer"] : [])
     evaluation.findings += review.findings().filter { !silenced.contains($0.id) }
@@ -130,7 +135,8 @@ package struct GenconfEvaluator: Sendable {
     let written = causes.document.keys
     let findings = names.compactMap { name -> GenconfFinding? in
       guard let report = outcome.reports[name] else { return missing(name, causes) }
-      // Of values that do not fit together, those that are not written are DC/OS's own.
+      // When values conflict, report only those that the operator wrote. The others are DC/OS's
+      // defaults.
       let isAside = written[name] == nil && report.shared.contains { written[$0] != nil }
       return isAside ? nil : finding(report, of: name, causes)
     }
@@ -149,7 +155,8 @@ package struct GenconfEvaluator: Sendable {
       fix: advice.isEmpty ? parameter?.meaning ?? "" : advice, source: .dcos)
   }
 
-  /// Under the key that the operator writes.
+  /// Converts a resolver report into a finding, attributed to the key that the operator writes in
+  /// the file.
   private func finding(
     _ report: GenconfResolver.Report, of name: String, _ causes: GenconfCauses
   ) -> GenconfFinding {
@@ -167,13 +174,16 @@ package struct GenconfEvaluator: Sendable {
   }
 }
 
-/// The text that DC/OS makes of each value, or why it cannot.
+/// Converts each value in config.yaml to a string as DC/OS's installer does, and records the values
+/// that cannot be converted.
 struct GenconfTexts {
-  /// By parameter; complete only without a fault.
+  /// Maps each parameter name to its string value.
+  ///
+  /// It is complete only if no conversion failed.
   private(set) var texts: [String: String] = [:]
-  /// Every key, as text.
+  /// Lists every key as text, including keys that YAML does not read as strings.
   private(set) var names: [String] = []
-  /// The values and keys that end in a traceback.
+  /// Lists the keys and values that would crash the installer with a traceback.
   private(set) var faults: [(key: String, message: String, fix: String)] = []
 
   init(_ pairs: [PythonPair]) {

@@ -1,29 +1,30 @@
 import ForgeModel
 
-/// Computes the parameters as DC/OS does: only what the templates use under the chosen switches,
-/// each at most once, and what depends on a refused value silently not at all.
+/// Resolves parameter values as DC/OS's installer does.
 ///
-/// Source: `gen/internals.py`, which is the same in all supported releases.
+/// It resolves only the parameters that the templates use with the chosen settings, each at most
+/// once, and silently skips those that depend on a rejected value. This follows `gen/internals.py`,
+/// which is identical in all supported versions.
 struct GenconfResolver {
-  /// What came out.
   struct Outcome {
-    /// What DC/OS reports, by parameter.
+    /// Maps each rejected parameter to the error that DC/OS reports for it.
     var reports: [String: Report] = [:]
-    /// The parameters that lack a value.
+    /// These parameters are required but have no value.
     var missing: Set<String> = []
-    /// What ended in a traceback, with the parameter at which it did.
+    /// This is the first error that would crash the installer with a traceback, and the parameter
+    /// that caused it.
     var crash: (parameter: String, message: String, fix: String)?
-    /// The values that were computed.
+    /// Maps each successfully resolved parameter to its value.
     var values: [String: String] = [:]
   }
 
-  /// A message with the kind of fault.
+  /// Represents one validation error that DC/OS reports for a parameter.
   struct Report: Hashable {
     var id: String
     var message: String
-    /// Empty where the fault names none.
+    /// This is empty if the error comes with no remedy.
     var fix: String
-    /// The parameters that DC/OS reports for the same reason.
+    /// For a conflict between values, this lists all the parameters involved.
     var shared: [String] = []
   }
 
@@ -39,7 +40,7 @@ struct GenconfResolver {
   private let parameters: [String: GenconfParameter]
   private var states: [String: State] = [:]
   private var outcome = Outcome()
-  /// Fixed parameters that are given.
+  /// The file sets these parameters although DC/OS does not allow setting them.
   private var fixedNames: Set<String> = []
 
   init(
@@ -53,7 +54,7 @@ struct GenconfResolver {
     self.isSSH = isSSH
   }
 
-  /// Computes everything.
+  /// Resolves every parameter in use, then checks the rules that involve several parameters.
   mutating func resolve() -> Outcome {
     do throws(GenconfFault) {
       for name in parameters.keys.sorted() {
@@ -70,7 +71,7 @@ struct GenconfResolver {
     return outcome
   }
 
-  /// Settles a parameter if a template uses it.
+  /// Resolves the parameter only if a template uses it with the current settings.
   private mutating func visit(_ parameter: GenconfParameter) throws(GenconfFault) {
     switch parameter.use.chosen(for: version) {
     case .always: try settle(parameter.name)
@@ -90,7 +91,10 @@ struct GenconfResolver {
     return true
   }
 
-  /// Makes sure that a parameter has a value or has failed; throws on a traceback only.
+  /// Resolves a parameter unless that was already done, and records either its value or its
+  /// failure.
+  ///
+  /// Throws only if the installer would crash.
   private mutating func settle(_ name: String) throws(GenconfFault) {
     guard states[name] == nil else { return }
     do throws(GenconfFault) {

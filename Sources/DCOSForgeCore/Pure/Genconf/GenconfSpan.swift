@@ -1,32 +1,33 @@
 package import ForgeModel
 
-/// The releases in which something holds, branch by branch.
+/// Represents the DC/OS versions in which a parameter or rule applies.
 ///
-/// DC/OS maintained several branches at once, so that a change came with 1.11.9 and 1.12.2 but not
-/// with 1.12.0: a span has one first release per branch, and all later branches follow the last.
+/// DC/OS maintained several branches at once, so a change could arrive in 1.11.9 and 1.12.2 but be
+/// absent from 1.12.0. A span therefore has one first version per branch, and it includes all
+/// branches after the last one listed.
 package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
-  /// The first releases, one per branch, ascending; empty means from the first supported one on.
+  /// Lists the first version of the span on each branch, in ascending order.
+  ///
+  /// If it is empty, the span starts at the oldest supported version.
   package let firsts: [DCOSVersion]
-  /// The first releases without it, one per branch, ascending; empty means to the last supported
-  /// one.
+  /// Lists the first version after the span on each branch, in ascending order.
+  ///
+  /// If it is empty, the span has no end.
   package let ends: [DCOSVersion]
 
-  /// Makes a span of the first releases with it and the first ones without it.
   package init(from firsts: [DCOSVersion] = [], to ends: [DCOSVersion] = []) {
     self.firsts = firsts
     self.ends = ends
   }
 
-  /// Every supported release.
   package static let all = GenconfSpan()
 
-  /// Whether it holds in a release.
   package func contains(_ version: DCOSVersion) -> Bool {
     Self.isReached(firsts, by: version, whenEmpty: true)
       && !Self.isReached(ends, by: version, whenEmpty: false)
   }
 
-  /// The releases as text, such as `1.11.9, 1.12.2 and later`.
+  /// Describes the span in words, such as `1.11.9, 1.12.2 and later`.
   package var description: String {
     let first = firsts.map(\.description).joined(separator: ", ")
     let end = ends.map(\.description).joined(separator: ", ")
@@ -51,10 +52,10 @@ package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension GenconfSpan {
-  /// 1.11.0 to 1.11.8 and so on: the opposite of starting in these releases.
+  /// Returns the span of all versions that precede the start of the given span.
   static func before(_ ends: GenconfSpan) -> GenconfSpan { GenconfSpan(to: ends.firsts) }
 
-  /// From this span's start to the other's.
+  /// Returns the span from the start of this span up to, but not including, the start of the other.
   func until(_ other: GenconfSpan) -> GenconfSpan { GenconfSpan(from: firsts, to: other.firsts) }
 
   static let v1_11_2 = GenconfSpan(from: [DCOSVersion(1, 11, 2)])
@@ -69,16 +70,16 @@ extension GenconfSpan {
   static let v1_13 = GenconfSpan(from: [DCOSVersion(1, 13, 0)])
   static let v2_0 = GenconfSpan(from: [DCOSVersion(2, 0, 0)])
   static let v2_1 = GenconfSpan(from: [DCOSVersion(2, 1, 0)])
-  /// Calico's switch came with the patch release.
+  /// The `calico_enabled` parameter was introduced in the patch release 2.1.1.
   static let calicoSwitch = GenconfSpan(from: [DCOSVersion(2, 1, 1)])
   static let v2_2 = GenconfSpan(from: [DCOSVersion(2, 2, 0)])
-  /// The overlay's JSON and the log files became parameters late in 1.11 and in 1.12.
+  /// Starting with 1.11.9 and 1.12.2, the overlay's JSON and the Mesos log files are parameters.
   static let backported9 = GenconfSpan(from: [DCOSVersion(1, 11, 9), DCOSVersion(1, 12, 2)])
-  /// The cloud keys got an empty default.
+  /// Starting with these versions, the AWS and Azure secret keys have an empty default value.
   static let backported11 = GenconfSpan(from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 4)])
-  /// The SSH installer got a default user.
+  /// Starting with these versions, DC/OS's SSH installer has a default user.
   static let defaultUser = GenconfSpan(from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 3)])
-  /// The SSH installer stopped looking at its key.
+  /// Starting with these versions, DC/OS's SSH installer does not validate its key file.
   static let uncheckedKey = GenconfSpan(
     from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 4), DCOSVersion(1, 13, 1)])
 }

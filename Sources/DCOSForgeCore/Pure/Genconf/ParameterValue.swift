@@ -1,11 +1,13 @@
 import ForgeModel
 
-/// The values of DC/OS's parameters, apart from how YAML spells them.
+/// Normalizes DC/OS parameter values so that different YAML spellings compare equal.
 ///
-/// The installer turns every value into a string, lists and mappings as JSON. So `true` equals
-/// `'true'`, and a list the JSON of it.
+/// The installer converts every value to a string, and lists and mappings to JSON. Therefore `true`
+/// equals `'true'`, and a list equals its JSON text.
 package enum ParameterValue {
-  /// By parameter, with the keys of mappings sorted; nil if the installer cannot read the file.
+  /// Returns the normalized value of each parameter, with the keys of mappings sorted.
+  ///
+  /// Returns nil if the installer could not parse the file.
   static func all(in config: [UInt8]) -> [String: String]? {
     guard let document = try? PythonYAML.load(config, file: "", version: .default),
       case .dictionary(let pairs) = document.value
@@ -18,13 +20,16 @@ package enum ParameterValue {
     return values
   }
 
-  /// The value that a spelling has when it was recorded on one line, as `- a - b` for a list.
+  /// Returns the normalized value of YAML text that was recorded on one line, such as `- a - b` for
+  /// a list.
   package static func of(spelling: String) -> String? {
     let lines = spelling.hasPrefix("- ") ? "\n" + spelling.replacing(" - ", with: "\n- ") : spelling
     return all(in: Array("value: \(lines)\n".utf8))?["value"]
   }
 
-  /// The ways in which people and formatters write a value, each as a parameter's lines.
+  /// Returns the common YAML spellings of a value.
+  ///
+  /// Each spelling is the list of lines that would follow the parameter's key.
   package static func spellings(of value: String) -> [[String]] {
     let quotes: [(String) -> String] = [
       { $0 }, { "'\($0.replacing("'", with: "''"))'" }, { PythonJSON.dump(.string($0)) ?? $0 },
@@ -41,7 +46,8 @@ package enum ParameterValue {
         found += ["", " ", "  ", "    "].map { indent in texts.map { "\(indent)- \($0)" } }
       }
     }
-    // Without quotes, some texts are another value.
+    // Keep only the spellings that parse back to the same value, because some texts mean something
+    // else without quotes.
     return found.filter { lines in
       let separator = lines.first?.drop { $0 == " " }.hasPrefix("- ") == true ? "\n" : ""
       let file = "value:" + separator + lines.joined(separator: "\n") + "\n"

@@ -1,22 +1,26 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// A cluster's DC/OS configuration for a copy on VMs, which must never join or touch the original.
+/// Adapts a cluster's DC/OS configuration for a practice copy on VMs.
+///
+/// The copy must never join or contact the original cluster.
 package struct PracticeCopy: Sendable {
-  /// Addresses that the copy's network must keep clear of.
+  /// Represents a range of addresses that the copy's network must not overlap.
   private struct Obstacle {
     var name: String
     var span: ClosedRange<UInt32>
   }
 
-  /// The parameters that are left out, by name.
+  /// Lists the names of the parameters that the copy omits, sorted.
   package let omitted: [String]
   private let kept: [FilledGenconf.Entry]
   private let given: [String: String]
   private let obstacles: [Obstacle]
   private let file: String
 
-  /// Reads the original's configuration; throws category `configuration`.
+  /// Parses the original cluster's configuration.
+  ///
+  /// Throws an error of category `configuration` if it cannot be parsed.
   package init(of source: ClusterSpec, config: [UInt8], file: String) throws(ForgeError) {
     let version = source.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -39,10 +43,12 @@ package struct PracticeCopy: Sendable {
 
   // MARK: parameters
 
-  /// The original's identity, nodes, load balancers, shared storage, volumes and detect scripts.
+  /// The copy omits these parameters, and those with the prefixes below, because they tie it to the
+  /// original cluster.
   ///
-  /// Masters that share Exhibitor's storage form one ZooKeeper ensemble. Source: `gen/calc.py` and
-  /// `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
+  /// They cover its identity, nodes, load balancers, shared storage, volumes and detect scripts.
+  /// For example, masters that share Exhibitor's storage form one ZooKeeper ensemble. The sources
+  /// are `gen/calc.py` and `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
   private static let tiedNames: Set<String> = [
     "agent_list", "bootstrap_id", "bootstrap_url", "cluster_name", "enable_mesos_ipv6_discovery",
     "extra_ssh_options", "master_discovery", "master_external_loadbalancer", "master_list",
@@ -53,8 +59,8 @@ package struct PracticeCopy: Sendable {
     "ssh_",
   ]
 
-  /// Where a resolver is out of a new VM's reach: on the node, in a cloud's link-local range, or
-  /// behind Docker's default bridge.
+  /// A new VM cannot reach a DNS server in these ranges, which are the node's loopback, a cloud's
+  /// link-local range and Docker's default bridge.
   private static let unreachable = ["127.0.0.0/8", "169.254.0.0/16", "172.17.0.0/16"]
     .compactMap { IPv4Network($0) }
 
@@ -66,7 +72,7 @@ package struct PracticeCopy: Sendable {
       own.insert(source.network.gateway)
     }
     var found: Set<String> = []
-    // Neither of the two makes a node connect anywhere.
+    // These two parameters are always kept, because neither makes a node connect to another host.
     for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
       let named = addresses(in: given[name] ?? "")
       let isTied = tiedNames.contains(name) || tiedPrefixes.contains { name.hasPrefix($0) }
@@ -75,7 +81,8 @@ package struct PracticeCopy: Sendable {
         && unreachable.contains { range in named.contains(where: range.contains) }
       if isTied || isLost || !own.isDisjoint(with: named) { found.insert(name) }
     }
-    // With use_proxy, DC/OS requires both proxies.
+    // With use_proxy, DC/OS requires both proxies, so omitting one means omitting all proxy
+    // settings.
     if !found.isDisjoint(with: ["http_proxy", "https_proxy"]) {
       let proxy = ["use_proxy", "http_proxy", "https_proxy", "no_proxy"]
       found.formUnion(proxy.filter { names.contains($0) })
@@ -87,13 +94,14 @@ package struct PracticeCopy: Sendable {
     text.split { !$0.isNumber && $0 != "." }.compactMap { IPv4Address($0) }
   }
 
-  /// The copy's configuration, without what ``FilledGenconf`` derives from its nodes.
+  /// Returns the copy's config.yaml, without the parameters that ``FilledGenconf`` derives from the
+  /// copy's nodes.
   package func config(for copy: ClusterSpec) throws(ForgeError) -> [UInt8] {
     var entries = kept
     if !entries.contains(where: { $0.name == "resolvers" }) {
       entries.append(list("resolvers", [copy.network.gateway.description]))
     }
-    // A proxy cannot reach into the copy's network.
+    // Add the copy's nodes to no_proxy, because the proxy cannot reach the copy's network.
     if given["use_proxy"] == "true", !omitted.contains("use_proxy") {
       let exceptions: [String] = (try? GenconfRule.texts(given["no_proxy"] ?? "[]")) ?? []
       entries.removeAll { $0.name == "no_proxy" }
@@ -122,7 +130,7 @@ package struct PracticeCopy: Sendable {
       Obstacle(name: "\(address) (\(what))", span: address.rawValue...address.rawValue)
     }
     var found = source.nodes.map { single($0.address, "node \($0.name)") }
-    // A cluster without hypervisors has no network of its own.
+    // A cluster without hypervisors has no libvirt network to avoid.
     if !source.hypervisors.isEmpty {
       let cidr = source.network.cidr
       found.append(Obstacle(name: "the original's network \(cidr)", span: span(of: cidr)))
@@ -130,7 +138,8 @@ package struct PracticeCopy: Sendable {
     for name in given.keys.sorted() where name != "no_proxy" {
       found += addresses(in: given[name] ?? "").map { single($0, name) }
     }
-    // The defaults of later releases count too: the copy is there to be upgraded.
+    // Also avoid the default ranges of later DC/OS versions, because the copy exists to practice
+    // upgrades.
     var values = given
     for parameter in GenconfParameters.all where values[parameter.name] == nil {
       values[parameter.name] = parameter.defaultValue(in: source.dcos.version)
@@ -150,9 +159,12 @@ package struct PracticeCopy: Sendable {
     return obstacles.first { $0.span.overlaps(wanted) }
   }
 
-  /// A private /24 that the original does not use; throws category `configuration`.
+  /// Returns a private /24 that the original cluster does not use.
+  ///
+  /// Throws an error of category `configuration` if none is free.
   package func freeNetwork() throws(ForgeError) -> IPv4Network {
-    // High numbers: the original's subnets reach beyond its nodes, and sites count from the bottom.
+    // Try high subnet numbers, because the original site may use more subnets than its nodes
+    // reveal, and sites usually allocate from the bottom.
     for (head, tail) in [("10.", ".1.0/24"), ("192.168.", ".0/24"), ("172.16.", ".0/24")] {
       for number in 201...254 {
         guard let network = IPv4Network("\(head)\(number)\(tail)") else { continue }
@@ -163,7 +175,8 @@ package struct PracticeCopy: Sendable {
       .configuration, "no free subnet found for the copy", advice: "choose one with --cidr")
   }
 
-  /// Throws category `configuration` if the original or its configuration uses a part of it.
+  /// Throws an error of category `configuration` if the network overlaps addresses that the
+  /// original cluster or its configuration uses.
   package func check(_ network: IPv4Network) throws(ForgeError) {
     guard let found = obstacle(in: network) else { return }
     throw ForgeError(

@@ -1,31 +1,42 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// The `genconf/` that a node's DC/OS was generated from, rebuilt from the node's own files.
+/// Reconstructs the `genconf/` directory that a cluster was installed from, using the files on one
+/// of its nodes.
 ///
-/// The same files always give the same bytes: `adopt` relies on it.
+/// The same input always produces the same bytes, which `adopt` relies on.
 package struct RecoveredGenconf: Sendable {
-  /// `cluster.yaml`; it holds the configuration's secrets.
+  /// These are the contents of `cluster.yaml`, including any secrets in the configuration.
   package let config: [UInt8]
-  /// The detect scripts, and the check programs once they are downloaded, by path in `genconf/`.
+  /// Maps paths in `genconf/` to the detect scripts, and to the custom check programs once those
+  /// are downloaded.
   package var scripts: [String: [UInt8]]
-  /// The parameters whose path had to change, because it does not lead into `genconf/`.
+  /// These parameters were rewritten because their original path does not name a file directly in
+  /// `genconf/`.
   package private(set) var movedPaths: Set<String> = []
-  /// The detect scripts as they were generated, by the paths that the node's own parameters have.
+  /// Contains the detect scripts as originally generated, keyed by the paths in the node's own
+  /// configuration.
   package private(set) var originalScripts: [String: [UInt8]] = [:]
-  /// The scripts in `/opt/mesosphere/bin` that were edited, and come from no file of their own.
+  /// Lists the scripts in `/opt/mesosphere/bin` that were edited on the node and have no source
+  /// file in `genconf/`.
   package private(set) var editsWithoutFile: [String] = []
-  /// The parameters that are text; DC/OS stores lists and mappings as JSON.
+  /// Maps each parameter to its value as a string.
+  ///
+  /// DC/OS stores lists and mappings as JSON.
   package let values: [String: String]
 
-  /// The parameter with a script's path, the script's usual name, and its name on a node.
+  /// Lists each detect script with the parameter that gives its path, its default file name, and
+  /// its name on a node.
   private static let detectors = [
     (parameter: "ip_detect_filename", usual: "ip-detect", installed: "detect_ip"),
     ("ip_detect_public_filename", "ip-detect-public", "detect_ip_public"),
     ("ip6_detect_filename", "ip6-detect", "detect_ip6"),
   ]
 
-  /// `files` are `user.config.full.yaml` as `config`, and the scripts of `/opt/mesosphere/bin`.
+  /// Reconstructs the directory from files read on a node.
+  ///
+  /// `files` contains `user.config.full.yaml` under the key `config`, DC/OS's generated script
+  /// parameters under `generated`, and the scripts of `/opt/mesosphere/bin` under their names.
   package init(_ files: [String: [UInt8]], of node: String) throws(ForgeError) {
     let reading = YAMLReader().read(files["config"] ?? [], file: "user.config.full.yaml")
     let unreadable = ForgeError(
@@ -52,7 +63,7 @@ package struct RecoveredGenconf: Sendable {
       }
       guard !path.isEmpty, let script = files[installed] else { continue }
       originalScripts[path] = original ?? script
-      // The path is part of the configuration's ID, so it changes only where it has to.
+      // The path is part of DC/OS's configuration ID, so it is changed only if necessary.
       let name = path.wholeMatch(of: /genconf\/([A-Za-z0-9][A-Za-z0-9_-]*(?:\.sh)?)/)?.1
       scripts[name.map(String.init) ?? usual] = script
       guard name == nil else { continue }
@@ -65,7 +76,9 @@ package struct RecoveredGenconf: Sendable {
     config = Array(lines.joined().utf8)
   }
 
-  /// Each entry is a JSON string with `yaml.dump` of a script (`gen/calc.py`).
+  /// Extracts a script from the node's generated parameters.
+  ///
+  /// Each entry there is a JSON string that contains the `yaml.dump` of a script (`gen/calc.py`).
   private static func script(_ parameter: String, in entries: [UInt8]) -> [UInt8]? {
     let key = Array("\"\(parameter)\":".utf8)
     guard let entry = entries.split(separator: 0x0A).first(where: { $0.starts(with: key) }),
@@ -75,14 +88,18 @@ package struct RecoveredGenconf: Sendable {
     return Array(script.utf8)
   }
 
-  /// The masters of a cluster with static master discovery; any other ignores `master_list`.
+  /// Returns the addresses in `master_list`.
+  ///
+  /// The result is empty unless master discovery is static, because DC/OS otherwise ignores that
+  /// list.
   package var masters: [IPv4Address] {
     let list =
       values["master_discovery", default: "static"] == "static" ? values["master_list"] : ""
     return (list ?? "").split { !"0123456789.".contains($0) }.compactMap(IPv4Address.init)
   }
 
-  /// Whether a release surely uses none of these parameters with this configuration.
+  /// Returns true if this DC/OS version is certain to use none of the named parameters with this
+  /// configuration.
   package func ignores(_ names: [String], in version: DCOSVersion) -> Bool {
     let files = Dictionary(uniqueKeysWithValues: scripts.map { ("genconf/\($0.key)", $0.value) })
     var resolver = GenconfResolver(
@@ -93,12 +110,13 @@ package struct RecoveredGenconf: Sendable {
     return outcome.crash == nil && used.isDisjoint(with: names)
   }
 
-  /// The lines of `cluster.yaml` that give a parameter this value.
+  /// Returns the lines of `cluster.yaml` that set a parameter to this value.
   package static func entry(_ name: String, _ text: String) -> String {
     func node(_ content: YAMLNode.Content) -> YAMLNode {
       YAMLNode(content, position: SourcePosition(file: "", line: 0, column: 0))
     }
-    // Only a list that the installer turns into the same text again (json.dumps).
+    // Write a YAML list only if the installer's json.dumps converts it back to exactly the same
+    // text.
     let isList = text.wholeMatch(of: /\["[0-9A-Za-z.:-]+"(?:, "[0-9A-Za-z.:-]+")*\]/) != nil
     let items = text.split { "[]\", ".contains($0) }.map {
       node(.scalar(String($0), .singleQuoted))

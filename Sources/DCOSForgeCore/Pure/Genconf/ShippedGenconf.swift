@@ -1,18 +1,16 @@
 package import ForgeModel
 
-/// The repository's `genconf/`, as the executable holds it.
+/// Provides the repository's example `genconf/` directory, which is embedded in the executable.
 package enum ShippedGenconf {
-  /// A file of the folder.
   package struct File: Sendable {
-    /// Its name in the folder.
     package var name: String
-    /// What it holds.
     package var bytes: [UInt8]
-    /// Whether it is a program.
     package var isExecutable = false
   }
 
-  /// All files, with a cluster's name and addresses; for nil, those of the built-in cluster.
+  /// Returns the example files, filled in with a cluster's name and addresses.
+  ///
+  /// If `cluster` is nil, they keep the default cluster's values.
   package static func files(for cluster: ClusterSpec? = nil) -> [File] {
     var config = String(decoding: PackageResources.cluster_yaml, as: UTF8.self)
     var detect = String(decoding: PackageResources.ip_detect, as: UTF8.self)
@@ -37,13 +35,19 @@ package enum ShippedGenconf {
   }
 }
 
-/// The files that `init` writes, which repeat nothing of the cluster file.
+/// This extension produces the genconf files that `init` writes, which refer to the cluster file
+/// instead of repeating its values.
 extension ShippedGenconf {
   static let derivedNote =
     "# bootstrap_url, cluster_name and the masters come from the cluster file"
-  /// It cannot be left out: that means DC/OS's own default, Google's servers.
+  /// This placeholder expands to the cluster file's resolvers.
+  ///
+  /// The `resolvers` key cannot simply be omitted, because DC/OS would then default to Google's
+  /// servers.
   private static let resolvers = "${network.resolvers}"
-  /// Where the script runs as it is, an address of RFC 5737 selects the default route.
+  /// This placeholder expands to the first master's address.
+  ///
+  /// If the script runs unexpanded, the RFC 5737 fallback address selects the default route.
   private static let peer = "${FIRST_MASTER:-192.0.2.1}"
   private static let peerNote = (
     starter: "dcosforge fills in that master's address from the cluster file.",
@@ -69,18 +73,22 @@ extension ShippedGenconf {
     return files
   }
 
-  /// Whether a file is one of ``starter``, edited or not.
+  /// Returns true if a file originates from ``starter``, even if it was edited since.
   package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
     [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
   }
 
-  /// A configuration with the cluster's resolvers; its lines keep their numbers.
+  /// Replaces the resolvers placeholder with the cluster's resolvers, without changing any line
+  /// numbers.
   package static func expanding(config: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
     let servers = cluster.network.guestResolvers.map(\.description).joined(separator: ", ")
     return config.replacing(Array(resolvers.utf8), with: "[\(servers)]".utf8)
   }
 
-  /// `ip-detect` exactly as releases up to 0.2.0 wrote it, since nodes record its digest.
+  /// Replaces the placeholder in `ip-detect` with the first master's address.
+  ///
+  /// The result is byte for byte what dcosforge up to 0.2.0 wrote, because nodes record the
+  /// script's digest.
   package static func expanding(ipDetect: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
     guard let master = cluster.nodes(.master).first else { return ipDetect }
     return ipDetect.replacing(Array(peer.utf8), with: master.address.description.utf8)

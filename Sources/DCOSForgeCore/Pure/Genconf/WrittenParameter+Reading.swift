@@ -2,10 +2,11 @@ import ForgeConfiguration
 package import ForgeModel
 
 extension WrittenParameter {
-  /// The parameters at the top of a configuration, in its order.
+  /// Returns the top-level parameters of a DC/OS configuration, in file order.
   ///
-  /// In block style they keep the lines of the file: earlier releases recorded inputs made of them.
-  /// A file that is no mapping is one parameter.
+  /// In a block-style file, each parameter keeps its original lines, because earlier dcosforge
+  /// releases computed their recorded inputs from those lines. A file that is not a mapping is
+  /// treated as a single parameter.
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
     let values = ParameterValue.all(in: config)
     var parameters = written(in: config)
@@ -13,7 +14,7 @@ extension WrittenParameter {
       let name = parameters[index].name.filter { !$0.isWhitespace }
       parameters[index].value = values?[name]
     }
-    // What a merge key brings has no lines of its own.
+    // Add the parameters that come from a merge key, which have no lines of their own.
     let named = Set(parameters.map { $0.name.filter { !$0.isWhitespace } })
     for (name, value) in (values ?? [:]).sorted(by: { $0.key < $1.key }) where !named.contains(name)
     {
@@ -25,7 +26,8 @@ extension WrittenParameter {
 
   private static func written(in config: [UInt8]) -> [WrittenParameter] {
     let lines = SourceText(config).lines
-    // The repairs are the same for all releases, and keep the lines.
+    // Any DC/OS version will do here, because the PyYAML rewrites are the same for all and preserve
+    // line numbers.
     let bytes = PyYAMLDialect(version: .default).read(config, file: "").bytes
     guard let outline = try? GenconfOutline(bytes) else {
       return [
@@ -45,7 +47,8 @@ extension WrittenParameter {
         starts.removeFirst()
         parameters.append(entry.parameter(startingAt: line))
       } else if parameters.isEmpty || line.hasPrefix("...") && !isInside {
-        // The marks around a document were recorded, too.
+        // Document markers such as `---` and `...` count as parameters, because earlier dcosforge
+        // releases recorded them too.
         let parts = line.split(separator: ":", maxSplits: 1).map(String.init)
         parameters.append(
           WrittenParameter(name: parts.first ?? "", lines: Array(parts.dropFirst())))
@@ -56,13 +59,16 @@ extension WrittenParameter {
     return parameters.map(\.trimmed)
   }
 
-  /// Whether a line is blank or a comment, unless it stands inside a text.
+  /// Returns true if the line is blank or a comment.
+  ///
+  /// The result is meaningless for a line inside a quoted or block scalar.
   fileprivate static func isComment(_ line: some StringProtocol) -> Bool {
     let first = line.first { $0 != " " && $0 != "\t" }
     return first == nil || first == "#"
   }
 
-  /// Without blank lines at its end: a block of text takes those before the next parameter along.
+  /// Returns the parameter without trailing blank lines, which a block scalar picks up before the
+  /// next parameter.
   fileprivate var trimmed: WrittenParameter {
     var trimmed = self
     while trimmed.lines.last?.allSatisfy(\.isWhitespace) == true, trimmed.lines.count > 1 {
@@ -72,11 +78,11 @@ extension WrittenParameter {
   }
 }
 
-/// Where the parameters at the top of a configuration stand.
+/// Locates the top-level parameters in the text of a DC/OS configuration.
 private struct GenconfOutline {
   struct Entry {
     var key: YAMLEvent
-    /// In Unicode scalars from the start.
+    /// The range of the value is measured in Unicode scalars from the start of the file.
     var value: Range<Int>
     var isCompound: Bool
   }
@@ -84,9 +90,10 @@ private struct GenconfOutline {
   private struct NoMapping: Error {}
 
   var entries: [Entry] = []
-  /// Whether the keys stand at the beginning of lines, without braces around them.
+  /// This is true if the top-level mapping is in block style, with each key at the start of a line
+  /// and no braces.
   var isBlock = false
-  /// The lines that begin inside a quoted text or a block of text.
+  /// Contains the numbers of the lines that start inside a quoted or block scalar.
   var insideText: Set<Int> = []
 
   init(_ bytes: [UInt8]) throws {
@@ -130,12 +137,14 @@ private struct GenconfOutline {
     }
   }
 
-  /// The lines that begin inside a text whose line breaks and number signs are its own.
+  /// Returns the numbers of the lines that start inside a quoted or block scalar, where line breaks
+  /// and `#` are part of the value.
   private static func linesInside(_ event: YAMLEvent, _ text: [Unicode.Scalar]) -> Range<Int> {
     guard event.kind == .scalar, event.style != .plain else { return 0..<0 }
     var written = text[event.range]
     if event.style == .literal || event.style == .folded {
-      // Its end is where the next line begins, or what stands there.
+      // A block scalar's range extends to the start of the next line or token, so trim the final
+      // line break and indentation.
       while written.last == " " { written.removeLast() }
       if written.last == "\n" { written.removeLast() }
       if written.last == "\r" { written.removeLast() }
@@ -146,7 +155,9 @@ private struct GenconfOutline {
 }
 
 extension GenconfOutline.Entry {
-  /// The parameter whose key stands on this line; its further lines are to be added.
+  /// Creates the parameter from the line that contains its key.
+  ///
+  /// The caller appends the remaining lines.
   func parameter(startingAt line: Substring) -> WrittenParameter {
     var name = line.prefix { $0 != ":" }
     var rest = line.dropFirst(name.count)
@@ -159,7 +170,8 @@ extension GenconfOutline.Entry {
       isCompound: isCompound)
   }
 
-  /// The parameter as a part of the text, which need not begin or end with a line.
+  /// Extracts the parameter from a flow-style file, where its value may start or end in the middle
+  /// of a line.
   func parameter(
     in text: String.UnicodeScalarView, insideText: Set<Int>
   ) -> WrittenParameter {
@@ -174,7 +186,7 @@ extension GenconfOutline.Entry {
       name: plainName, lines: lines.map { String($0.1) }, isCompound: isCompound)
   }
 
-  /// The key as one word.
+  /// Returns the key with its whitespace replaced by underscores.
   private var plainName: String {
     key.text.split(whereSeparator: \.isWhitespace).joined(separator: "_")
   }

@@ -1,20 +1,20 @@
 import ForgeModel
 import FoundationXML
 
-/// The devices of domains that libvirt dumped.
+/// This extension reads the devices from a domain's XML as libvirt dumps it.
 extension DomainXML {
   static func disks(of domain: XMLTree?) -> [XMLTree] {
     domain?.first("devices")?.elements("disk") ?? []
   }
 
-  /// A volume's path is given as `POOL/NAME`.
+  /// Returns the disk's source path, or `POOL/NAME` if the source is a storage volume.
   static func path(of disk: XMLTree) -> String? {
     guard let source = disk.first("source") else { return nil }
     if let pool = source["pool"], let volume = source["volume"] { return "\(pool)/\(volume)" }
     return source["file"] ?? source["dev"] ?? source["name"]
   }
 
-  /// The disks that have a medium, with the backing files that the XML lists.
+  /// Returns the disks that have a source, with the backing files that the XML lists.
   static func diskRecords(of domain: XMLTree?) -> [DomainRecord.Disk] {
     disks(of: domain).compactMap { element in
       guard let top = path(of: element) else { return nil }
@@ -27,7 +27,10 @@ extension DomainXML {
     }
   }
 
-  /// A running node's interface on another network, and then on the source that its definition has.
+  /// Returns two XML updates that reattach a running VM's network interface.
+  ///
+  /// The first moves it to `network`, and the second moves it back to the source in the persistent
+  /// definition.
   package static func interfaceUpdates(live: String, defined: String, via network: String)
     -> (away: String, back: String)?
   {
@@ -46,7 +49,10 @@ extension DomainXML {
     return (update(type: "network", source: network), update(type: type, source: source))
   }
 
-  /// A node's own disks are vda, its seed, and the data disks that its mark lists.
+  /// Reads the domain's disks and interfaces into the record, and lists the devices that dcosforge
+  /// did not add.
+  ///
+  /// The node's own disks are vda, its seed image, and the data disks in its metadata.
   static func readDevices(of domain: XMLTree?, into record: inout DomainRecord) {
     let devices = domain?.first("devices")
     record.disks = diskRecords(of: domain)

@@ -2,9 +2,11 @@ package import ForgeModel
 import FoundationXML
 
 extension DomainXML {
-  /// A definition that libvirt dumped, without `migratable="off"`; nil if it does not have that.
+  /// Removes `migratable="off"` from a domain's XML, or returns nil if the attribute is not
+  /// present.
   ///
-  /// Up to 0.1.0 this passed the invariant TSC on, which blocks saving and migrating.
+  /// dcosforge up to 0.1.0 set it, which exposes the invariant TSC to the guest and so blocks
+  /// saving and migration.
   package static func migratable(_ xml: String) -> String? {
     guard let tree = XMLTree(xml, root: "domain"), tree.first("cpu")?["migratable"] == "off" else {
       return nil
@@ -14,15 +16,18 @@ extension DomainXML {
     return domain.rendered
   }
 
-  /// A definition that libvirt dumped, with these parts and the mark of `wanted`; all else stays.
+  /// Applies the given parts and the metadata of `wanted` to a domain's XML, leaving everything
+  /// else unchanged.
   ///
-  /// `data` are the paths of its data volumes. Nil if the XML cannot be read, has no free target
-  /// for a new disk, or has NUMA cells that would have to change.
+  /// `data` contains the paths of the data volumes.
+  ///
+  /// Returns nil if the XML cannot be parsed, has no free target for a new disk, or has NUMA cells
+  /// that would have to change.
   package static func resized(
     _ xml: String, to wanted: DomainDefinition, parts: Set<MachinePart>, data: [String]
   ) -> String? {
     guard let tree = XMLTree(xml, root: "domain") else { return nil }
-    // libvirt takes memory and vCPUs from the NUMA cells, if there are any.
+    // Give up if there are NUMA cells, because libvirt then takes the memory and vCPUs from them.
     guard tree.first("cpu")?.first("numa") == nil || parts.isDisjoint(with: [.memory, .vcpus])
     else {
       return nil
@@ -41,7 +46,7 @@ extension DomainXML {
       let new = operatingSystem(wanted.directBoot).childElements.filter { $0.name != "type" }
       new.forEach { $0.detach() }
       system.replace(["kernel", "initrd", "cmdline", "boot", "bios"], with: new)
-      // See `render`: GRUB may need it.
+      // GRUB in some cloud images does not boot without a video device.
       if wanted.directBoot == nil, let devices = domain.child("devices"),
         devices.child("video") == nil
       {

@@ -1,25 +1,24 @@
 package import ForgeModel
 import FoundationXML
 
-/// The XML of domains (`https://libvirt.org/formatdomain.html`).
+/// Generates and parses libvirt domain XML (`https://libvirt.org/formatdomain.html`).
 package enum DomainXML {
-  /// The namespace of our mark in a domain's metadata.
+  /// This XML namespace identifies dcosforge's element in a domain's metadata.
   package static let namespace = "urn:dcosforge:mark:1"
-  /// The prefix of that namespace.
   package static let prefix = "dcosforge"
 
-  /// Where the domain's volumes lie on the hypervisor's host.
+  /// Contains the paths of a domain's volumes on the hypervisor host.
   ///
-  /// Disks are given as files, not as volumes of a pool: libvirt's AppArmor helper does not resolve
-  /// volumes, and then the emulator may not open them.
+  /// Disks are attached as files instead of pool volumes, because libvirt's AppArmor helper does
+  /// not resolve volumes and QEMU would be denied access.
   package struct Paths: Hashable, Sendable {
-    /// The system disk.
+    /// This is the path of the system disk.
     var disk: String
-    /// The NoCloud seed.
+    /// This is the path of the cloud-init seed image.
     var seed: String
-    /// The file that takes the serial console.
+    /// This is the path of the serial console's log file.
     var console: String?
-    /// In the order of ``DomainDefinition/dataVolumes``.
+    /// The data disk paths are in the order of ``DomainDefinition/dataVolumes``.
     var data: [String]
 
     package init(disk: String, seed: String, console: String? = nil, data: [String] = []) {
@@ -30,9 +29,9 @@ package enum DomainXML {
     }
   }
 
-  /// The domain of a node.
+  /// Returns the domain XML for a node.
   ///
-  /// The emulated machine has what a node needs and nothing more: q35 without USB and balloon.
+  /// The VM is a minimal q35 machine without USB or a memory balloon.
   package static func render(_ domain: DomainDefinition, paths: Paths) -> String {
     XMLElement(
       "domain", ["type": domain.usesKVM ? "kvm" : "qemu"],
@@ -57,7 +56,8 @@ package enum DomainXML {
   static func operatingSystem(_ boot: DomainDefinition.DirectBoot?) -> XMLElement {
     let type = XMLElement("type", ["arch": "x86_64", "machine": "q35"], text: "hvm")
     guard let boot else {
-      // "No bootable device" then reaches the console log.
+      // Send BIOS output to the serial port, so that "No bootable device" appears in the console
+      // log.
       let bios = XMLElement("bios", ["useserial": "yes"])
       return XMLElement("os", [:], [type, XMLElement("boot", ["dev": "hd"]), bios])
     }
@@ -70,8 +70,9 @@ package enum DomainXML {
       ])
   }
 
-  // A guest that sees fast string instructions clears and copies memory by the byte. QEMU
-  // emulates each byte by itself: starting programs takes a quarter longer.
+  // In emulation, hide the fast string features (erms, fsrm). A guest that sees them copies and
+  // clears memory bytewise, and QEMU emulates each byte separately, so programs take a quarter
+  // longer to start.
   private static func processor(usesKVM: Bool) -> XMLElement {
     guard !usesKVM else {
       return XMLElement("cpu", ["mode": "host-passthrough"])
@@ -81,7 +82,7 @@ package enum DomainXML {
       ["erms", "fsrm"].map { XMLElement("feature", ["policy": "disable", "name": $0]) })
   }
 
-  // The timers that keep a guest's clock right under KVM; QEMU's emulation knows none of them.
+  // These timers keep the guest's clock accurate under KVM. QEMU's emulation supports none of them.
   private static func clock(usesKVM: Bool) -> XMLElement {
     let timers =
       usesKVM
@@ -108,7 +109,7 @@ package enum DomainXML {
         XMLElement("controller", ["type": "usb", "model": "none"]),
         interface(domain),
         serial(log: domain.logsConsole ? paths.console : nil),
-        // GRUB of some cloud images does not boot without it: LINBIT/virter issue 4.
+        // GRUB in some cloud images does not boot without a video device (LINBIT/virter issue 4).
         domain.directBoot == nil
           ? XMLElement("video", [:], [XMLElement("model", ["type": "vga"])]) : nil,
         XMLElement(
@@ -152,7 +153,8 @@ package enum DomainXML {
       [
         XMLElement("mac", ["address": domain.mac.description]), source,
         XMLElement("model", ["type": "virtio"]),
-        // No node boots from the network, and the firmware would initialize iPXE at each start.
+        // Disable the boot ROM, because no node boots from the network and the firmware would
+        // initialize iPXE at each start.
         XMLElement("rom", ["enabled": "no"]),
       ])
   }
@@ -166,9 +168,11 @@ package enum DomainXML {
       ])
   }
 
-  // MARK: our mark
+  // MARK: metadata
 
-  /// The mark as libvirt takes it to replace one: without the namespace, which it adds itself.
+  /// Returns the metadata in the form that libvirt's call to set it expects.
+  ///
+  /// The XML has no namespace, because libvirt adds that itself.
   package static func metadataXML(_ metadata: VMMetadata) -> String {
     element(metadata, prefix: "").rendered
   }
@@ -210,7 +214,9 @@ package enum DomainXML {
     return element
   }
 
-  /// The mark in the metadata element that libvirt gives for our namespace; nil when it is no mark.
+  /// Parses the metadata element that libvirt returns for dcosforge's namespace.
+  ///
+  /// Returns nil if the element is not valid node metadata.
   package static func metadata(in xml: String) -> VMMetadata? {
     guard let root = XMLTree(xml), root.localName == "node",
       let cluster = root["cluster"],
@@ -239,20 +245,24 @@ package enum DomainXML {
     metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
     let pending = root["pending"]?.split(separator: " ") ?? []
     metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
-    // Releases up to 0.3.0 write this, and erase the disks of a VM that has it.
+    // dcosforge up to 0.3.0 writes `wipe`, and erases the disks of any VM that has it.
     if pending.contains("wipe") { metadata.pending.formUnion([.replacement, .wiping]) }
     return metadata
   }
 
-  /// The namespace of the note that a running guest was asked to shut down.
+  /// This XML namespace identifies the metadata element that records a shutdown request for a
+  /// running guest.
   package static let shutdownNamespace = "urn:dcosforge:shutdown:1"
 
-  /// That note, for a time in seconds since 1970.
+  /// Returns the metadata element that records a shutdown request.
+  ///
+  /// `time` is in seconds since 1970.
   package static func shutdown(at time: Int64) -> String {
     XMLElement("shutdown", ["requested": String(time)]).rendered
   }
 
-  /// Fills in what only the XML that libvirt dumped says of a domain.
+  /// Fills in the fields of the record that are available only from the domain's XML, such as its
+  /// devices.
   package static func read(_ xml: String, into record: inout DomainRecord) {
     let root = XMLTree(xml, root: "domain")
     readDevices(of: root, into: &record)
@@ -261,20 +271,22 @@ package enum DomainXML {
       .number("requested", in: 0...Int64(UInt32.max))
   }
 
-  /// The node's interface with its link up; nil unless the link is down.
+  /// Returns the XML of the node's interface with its link set to up, or nil if the link is not
+  /// down.
   package static func reconnectedInterface(in xml: String) -> String? {
     disconnectedInterface(of: XMLTree(xml, root: "domain"))?.rendered
       .replacing(#"<link state="down""#, with: #"<link state="up""#)
   }
 
-  /// The first interface is the node's; an operator may have added others.
+  /// Returns the node's network interface if its link is down.
+  ///
+  /// Only the first interface is the node's, because an operator may have added others.
   private static func disconnectedInterface(of root: XMLTree?) -> XMLTree? {
     let interface = root?.first("devices")?.first("interface")
     return interface?.first("link")?["state"] == "down" ? interface : nil
   }
 
-  /// The file that takes the serial console in a domain that libvirt dumped; nil when there is
-  /// none.
+  /// Returns the path of the serial console's log file in a domain's XML, or nil if it has none.
   package static func consoleFile(in xml: String) -> String? {
     let devices = XMLTree(xml, root: "domain")?.first("devices")
     return devices?.elements("serial").lazy.compactMap { $0.first("log")?["file"] }.first

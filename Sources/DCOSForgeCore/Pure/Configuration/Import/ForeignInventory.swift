@@ -1,4 +1,5 @@
-/// What a file is that could not be read as an inventory.
+/// Identifies the format of a file that could not be parsed as an inventory, so that the error can
+/// give specific advice.
 struct ForeignInventory {
   let name: String
   let advice: String
@@ -6,7 +7,8 @@ struct ForeignInventory {
   private static let list = "pass the output of `ansible-inventory -i FILE --list`"
   private static let write = "list the hosts under [masters], [agents_private] and [agents_public]"
 
-  /// Nil for a file that may be an inventory with a mistake.
+  /// Returns nil if no other format is recognized, in which case the file may be an inventory with
+  /// a mistake.
   init?(_ bytes: [UInt8]) {
     let head = Array(bytes.prefix(16 << 10))
     let lines = SourceText(head).lines

@@ -1,16 +1,22 @@
 import ForgeModel
 
-/// What the name of an inventory's group says about its hosts.
+/// Represents the node role that the name of an Ansible inventory group implies for the group's
+/// hosts.
 struct GroupRole: Hashable {
-  /// Of a host's groups the most certain one counts, so that `agents` may hold `agents_public`.
+  /// Ranks how reliably a group's name implies a role.
+  ///
+  /// A host takes its role from its highest-ranked group, so that `agents` may contain
+  /// `agents_public`.
   enum Certainty: Comparable {
-    /// `nodes`, which may hold all machines.
+    /// The name is generic, such as `nodes`, and the group may contain all machines.
     case anyNode
-    /// A bootstrap node may be a master or an agent too.
+    /// The name contains "bootstrap".
+    ///
+    /// This ranks low because a bootstrap node may also be a master or an agent.
     case bootstrap
     case anyAgent
     case named
-    /// The groups in inventory.example of dcos/dcos-ansible.
+    /// The name is one of the groups in inventory.example of dcos/dcos-ansible.
     case exact
   }
 
@@ -22,7 +28,9 @@ struct GroupRole: Hashable {
     self.certainty = certainty
   }
 
-  /// Nil for a name with other words: `jenkins_slaves` are no agents.
+  /// Returns nil if the name implies no role or contains unrelated words.
+  ///
+  /// For example, `jenkins_slaves` is not a group of DC/OS agents.
   init?(group: String) {
     let exact: [String: NodeRole] = [
       "masters": .master, "agents_private": .agent, "agents_public": .publicAgent,
@@ -41,8 +49,10 @@ struct GroupRole: Hashable {
       return nil
     } else if letters.contains("pub") {
       self.init(.publicAgent, .named)
+    } else if letters.contains("priv") {
+      self.init(.agent, .named)
     } else {
-      self.init(.agent, letters.contains("priv") ? .named : isAgent ? .anyAgent : .anyNode)
+      self.init(.agent, isAgent ? .anyAgent : .anyNode)
     }
   }
 

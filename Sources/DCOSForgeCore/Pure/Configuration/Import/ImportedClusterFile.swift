@@ -1,17 +1,19 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The cluster file that `import` writes.
+/// Generates the cluster file that `import` writes.
 package struct ImportedClusterFile: Sendable {
   package let name: String
   package let text: String
   package let imported: ImportedSpec
-  /// With the attributes that the file can hold.
+  /// The nodes keep only the Mesos attributes that are valid in a cluster file.
   package private(set) var nodes: [NodeSpec] = []
-  /// What the file cannot hold, a line each.
+  /// Each message names one attribute that was omitted because it is invalid in a cluster file.
   package private(set) var omissions: [String] = []
 
-  /// `title` is DC/OS's `cluster_name`; `docker` is the version of the masters' docker-ce.
+  /// Generates the file for an imported cluster.
+  ///
+  /// `title` is DC/OS's `cluster_name`, and `docker` is the version of docker-ce on the masters.
   package init(
     title: String, _ imported: ImportedSpec, version: DCOSVersion, docker: String,
     nodes: [NodeSpec]
@@ -49,7 +51,8 @@ package struct ImportedClusterFile: Sendable {
       + ClusterFileText.yaml(settings.adding([.init(name: "nodes", value: .array(entries))]))
   }
 
-  /// The short host name, or else a name made of role and address.
+  /// Returns the short hostname as the node's name, or a name built from the role and address if
+  /// the hostname is unusable.
   package static func name(hostname: String, role: NodeRole, address: IPv4Address?) -> NodeName {
     let texts = [
       String(hostname.prefix { $0 != "." }),
@@ -63,12 +66,12 @@ package struct ImportedClusterFile: Sendable {
     return name
   }
 
-  /// A node as an item of `nodes`, on one line.
+  /// Formats a node as a single-line YAML item of the `nodes` list.
   package static func line(of node: NodeSpec, _ common: OperatorLogin) -> String {
     ClusterFileText.flow(entry(node, common))
   }
 
-  /// The text as a DNS label; nil if nothing of it is left.
+  /// Converts the text to a DNS label, or returns nil if no valid label remains.
   private static func label(_ text: String, allowing more: String = "") -> String? {
     let words = text.lowercased().prefix(63).split {
       !($0.isASCII && ($0.isLetter || $0.isNumber) || more.contains($0))

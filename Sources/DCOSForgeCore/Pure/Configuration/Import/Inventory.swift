@@ -1,11 +1,12 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The masters and agents in an Ansible inventory (INI, YAML or JSON) or in DC/OS's config.yaml.
+/// Lists the masters and agents found in an Ansible inventory (INI, YAML or JSON) or in DC/OS's
+/// config.yaml.
 package struct Inventory: Sendable {
-  /// A node and how SSH reaches it.
+  /// Describes a node's role and its SSH login.
   package struct Host: Hashable, Sendable {
-    /// A host name or an address, safe as an argument of ssh.
+    /// This hostname or address has been validated, so it is safe to pass as an argument to ssh.
     package var host: String
     package var role: NodeRole
     package var user: String?
@@ -19,12 +20,16 @@ package struct Inventory: Sendable {
     }
   }
 
-  /// In file order, each once; never empty.
+  /// The hosts are in file order, without duplicates.
+  ///
+  /// The list is never empty.
   package let hosts: [Host]
-  /// What was not read, a line each.
+  /// Each warning is one line about a part of the file that was skipped or is ambiguous.
   package let warnings: [String]
 
-  /// Recognizes the format by the content; throws category `configuration`.
+  /// Parses an inventory, detecting its format from the content.
+  ///
+  /// Throws an error of category `configuration` if the file is invalid.
   package init(_ bytes: [UInt8], file: String) throws(ForgeError) {
     if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw ForgeError(
@@ -62,21 +67,25 @@ package struct Inventory: Sendable {
   }
 }
 
-/// Ansible's model of an inventory, which all formats are read into: hosts in nested groups, both
-/// with variables.
+/// Reads every supported format into Ansible's inventory model, in which hosts belong to nested
+/// groups and both have variables.
 ///
-/// Only the values that masters and agents use are checked, and no message quotes a line:
-/// inventories hold passwords.
+/// Only the values that masters and agents use are validated. No message quotes a line of the file,
+/// because inventories contain passwords.
 struct InventoryReader {
-  /// The value of a variable.
+  /// Stores the value of an Ansible variable and the line that sets it.
   struct Setting {
     var text: String
     var line: Int
-    /// The highest wins: the host's own, then the deepest group's, then the last group's by name.
+    /// The definition with the highest rank wins.
+    ///
+    /// A host's own variable ranks highest, then that of the deepest group, then that of the group
+    /// whose name sorts last.
     var rank = (depth: Int.max, group: "")
   }
 
-  /// What a group or a host has, with all that it inherits.
+  /// Contains the roles and variables of a group or host, including those inherited from parent
+  /// groups.
   private struct Scope {
     var depth = 0
     var roles: Set<GroupRole> = []
@@ -88,27 +97,32 @@ struct InventoryReader {
       variables.merge(parent.variables) { one, other in one.rank < other.rank ? other : one }
     }
 
-    /// Ansible prefers the variable of its SSH plugin to the general one.
+    /// Returns `ansible_ssh_NAME` if it is set, and otherwise `ansible_NAME`, which is Ansible's
+    /// order of precedence.
     subscript(name: String) -> Setting? {
       variables["ansible_ssh_" + name] ?? variables["ansible_" + name]
     }
   }
 
-  /// The variables that are read.
+  /// Only these Ansible variables are read.
   private static let variables: Set<String> = [
     "ansible_host", "ansible_user", "ansible_port", "ansible_ssh_host", "ansible_ssh_user",
     "ansible_ssh_port",
   ]
-  /// Those that change the login and are not read, with what replaces them.
+  /// These Ansible variables affect the SSH login but are not read.
+  ///
+  /// Each maps to the command-line option to use instead.
   private static let unreadVariables = [
     "ansible_ssh_common_args": "--jump or --ssh-config", "ansible_ssh_args": "--ssh-config",
     "ansible_ssh_extra_args": "--jump or --ssh-config", "ansible_private_key_file": "--identity",
     "ansible_ssh_private_key_file": "--identity",
   ]
-  /// Bounds the work on repeated ranges; a host may be in several groups.
+  /// This limit bounds the work spent on repeated host ranges.
+  ///
+  /// It exceeds the node limit because a host may be in several groups.
   private static let maximumEntries = 8 * NodeSet.maximumCount
   private static let maximumNesting = 32
-  /// In bytes (RFC 1035).
+  /// RFC 1035 limits a hostname to this many bytes.
   private static let maximumNameLength = 253
 
   let source: SourceText
@@ -121,7 +135,7 @@ struct InventoryReader {
   private(set) var warnings: [String] = []
   private var warned: Set<String> = []
 
-  /// Whether there are hosts, and none is in a group.
+  /// This is true if the inventory lists hosts, but none of them is in a group.
   var hasNoGroups: Bool { !entries.isEmpty && entries.allSatisfy { $0.group == "ungrouped" } }
 
   init(source: SourceText, file: String) {
@@ -129,7 +143,9 @@ struct InventoryReader {
     self.file = file
   }
 
-  /// An error on a line, with the character there that cannot be seen.
+  /// Creates an error for a line of the file.
+  ///
+  /// If the line contains an invisible character, the error names it.
   func fault(_ summary: String, line: Int, _ advice: String) -> ForgeError {
     let text = source.line(at: SourcePosition(file: file, line: line, column: 1)) ?? ""
     let hidden = text.unicodeScalars.filter { !$0.isASCII }.compactMap { SavedText.name(of: $0) }
@@ -138,12 +154,14 @@ struct InventoryReader {
       observed: hidden.first.map { "the line has \($0)" } ?? "", advice: advice)
   }
 
-  /// Warns of a text once, at the first line that has it.
+  /// Records a warning, unless the same text was already reported for another line.
   mutating func warn(_ text: String, line: Int) {
     if warned.insert(text).inserted { warnings.append("\(file):\(line): \(text)") }
   }
 
-  /// Whether a variable is read; warns of one that matters and is not.
+  /// Returns true if the variable is one that dcosforge reads.
+  ///
+  /// Records a warning for an unread variable that affects the SSH login.
   mutating func reads(_ variable: String, line: Int) -> Bool {
     if let option = Self.unreadVariables[variable] {
       warn("\(variable) is not read; use \(option)", line: line)
@@ -202,9 +220,11 @@ struct InventoryReader {
     for name in names { try add(host: name + String(rest), to: group, own, line: line) }
   }
 
-  /// The items of `FIRST:LAST` or `FIRST:LAST:STEP`, up to one more than the limit.
+  /// Expands a range of the form `FIRST:LAST` or `FIRST:LAST:STEP`, or returns nil if it is
+  /// invalid.
   ///
-  /// Source: `expand_hostname_range` in Ansible's plugins/inventory/__init__.py.
+  /// The result is cut off at one item more than the node limit. This follows
+  /// `expand_hostname_range` in Ansible's plugins/inventory/__init__.py.
   private static func items(inRange text: Substring) -> [String]? {
     let bounds = text.split(separator: ":", omittingEmptySubsequences: false).map { String($0) }
     guard (2...3).contains(bounds.count), let step = UInt16(bounds.count == 3 ? bounds[2] : "1"),
@@ -249,12 +269,13 @@ struct InventoryReader {
       where role != .bootstrap && roles.contains(GroupRole(role, certainty)) {
         let host: Inventory.Host
         do { host = try checkedHost(entry.name, role: role, line: entry.line) } catch {
-          // The group may belong to something else.
+          // A group whose role was only guessed from its name may be unrelated to DC/OS, so its
+          // invalid hosts are skipped.
           guard certainty != .exact else { throw error }
           warn("skipped a host of group \(entry.group.excerpt): \(error)", line: entry.line)
           continue
         }
-        // Behind a port forwarder, nodes differ only in their ports.
+        // The key includes the port, because nodes behind a port forwarder share one host.
         let key = "\(host.host.lowercased()):\(host.port ?? 22)"
         guard let index = indexes[key] else {
           indexes[key] = found.count
@@ -275,7 +296,9 @@ struct InventoryReader {
     return found.map(\.host)
   }
 
-  /// They are not tried: an inventory may hold a whole site.
+  /// Warns about hosts whose groups imply no role.
+  ///
+  /// Such hosts are never contacted, because an inventory may list a whole site.
   private mutating func warnOfHostsWithoutRole(besides known: Set<String>) {
     var named: Set<String> = []
     let skipped = entries.filter { entry in
@@ -325,7 +348,7 @@ struct InventoryReader {
     let settings = hostScopes[name] ?? Scope()
     var address = literal("host", in: settings) ?? Setting(text: name, line: line)
     var login = literal("user", in: settings)
-    // Ansible hands USER@HOST to ssh as it is.
+    // Ansible passes USER@HOST to ssh unchanged, so that form is valid in an inventory.
     if let sign = address.text.lastIndex(of: "@") {
       login = login ?? Setting(text: String(address.text[..<sign]), line: address.line)
       address.text = String(address.text[sign...].dropFirst())
@@ -342,7 +365,10 @@ struct InventoryReader {
     return Inventory.Host(host: address.text, role: role, user: user, port: port)
   }
 
-  /// A variable, unless only Ansible can tell its value.
+  /// Returns the variable's setting, or nil if it is unset.
+  ///
+  /// A Jinja2 template or a Vault-encrypted value, which only Ansible can evaluate, yields nil and
+  /// a warning.
   private mutating func literal(_ name: String, in scope: Scope) -> Setting? {
     guard let setting = scope[name] else { return nil }
     let isTemplate = setting.text.contains("{{") || setting.text.contains("{%")
@@ -354,10 +380,10 @@ struct InventoryReader {
 
   private static func isHost(_ text: String) -> Bool {
     guard text.utf8.count <= maximumNameLength else { return false }
-    return text.isIPv6Address
-      || !text.hasPrefix("-") && !text.hasPrefix(".")
-        && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
-        && URLAuthority(of: text).hostFault == nil
+    if text.isIPv6Address { return true }
+    return !text.hasPrefix("-") && !text.hasPrefix(".")
+      && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+      && URLAuthority(of: text).hostFault == nil
   }
 
   private func value<Value: Sendable>(

@@ -1,15 +1,14 @@
 import ForgeModel
 import ForgeSupport
 
-/// Ansible's INI format.
-///
-/// Source: Ansible's plugins/inventory/ini.py.
+/// This extension parses Ansible's INI inventory format, following Ansible's
+/// plugins/inventory/ini.py.
 extension InventoryReader {
   private enum Section: String {
     case hosts, vars, children
   }
 
-  /// The lines that are neither blank nor a comment.
+  /// Returns the trimmed lines with their numbers, omitting blank lines and comments.
   private var statements: [(line: Int, text: Substring)] {
     source.lines.enumerated().compactMap { index, written -> (line: Int, text: Substring)? in
       let text = Self.stripped(written)
@@ -18,7 +17,9 @@ extension InventoryReader {
     }
   }
 
-  /// Whether the file begins as no INI inventory can: a host pattern never ends in a colon.
+  /// This is true if the first statement looks like YAML or JSON.
+  ///
+  /// A first word that ends in a colon rules out INI, because a host pattern never ends in one.
   var isYAML: Bool {
     guard let text = statements.first?.text else { return false }
     let word = text.prefix { !$0.isWhitespace }
@@ -83,7 +84,9 @@ extension InventoryReader {
     return (String(Self.stripped(text[..<sign])), String(text[sign...].dropFirst()))
   }
 
-  /// Splits as a shell does, up to a comment, but keeps the backslash of `CORP\jo`.
+  /// Splits the text into words as a shell does, stopping at a comment.
+  ///
+  /// Unlike a shell, it keeps the backslash in a name such as `CORP\jo`.
   private func words(of text: Substring, line: Int) throws(ForgeError) -> [String] {
     var found = [""]
     var quote: Character?

@@ -1,9 +1,10 @@
 import ForgeModel
 import ForgeSupport
 
-/// DC/OS's config.yaml, Ansible's YAML format, and the JSON of `ansible-inventory --list`.
+/// This extension parses DC/OS's config.yaml, Ansible's YAML inventory format, and the JSON output
+/// of `ansible-inventory --list`.
 ///
-/// Source: Ansible's plugins/inventory/yaml.py and script.py.
+/// It follows Ansible's plugins/inventory/yaml.py and script.py.
 extension InventoryReader {
   private struct Member {
     var name: String
@@ -11,7 +12,7 @@ extension InventoryReader {
     var value: YAMLNode
   }
 
-  /// The lists of DC/OS's SSH installer, and the groups that they stand for.
+  /// Maps each host list of DC/OS's SSH installer to the equivalent Ansible group.
   private static let lists = [
     "master_list": "masters", "agent_list": "agents_private", "public_agent_list": "agents_public",
   ]
@@ -52,7 +53,7 @@ extension InventoryReader {
   }
 
   private mutating func readConfig(_ top: [Member]) throws(ForgeError) {
-    // As in the installer, the last of a repeated key counts.
+    // If a key is repeated, the last occurrence wins, as in the DC/OS installer.
     let last = Dictionary(top.map { ($0.name, $0.value.position) }) { _, later in later }
     for member in top {
       guard last[member.name] == member.value.position else {
@@ -73,7 +74,7 @@ extension InventoryReader {
       guard let group = Self.lists[member.name], !Self.isNull(member.value) else { continue }
       var list = member.value
       var isJSON = false
-      // The copy of the file on the nodes has its lists as JSON text.
+      // The copy of config.yaml on the nodes stores its lists as JSON strings.
       if case .scalar(let text, _) = list.content {
         let reading = YAMLReader().read(Array(text.utf8), file: file)
         if reading.fault == nil, let parsed = reading.documents.first { list = parsed }
@@ -121,7 +122,8 @@ extension InventoryReader {
     }
   }
 
-  /// Hosts or children: a mapping, a list of names, or one name.
+  /// Returns the entries of a `hosts` or `children` value, which may be a mapping, a list of names
+  /// or a single name.
   private func names(in node: YAMLNode) throws(ForgeError) -> [Member] {
     switch node.content {
     case .sequence(let items):
@@ -143,9 +145,10 @@ extension InventoryReader {
     return found
   }
 
-  /// Nil for a key without a value.
+  /// Returns the value of a variable, or nil if its YAML value is null.
   private func setting(_ node: YAMLNode) throws(ForgeError) -> Setting? {
-    // JSON has {"__ansible_vault": TEXT} and {"__ansible_unsafe": TEXT} for YAML's tags.
+    // The JSON output encodes YAML tags as {"__ansible_vault": TEXT} and {"__ansible_unsafe":
+    // TEXT}.
     if case .mapping(let pairs) = node.content, pairs.count == 1,
       case .scalar(let key, _) = pairs[0].key.content, key.hasPrefix("__ansible_")
     {
@@ -163,7 +166,7 @@ extension InventoryReader {
     guard case .mapping(let pairs) = node.content else {
       throw fault("expected a mapping", line: node.position.line, "end each name with a colon")
     }
-    // Merged members come first, because the last of a name counts.
+    // Members merged with `<<` come first, because the last member with a given name wins.
     var merged: [Member] = []
     var own: [Member] = []
     for pair in pairs {

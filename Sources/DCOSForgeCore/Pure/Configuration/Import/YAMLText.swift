@@ -1,8 +1,9 @@
 import ForgeModel
 
-/// A YAML file in block style, for edits that leave its other lines and its comments as they are.
+/// Edits a block-style YAML file while preserving its other lines and comments.
 ///
-/// An edit that does not fit the file's form does nothing: callers read the result again.
+/// An edit that does not fit the file's structure silently does nothing, so callers must parse the
+/// result to verify it.
 package struct YAMLText: Sendable {
   private var lines: [String]
 
@@ -15,7 +16,9 @@ package struct YAMLText: Sendable {
 
   package var bytes: [UInt8] { lines.flatMap { Array($0.utf8) + [0x0A] } }
 
-  /// Replaces the lines of a top-level key, or appends them; an empty text removes the key.
+  /// Replaces the lines of a top-level key, or appends them if the key is missing.
+  ///
+  /// An empty text removes the key.
   package mutating func replace(_ key: String, with text: String) {
     let range = entry(key)?.lines ?? lines.count..<lines.count
     lines.replaceSubrange(range, with: YAMLText(Array(text.utf8)).lines.map(ended))
@@ -33,7 +36,7 @@ package struct YAMLText: Sendable {
       String(line[..<rest.startIndex]) + String(rest).replacing(old, with: text, maxReplacements: 1)
   }
 
-  /// Appends items of one line each to a top-level list.
+  /// Appends single-line items to a top-level list.
   package mutating func append(_ items: [String], to key: String) {
     guard let entry = entry(key),
       let first = lines[entry.lines].first(where: { $0.drop { $0 == " " }.hasPrefix("-") })
@@ -46,7 +49,9 @@ package struct YAMLText: Sendable {
     lines.first?.utf8.last == 0x0D ? line + "\r" : line
   }
 
-  /// The comments and blank lines at its end belong to what follows.
+  /// Returns the line range and value of a top-level key.
+  ///
+  /// The range excludes trailing comments and blank lines, which belong to the next key.
   private func entry(_ key: String) -> (lines: Range<Int>, value: YAMLNode)? {
     guard case .mapping(let pairs)? = YAMLReader().read(bytes, file: "").documents.first?.content,
       let index = pairs.lastIndex(where: { Self.name(of: $0) == key })

@@ -1,6 +1,7 @@
 import ForgeSupport
 
-/// The computations that can fail or that switch something.
+/// These formulas model the computed parameters that can fail, or whose values enable other
+/// parameters.
 extension GenconfParameters {
   typealias Inputs = GenconfFormula.Inputs
 
@@ -32,7 +33,8 @@ extension GenconfParameters {
     return ""
   }
 
-  /// A script whose absence DC/OS reports.
+  /// Verifies a script file for which DC/OS reports a validation error, instead of crashing, if it
+  /// is missing.
   private static func script(_ path: String, _ files: GenconfContents) throws(GenconfFault)
     -> String
   {
@@ -83,12 +85,13 @@ extension GenconfParameters {
     return ""
   }
 
-  /// From 1.11.9 on IPv6 overlays are switched off when IPv6 is; nothing can fail.
+  /// Starting with 1.11.9, DC/OS disables IPv6 overlays when IPv6 is off, so this formula never
+  /// fails.
   static let overlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfFault) in inputs["dcos_overlay_network"]
   }
 
-  /// Up to 1.11.2 own IPv6 overlays are refused when IPv6 is off.
+  /// Up to 1.11.2, DC/OS rejects custom IPv6 overlays when IPv6 is off.
   static let oldOverlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfFault) in
     let network = inputs["dcos_overlay_network"]

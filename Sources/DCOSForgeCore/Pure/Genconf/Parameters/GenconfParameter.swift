@@ -1,47 +1,40 @@
 package import ForgeModel
 
-/// A parameter of DC/OS's configuration: what it is, where its value comes from, and its rule.
+/// Describes a parameter of DC/OS's config.yaml, including the source of its value and its
+/// validation rule.
 ///
-/// Source: `gen/calc.py`, `gen/dcos-config.yaml`, `gen/build_deploy/bash.py` and `ssh/validate.py`
-/// of the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
+/// The sources are `gen/calc.py`, `gen/dcos-config.yaml`, `gen/build_deploy/bash.py` and
+/// `ssh/validate.py` at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfParameter: Sendable {
-  /// What a value stands for.
+  /// Specifies the type of a parameter's value.
   package enum Kind: String, Sendable {
-    /// Any text.
     case text
-    /// `true` or `false`.
     case boolean
-    /// A whole number.
     case integer
-    /// A list of texts.
+    /// The value is a list of strings.
     case list
-    /// A mapping.
     case dictionary
-    /// A number with one of Mesos's units.
+    /// The value is a number followed by a Mesos time unit, such as `24hrs`.
     case duration
-    /// A path on the node.
+    /// The value is a path on the node.
     case path
-    /// A file beside the configuration.
+    /// The value names a file next to config.yaml.
     case file
-    /// An address or a network.
+    /// The value is an IP address or a subnet.
     case address
   }
 
-  /// The key in the configuration file.
   package let name: String
-  /// What a value stands for.
   package let kind: Kind
-  /// The releases that know it.
+  /// The parameter exists only in these DC/OS versions.
   package let span: GenconfSpan
-  /// Where its value comes from.
   let origin: GenconfOrigin
-  /// When DC/OS looks at it at all.
+  /// DC/OS reads and validates the parameter only under this condition.
   let use: GenconfUse
-  /// What a value must be.
   let rule: GenconfRule
-  /// What it does.
+  /// This phrase describes the parameter in the reference page and in messages.
   package let meaning: String
-  /// What to do about it; empty where there is nothing to say.
+  /// This text recommends how to set the parameter, and may be empty.
   package let advice: String
 
   init(
@@ -59,7 +52,7 @@ package struct GenconfParameter: Sendable {
     self.advice = advice
   }
 
-  /// A parameter that DC/OS always looks at.
+  /// Creates a parameter that DC/OS always reads.
   init(
     _ name: String, _ kind: Kind, _ origin: GenconfOrigin, in span: GenconfSpan = .all,
     rule: GenconfRule = .none, _ meaning: String = "", _ advice: String = ""
@@ -67,10 +60,12 @@ package struct GenconfParameter: Sendable {
     self.init(name, kind, origin, .always, in: span, rule: rule, meaning, advice)
   }
 
-  /// The rule in words; empty when every value passes.
+  /// Describes the validation rule in words.
+  ///
+  /// It is empty if every value is accepted.
   package var ruleText: String { rule.text }
 
-  /// Whether a release computes the value and refuses one that is given.
+  /// Returns true if this DC/OS version sets the value itself and rejects a value in the file.
   package func isFixed(in version: DCOSVersion) -> Bool {
     switch origin.chosen(for: version) {
     case .fixed, .fixedBy: true
@@ -78,13 +73,14 @@ package struct GenconfParameter: Sendable {
     }
   }
 
-  /// Whether a release refuses to go on without a value whenever it looks at the parameter.
+  /// Returns true if this DC/OS version has no default for the parameter, so the file must set it
+  /// whenever DC/OS reads it.
   package func isRequired(in version: DCOSVersion) -> Bool {
     if case .required = origin.chosen(for: version) { return true }
     return false
   }
 
-  /// The value that a release takes when none is given; nil when there is none or it is computed.
+  /// Returns the default value in this DC/OS version, or nil if there is none or it is computed.
   package func defaultValue(in version: DCOSVersion) -> String? {
     switch origin.chosen(for: version) {
     case .preset(let text), .fixed(let text): text
@@ -94,21 +90,25 @@ package struct GenconfParameter: Sendable {
   }
 }
 
-/// Where a value comes from.
+/// Specifies where the value of a DC/OS parameter comes from.
 indirect enum GenconfOrigin: Sendable {
-  /// From the file only.
+  /// The file must set the value.
   case required
-  /// From the file, otherwise this.
+  /// The file may set the value, and this constant is the default.
   case preset(String)
-  /// From the file, otherwise computed.
+  /// The file may set the value, and the formula computes the default.
   case computed(GenconfFormula)
-  /// Always this; giving one is an error.
+  /// The value is always this constant, and setting it in the file is an error.
   case fixed(String)
-  /// Always computed; giving one is an error.
+  /// The formula always computes the value, and setting it in the file is an error.
   case fixedBy(GenconfFormula)
-  /// Computed when another parameter has a value, otherwise as the last one says.
+  /// If the named parameter has the given value, the formula computes this value as in `fixedBy`.
+  ///
+  /// Otherwise the fallback origin applies.
   case fixedIf(String, is: String, GenconfFormula, GenconfOrigin)
-  /// Different from release to release: the first span that holds it.
+  /// The origin depends on the DC/OS version.
+  ///
+  /// The first span that contains the version applies.
   case varying([(GenconfSpan, GenconfOrigin)])
 
   func chosen(for version: DCOSVersion) -> GenconfOrigin {
@@ -117,19 +117,20 @@ indirect enum GenconfOrigin: Sendable {
   }
 }
 
-/// When DC/OS looks at a parameter.
+/// Specifies when DC/OS reads and validates a parameter.
 indirect enum GenconfUse: Sendable {
-  /// Always.
   case always
-  /// Only where another one is computed from it.
+  /// DC/OS reads the parameter only to compute another parameter.
   case indirectly
-  /// Never: only cloud templates use it.
+  /// DC/OS never reads the parameter on premises, because only cloud templates use it.
   case never
-  /// When all switches of one of the lists have the values.
+  /// DC/OS reads the parameter if all the conditions in at least one of the lists are met.
   case when([[GenconfSwitch]])
-  /// Under the SSH installer.
+  /// Only DC/OS's SSH installer reads the parameter.
   case ssh
-  /// Different from release to release: the first span that holds it.
+  /// The condition depends on the DC/OS version.
+  ///
+  /// The first span that contains the version applies.
   case varying([(GenconfSpan, GenconfUse)])
 
   func chosen(for version: DCOSVersion) -> GenconfUse {
@@ -137,33 +138,30 @@ indirect enum GenconfUse: Sendable {
     return choices.first { $0.0.contains(version) }?.1 ?? .indirectly
   }
 
-  /// When one switch has a value.
   static func when(_ name: String, is value: String) -> GenconfUse {
     .when([[GenconfSwitch(name: name, value: value)]])
   }
 
-  /// When two switches have values.
   static func when(_ name: String, is value: String, and other: String, is second: String)
     -> GenconfUse
   {
     .when([[GenconfSwitch(name: name, value: value), GenconfSwitch(name: other, value: second)]])
   }
 
-  /// When a switch has one of several values.
   static func when(_ name: String, among values: [String]) -> GenconfUse {
     .when(values.map { [GenconfSwitch(name: name, value: $0)] })
   }
 }
 
-/// A parameter with the value that makes others count.
+/// Represents the condition that a parameter has a certain value, which makes DC/OS read other
+/// parameters.
 struct GenconfSwitch: Hashable, Sendable {
   var name: String
   var value: String
 }
 
-/// What a computed value is made of.
+/// Computes the value of a DC/OS parameter from other parameters.
 struct GenconfFormula: Sendable {
-  /// The values that a computation gets.
   struct Inputs {
     var values: [String: String]
     var files: GenconfContents
@@ -183,17 +181,20 @@ struct GenconfFormula: Sendable {
     self.compute = compute
   }
 
-  /// A value that no rule depends on.
+  /// Creates a formula that only records its inputs.
+  ///
+  /// Its result is empty, because no rule depends on the real value.
   static func derived(from inputs: String...) -> GenconfFormula {
     GenconfFormula(inputs) { (_: Inputs) throws(GenconfFault) in "" }
   }
 
-  /// The same value.
+  /// Creates a formula that returns the value of another parameter.
   static func copy(of name: String) -> GenconfFormula {
     GenconfFormula([name]) { (inputs: Inputs) throws(GenconfFault) in inputs[name] }
   }
 
-  /// Whether a value is given at all.
+  /// Creates a formula that returns `true` if the named parameter is not empty, and `false`
+  /// otherwise.
   static func isGiven(_ name: String) -> GenconfFormula {
     GenconfFormula([name]) { (inputs: Inputs) throws(GenconfFault) in
       inputs[name].isEmpty ? "false" : "true"

@@ -1,4 +1,6 @@
-/// What DC/OS computes or fixes: giving one of these is an error where DC/OS looks at it.
+/// These tables list the parameters that DC/OS computes or sets itself.
+///
+/// Setting one in the file is an error whenever DC/OS reads it.
 extension GenconfParameters {
   static let computed: [Row] = [
     Row(

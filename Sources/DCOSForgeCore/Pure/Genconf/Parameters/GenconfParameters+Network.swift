@@ -1,4 +1,5 @@
-/// Names, addresses and routes: DNS, virtual addresses, overlays, Admin Router, Calico.
+/// These tables list the networking parameters, which cover DNS, virtual IPs, overlays, Admin
+/// Router and Calico.
 extension GenconfParameters {
   static let dns: [Row] = [
     Row(
@@ -167,7 +168,10 @@ extension GenconfParameters {
       "not 1024, which the overlay uses; DC/OS does not check this"),
   ]
 
-  /// Under Calico's own switch where a release has it.
+  /// Returns the condition for a Calico parameter.
+  ///
+  /// In versions that have `calico_enabled`, that parameter must be true in addition to the given
+  /// switches.
   private static func calicoUse(_ switches: [GenconfSwitch]) -> GenconfUse {
     let enabled = GenconfSwitch(name: "calico_enabled", value: "true")
     return .varying([

@@ -1,4 +1,5 @@
-/// What runs on the nodes: login and UI, Docker, Mesos, Marathon and Metronome, checks.
+/// These tables list the parameters for login and the UI, Docker, Mesos, Marathon, Metronome and
+/// node checks.
 extension GenconfParameters {
   static let interface: [Row] = [
     Row(
@@ -235,14 +236,17 @@ extension GenconfParameters {
       "the built-in DC/OS checks", "leave it unset and use custom_checks"),
   ]
 
-  /// A truth value that older releases do not check.
+  /// Returns a Boolean rule that is enforced only in the given versions, because older versions do
+  /// not validate the value.
   private static func boolean(in span: GenconfSpan) -> GenconfRule {
     GenconfRule("true or false") { (value, setting) throws(GenconfFault) in
       if span.contains(setting.version) { try GenconfRule.boolean.check(value, setting) }
     }
   }
 
-  /// From 2.1 on checked alone, before that together with whether it is given.
+  /// Requires an integer in DC/OS 2.1 and later.
+  ///
+  /// Earlier versions validate the value in a cross-parameter rule, and only if it is set.
   private static let integerFrom21 = GenconfRule("a whole number") {
     (value, setting) throws(GenconfFault) in
     if GenconfSpan.v2_1.contains(setting.version) {

@@ -1,24 +1,24 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The one table of DC/OS's parameters, group by group.
+/// Defines every parameter of DC/OS's config.yaml, grouped by topic.
 package enum GenconfParameters {
-  /// Every parameter of any supported release, ordered by name.
+  /// Lists the parameters of all supported versions, sorted by name.
   package static let all: [GenconfParameter] =
     (cluster + storage + installer + interface + docker + mesos + schedulers + dns + overlay
     + router + calico + checks + sshInstaller + computed + internals).sorted { $0.name < $1.name }
 
-  /// The parameters that a release knows, ordered by name.
+  /// Returns the parameters that exist in a DC/OS version, sorted by name.
   package static func known(in version: DCOSVersion) -> [GenconfParameter] {
     all.filter { $0.span.contains(version) }
   }
 
-  /// The parameter of a name, whatever the release; nil for an unknown one.
+  /// Looks up a parameter by name, regardless of the DC/OS version.
   package static func named(_ name: String) -> GenconfParameter? { byName[name] }
 
   private static let byName = Dictionary(all.map { ($0.name, $0) }) { first, _ in first }
 
-  /// The known parameter that a misspelt one most probably stands for; nil when none is near.
+  /// Returns the known parameter name closest to a misspelled one, or nil if none is close.
   package static func nearest(to name: String) -> String? {
     ForgeSupport.nearest(to: name, among: all.map(\.name))
   }

@@ -2,22 +2,26 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// Where PyYAML refuses what libyaml reads.
+/// Emulates the differences between PyYAML, which DC/OS's installer uses, and libyaml.
 ///
-/// libyaml follows later readings of the standard: tabs between tokens, a colon inside a plain
-/// scalar of a flow collection, an anchor given twice, `\/`. Source: the scanners of PyYAML 3.12
-/// and 5.3.1.
+/// libyaml accepts some input that PyYAML rejects: tabs between tokens, a colon inside a plain
+/// scalar in a flow collection, a repeated anchor, and the escape `\/`. The sources are the
+/// scanners of PyYAML 3.12 and 5.3.1.
 struct PyYAMLDialect {
-  /// Whether a plain scalar of a flow collection may hold a colon (PyYAML 5, from DC/OS 2.2 on).
+  /// This is true if a plain scalar in a flow collection may contain a colon.
+  ///
+  /// PyYAML 5, which DC/OS uses starting with 2.2, allows that.
   let allowsFlowColon: Bool
 
   init(version: DCOSVersion) { self.allowsFlowColon = GenconfSpan.v2_2.contains(version) }
 
-  /// How many colons are set apart before the reading is given up.
+  /// The reader inserts a space after at most this many colons before it gives up.
   static let maximumRepairs = 20
 
-  /// Reads an ASCII input, where need be in the words of libyaml: a directive that PyYAML skips
-  /// becomes a comment, and a colon before a bracket or comma gets a blank behind it.
+  /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts.
+  ///
+  /// A directive that PyYAML skips becomes a comment, and a colon before a bracket or comma gets a
+  /// space after it.
   func read(_ bytes: [UInt8], file: String) -> (reading: YAMLReader.Reading, bytes: [UInt8]) {
     var bytes = Self.withKnownDirectives(bytes)
     var reading = YAMLReader().read(bytes, file: file)
@@ -31,7 +35,8 @@ struct PyYAMLDialect {
     return (reading, bytes)
   }
 
-  /// The offset of a colon that a bracket or a comma follows.
+  /// Returns the byte offset of the position if it is a colon followed by a bracket, brace or
+  /// comma, and nil otherwise.
   private static func colon(in bytes: [UInt8], at position: SourcePosition) -> Int? {
     var line = 1
     var offset = 0
@@ -48,8 +53,8 @@ struct PyYAMLDialect {
     return offset
   }
 
-  /// The input with `%` lines that libyaml refuses and PyYAML skips made harmless; the length
-  /// stays.
+  /// Neutralizes the `%` directives that libyaml rejects but PyYAML skips, without changing the
+  /// length of the input.
   private static func withKnownDirectives(_ bytes: [UInt8]) -> [UInt8] {
     var result = bytes
     var start = 0
@@ -80,7 +85,8 @@ struct PyYAMLDialect {
     }
   }
 
-  /// The first refusal in an ASCII input that libyaml reads; nil when PyYAML reads it too.
+  /// Returns the first error that PyYAML would raise for ASCII input that libyaml accepts, or nil
+  /// if PyYAML accepts it too.
   func fault(in bytes: [UInt8], file: String) -> PythonYAML.Failure? {
     var scan = Scan(bytes: bytes, file: file, allowsFlowColon: allowsFlowColon)
     do throws(YAMLFault) {
@@ -121,7 +127,8 @@ struct PyYAMLDialect {
 
     mutating func finish() -> PythonYAML.Failure? { gap(to: bytes.count) }
 
-    /// What stands between scalars: tabs are refused outside comments; brackets are counted.
+    /// Scans the text between two scalars, rejecting tabs outside comments and tracking the depth
+    /// of flow collections.
     private mutating func gap(to end: Int) -> PythonYAML.Failure? {
       while offset < end {
         let byte = bytes[offset]
@@ -173,7 +180,9 @@ struct PyYAMLDialect {
       return nil
     }
 
-    /// The line of `|` or `>`: no tab, and a blank before a comment.
+    /// Checks the `|` or `>` line of a block scalar.
+    ///
+    /// PyYAML allows no tab there, and requires a space before a comment.
     private func blockHeader(_ text: ArraySlice<UInt8>) -> PythonYAML.Failure? {
       let line = text.prefix { $0 != 0x0A && $0 != 0x0D }
       let header = line.prefix { $0 != UInt8(ascii: "#") }

@@ -1,14 +1,14 @@
-/// JSON as Python's `json` module reads and writes it: any size of number, `NaN`, repeated names.
+/// Parses and writes JSON as Python's `json` module does, which allows integers of any size, `NaN`
+/// and repeated keys.
 package struct PythonJSON {
-  /// Why a text is no JSON.
   enum Fault: Error {
-    /// `ValueError`: DC/OS turns it into a message.
+    /// Python raises `ValueError`, which DC/OS reports as a validation error.
     case malformed
-    /// The recursion limit.
+    /// The nesting exceeds Python's recursion limit.
     case tooDeep
   }
 
-  /// Python stops at its recursion limit of 1000, of which the caller has used a few.
+  /// Python's recursion limit is 1000, and the calling code has already used a few levels.
   static let maximumDepth = 980
 
   private let bytes: [UInt8]
@@ -16,7 +16,7 @@ package struct PythonJSON {
 
   private init(_ text: String) { bytes = Array(text.utf8) }
 
-  /// What `json.loads` gives.
+  /// Emulates `json.loads`.
   static func load(_ text: String) throws(Fault) -> PythonValue {
     var parser = PythonJSON(text)
     parser.skipSpace()
@@ -160,7 +160,8 @@ package struct PythonJSON {
       return Character(scalar)
     }
     index = start
-    // Swift's text cannot hold half a pair; no rule says it from the replacement character.
+    // A Swift string cannot contain a lone surrogate. The replacement character is a safe
+    // substitute, because no rule distinguishes the two.
     return Character(Unicode.Scalar(high) ?? "\u{FFFD}")
   }
 
@@ -176,7 +177,7 @@ package struct PythonJSON {
 }
 
 extension PythonJSON {
-  /// What `json.dumps` gives; nil where it raises TypeError.
+  /// Emulates `json.dumps`, and returns nil where Python raises TypeError.
   static func dump(_ value: PythonValue) -> String? {
     switch value {
     case .none: return "null"

@@ -1,14 +1,14 @@
 import ForgeModel
 
-/// Addresses and networks as `inet_pton` and Python's `ipaddress` read them.
-///
-/// Source: Python 3.6's `ipaddress`, glibc's `inet_pton`.
+/// Parses IP addresses and networks as Python 3.6's `ipaddress` module and glibc's `inet_pton` do.
 package enum PythonNetwork: Hashable {
-  /// Address bits and prefix length.
+  /// The associated values are the address and the prefix length.
   case v4(UInt32, Int)
   case v6(UInt128, Int)
 
-  /// What `ipaddress.ip_network` gives; nil where it raises ValueError, host bits included.
+  /// Emulates `ipaddress.ip_network`, and returns nil where Python raises ValueError.
+  ///
+  /// A network with host bits set is such an error.
   init?(_ value: PythonValue) {
     switch value {
     case .integer(let digits):
@@ -24,7 +24,7 @@ package enum PythonNetwork: Hashable {
     }
   }
 
-  /// Reads a text with an optional prefix length or mask.
+  /// Parses an address with an optional prefix length or mask.
   init?(_ text: String) {
     let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     guard parts.count <= 2 else { return nil }
@@ -47,7 +47,7 @@ package enum PythonNetwork: Hashable {
 
   var isV4: Bool { if case .v4 = self { true } else { false } }
 
-  /// Whether two IPv4 networks have addresses in common.
+  /// Returns true if both networks are IPv4 and share at least one address.
   func overlaps(_ other: PythonNetwork) -> Bool {
     guard case .v4(let one, let length) = self, case .v4(let two, let otherLength) = other else {
       return false
@@ -61,7 +61,7 @@ package enum PythonNetwork: Hashable {
     return Int(text).flatMap { $0 <= limit ? $0 : nil }
   }
 
-  /// The length of a netmask or of a host mask.
+  /// Returns the prefix length of a netmask or host mask.
   private static func mask(_ text: String) -> Int? {
     guard let bits = v4(text) else { return nil }
     for candidate in [bits, ~bits] {
@@ -75,7 +75,9 @@ package enum PythonNetwork: Hashable {
     return nil
   }
 
-  /// Four decimal octets; leading zeros pass while the octet is at most 7.
+  /// Parses four decimal octets.
+  ///
+  /// As in Python 3.6, an octet may have leading zeros only if its value is at most 7.
   private static func v4(_ text: String) -> UInt32? {
     let octets = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard octets.count == 4 else { return nil }
@@ -91,10 +93,10 @@ package enum PythonNetwork: Hashable {
     return bits
   }
 
-  /// Eight groups, of which one run may be left out, the last two perhaps as an IPv4 address.
+  /// Parses an IPv6 address, which may use `::` once and may end in an IPv4 address.
   private static func v6(_ text: String) -> UInt128? { groups(text, v4: v4) }
 
-  /// What `inet_pton(AF_INET6)` accepts.
+  /// Returns true if `inet_pton(AF_INET6)` would accept the text.
   static func isV6Address(_ text: String) -> Bool {
     groups(text, v4: { IPv4Address($0)?.rawValue }) != nil
   }

@@ -1,25 +1,26 @@
-/// Text as Python 3.6 sees it, as far as DC/OS's configuration code depends on it.
+/// Emulates the string operations of Python 3.6 that DC/OS's configuration code depends on.
 ///
-/// Source: the language reference of Python 3.6, which the installer image holds.
+/// The installer's Docker image contains Python 3.6, and this code follows that version's language
+/// reference.
 enum PythonText {
-  /// Whether `str.isspace` holds.
+  /// Emulates Python's `str.isspace`.
   static func isSpace(_ scalar: Unicode.Scalar) -> Bool {
     scalar.properties.isWhitespace || (0x1C...0x1F).contains(scalar.value)
   }
 
-  /// Whether `string.whitespace` holds the character.
+  /// Returns true if the character is in Python's `string.whitespace`.
   static func isASCIISpace(_ scalar: Unicode.Scalar) -> Bool {
     scalar == " " || (0x09...0x0D).contains(scalar.value)
   }
 
-  /// The value of a decimal digit of any script.
+  /// Returns the value of a decimal digit in any Unicode script, or nil for any other character.
   static func digit(_ scalar: Unicode.Scalar) -> Int? {
     if scalar.isASCII { return (48...57).contains(scalar.value) ? Int(scalar.value) - 48 : nil }
     guard scalar.properties.generalCategory == .decimalNumber else { return nil }
     return scalar.properties.numericValue.map { Int($0) }
   }
 
-  /// Whether `\w` matches.
+  /// Returns true if `\w` matches the character in a Python regular expression.
   static func isWord(_ scalar: Unicode.Scalar) -> Bool {
     if scalar.isASCII {
       return scalar == "_" || scalar.properties.isAlphabetic || digit(scalar) != nil
@@ -27,7 +28,7 @@ enum PythonText {
     return scalar.properties.isAlphabetic || scalar.properties.numericType != nil
   }
 
-  /// The text without white space at its ends.
+  /// Emulates Python's `str.strip`.
   static func stripped(_ text: String) -> String.UnicodeScalarView.SubSequence {
     var rest = text.unicodeScalars[...]
     while let first = rest.first, isSpace(first) { rest.removeFirst() }
@@ -35,14 +36,14 @@ enum PythonText {
     return rest
   }
 
-  /// The words between white space.
+  /// Returns the number of whitespace-separated words.
   static func words(_ text: String) -> Int {
     text.unicodeScalars.split(whereSeparator: isSpace).count
   }
 
-  /// What `int(text)` gives; nil where it raises ValueError.
+  /// Emulates `int(text)`, and returns nil where Python raises ValueError.
   ///
-  /// Numbers beyond 64 bits are clamped.
+  /// Numbers that do not fit in 64 bits are clamped.
   static func integer(_ text: String) -> Int? {
     var rest = stripped(text)
     var isNegative = false
@@ -73,7 +74,8 @@ enum PythonText {
     return overflow || carried ? Int.max : sum
   }
 
-  /// Splits a value such as `24hrs` into what `([\d\.]+)(\w+)` matches at its start.
+  /// Splits a value such as `24hrs` into a number and a unit, as matching `([\d\.]+)(\w+)` at its
+  /// start does in Python.
   static func numberAndUnit(_ text: String) -> (number: String, unit: String)? {
     let scalars = Array(text.unicodeScalars)
     let run = scalars.prefix { $0 == "." || digit($0) != nil }.count
@@ -88,7 +90,9 @@ enum PythonText {
     return nil
   }
 
-  /// The last separator's two sides, as `rpartition`; nil before when there is none.
+  /// Splits the text at the last separator, like Python's `rpartition`.
+  ///
+  /// The first element is nil if there is no separator.
   static func lastPartition(_ text: String, at separator: Unicode.Scalar) -> (String?, String) {
     let scalars = text.unicodeScalars
     guard let index = scalars.lastIndex(of: separator) else { return (nil, text) }

@@ -1,18 +1,21 @@
-/// A value as Python holds it after reading YAML or JSON.
+/// Represents the Python object that results from parsing YAML or JSON.
 package indirect enum PythonValue: Hashable, Sendable {
   case none
   case bool(Bool)
-  /// A whole number of any size: decimal digits with an optional minus.
+  /// The integer is stored as decimal digits with an optional minus sign, because it may be of any
+  /// size.
   case integer(String)
   case float(Double)
   case string(String)
   case list([PythonValue])
-  /// In order of first insertion.
+  /// The pairs are in the order in which their keys were first inserted.
   case dictionary([PythonPair])
-  /// Something that DC/OS cannot pass on: a date, bytes, a set.
+  /// The value has a type that DC/OS cannot serialize, such as a date, bytes or a set.
+  ///
+  /// The associated value is the Python type name.
   case opaque(String)
 
-  /// Python's name of the type.
+  /// Returns the name of the value's Python type.
   var typeName: String {
     switch self {
     case .none: "NoneType"
@@ -26,7 +29,7 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// What it is, for messages.
+  /// Describes the value's type in plain words for error messages.
   var kindName: String {
     switch self {
     case .none: "an empty value"
@@ -40,7 +43,7 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// What `str` makes of it, as far as keys go.
+  /// Approximates Python's `str`, closely enough to display a dictionary key.
   var shown: String {
     switch self {
     case .none: "None"
@@ -50,7 +53,7 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// Whether it can be the key of a dictionary.
+  /// This is true if Python allows the value as a dictionary key.
   var isHashable: Bool {
     switch self {
     case .list, .dictionary: false
@@ -59,13 +62,14 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// The value under a text key; nil for other types and missing keys.
+  /// Returns the value for a string key, or nil if the key is missing or this value is not a
+  /// dictionary.
   subscript(key: String) -> PythonValue? {
     guard case .dictionary(let pairs) = self else { return nil }
     return pairs.last { $0.key == .string(key) }?.value
   }
 
-  /// Whether Python's `==` calls them equal: numbers compare by value, truth values are 0 and 1.
+  /// Emulates Python's `==`, under which numbers compare by value and Booleans equal 0 and 1.
   func isEqual(to other: PythonValue) -> Bool {
     if let one = number, let two = other.number { return one == two }
     return self == other
@@ -81,13 +85,13 @@ package indirect enum PythonValue: Hashable, Sendable {
   }
 }
 
-/// A key and its value.
 package struct PythonPair: Hashable, Sendable {
   var key: PythonValue
   var value: PythonValue
 }
 
-/// Gathers pairs as a Python dictionary does: a known key keeps its place and gets the new value.
+/// Collects pairs as a Python dictionary does, so a repeated key keeps its position and takes the
+/// new value.
 struct PythonDictionary {
   private(set) var pairs: [PythonPair] = []
   private var places: [PythonValue: Int] = [:]
@@ -103,7 +107,8 @@ struct PythonDictionary {
 }
 
 extension PythonValue {
-  /// One value for all that Python's dictionaries take for the same key: 1, 1.0 and True.
+  /// Returns one canonical value for keys that a Python dictionary treats as equal, such as 1, 1.0
+  /// and True.
   fileprivate var normalized: PythonValue {
     switch self {
     case .bool(let flag): .integer(flag ? "1" : "0")
@@ -114,12 +119,14 @@ extension PythonValue {
   }
 }
 
-/// Why Python gave up, in DC/OS's terms.
+/// Describes how DC/OS's installer fails on a parameter.
 enum GenconfFault: Error, Hashable {
-  /// DC/OS reports the message under the parameter; without a fix the rule's words are the advice.
+  /// DC/OS reports the message as a validation error of the parameter.
+  ///
+  /// If `fix` is empty, the rule's description serves as the advice.
   case rejected(String, fix: String = "")
-  /// A traceback.
+  /// The installer crashes with a Python traceback.
   case crash(String, fix: String = "")
-  /// A value it depends on has been reported already.
+  /// The parameter is skipped because a value that it depends on has already been reported.
   case skipped
 }

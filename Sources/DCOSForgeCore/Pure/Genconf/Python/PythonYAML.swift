@@ -2,37 +2,40 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// A YAML file as the installer's PyYAML reads it: YAML 1.1, safe loader, one document, ASCII.
+/// Parses a file as PyYAML does in DC/OS's installer, which means YAML 1.1, the safe loader, a
+/// single document and ASCII only.
 ///
-/// The installer image sets no locale, so that Python 3.6 decodes files as ASCII and stops at the
-/// first other byte. Source: PyYAML 3.12 (DC/OS up to 2.1) and 5.3.1 (2.2),
-/// `dcos_installer/config.py`.
+/// The installer's image sets no locale, so Python 3.6 decodes files as ASCII and fails at the
+/// first non-ASCII byte. The sources are PyYAML 3.12 (DC/OS up to 2.1), PyYAML 5.3.1 (DC/OS 2.2)
+/// and `dcos_installer/config.py`.
 package struct PythonYAML {
-  /// Why a file gave no value.
   struct Failure: Error {
-    /// Whether the installer ends in a traceback; otherwise it says that the YAML is invalid.
+    /// This is true if the installer would crash with a traceback, and false if it would report
+    /// invalid YAML.
     var isCrash: Bool
     var message: String
     var position: SourcePosition?
     var fix = ""
-    /// Whether it is a limit of dcosforge, which says nothing about DC/OS.
+    /// This is true if the file exceeds a limit of dcosforge, in which case DC/OS might still
+    /// accept it.
     var isOwnLimit = false
   }
 
-  /// What stands in the file at the top.
+  /// Contains the file's top-level value and the source positions of its keys.
   struct Document {
     var value: PythonValue
-    /// Where each key of the top mapping stands; the last one of a repeated key.
+    /// Maps each top-level key to its position.
+    ///
+    /// For a repeated key, it is the position of the last occurrence.
     var keys: [String: SourcePosition]
-    /// Where each value of the top mapping stands.
+    /// Maps each top-level key to the position of its value.
     var values: [String: SourcePosition]
-    /// The keys that stand more than once, with the place of the later one.
+    /// Lists each repetition of a top-level key, with the position of the later occurrence.
     var repeated: [(name: String, position: SourcePosition)]
-    /// Each entry's node, for findings that point into a value.
+    /// Maps each top-level key to its YAML node, so that a finding can point inside a value.
     var nodes: [String: YAMLNode]
   }
 
-  /// Reads a file.
   static func load(_ bytes: [UInt8], file: String, version: DCOSVersion) throws(Failure)
     -> Document
   {
@@ -119,7 +122,9 @@ package struct PythonYAML {
     Failure(isCrash: false, message: "expected \(wanted)", position: node.position)
   }
 
-  /// The short name of PyYAML's own tags, the whole tag of others.
+  /// Returns the node's explicit or implicit tag.
+  ///
+  /// A standard YAML tag is shortened to its name, such as `str`.
   private static func tag(of node: YAMLNode) throws(Failure) -> String {
     let prefix = "tag:yaml.org,2002:"
     if let tag = node.tag, tag != "!" {
@@ -152,7 +157,7 @@ package struct PythonYAML {
     return pairs.pairs
   }
 
-  /// The pairs with those of merge keys before them.
+  /// Expands merge keys (`<<`), placing the merged pairs before the mapping's own pairs.
   private static func flattened(_ pairs: [YAMLPair], of node: YAMLNode) throws(Failure)
     -> [YAMLPair]
   {
@@ -192,7 +197,9 @@ package struct PythonYAML {
     return values
   }
 
-  /// A scalar's text; of a mapping, the text under its default key `=`.
+  /// Returns the text of a scalar.
+  ///
+  /// For a mapping, it returns the text under YAML 1.1's default value key `=`.
   private static func text(of node: YAMLNode) throws(Failure) -> String {
     switch node.content {
     case .scalar(let text, _): return text

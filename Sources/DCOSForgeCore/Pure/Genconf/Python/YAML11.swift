@@ -1,8 +1,8 @@
-/// The meaning of scalars in YAML 1.1 as PyYAML's resolver and safe constructor have it.
+/// Interprets YAML 1.1 scalars as PyYAML's resolver and safe constructor do.
 ///
-/// Source: PyYAML 3.12 and 5.3.1, which agree here.
+/// PyYAML 3.12 and 5.3.1 behave identically here.
 enum YAML11 {
-  /// The short tag that a plain scalar has.
+  /// Returns the short tag, such as `int` or `str`, that PyYAML infers for a plain scalar.
   static func implicitTag(of text: String) -> String {
     guard let first = text.utf8.first else { return "null" }
     switch text {
@@ -21,7 +21,7 @@ enum YAML11 {
     return isTimestamp(bytes) ? "timestamp" : "str"
   }
 
-  /// The value of a scalar under a tag; nil where PyYAML fails.
+  /// Converts a scalar to the type that the tag names, or returns nil if PyYAML would fail.
   static func construct(_ tag: String, _ text: String) -> PythonValue? {
     switch tag {
     case "str": return .string(text)
@@ -44,7 +44,7 @@ enum YAML11 {
   private static func isDigit(_ byte: UInt8) -> Bool { (48...57).contains(byte) }
   private static func isDigitOrLine(_ byte: UInt8) -> Bool { isDigit(byte) || byte == 0x5F }
 
-  /// Drops what matches and says how much it was.
+  /// Drops the leading bytes that match, and returns their count.
   private static func drop(
     _ rest: inout ArraySlice<UInt8>, while matches: (UInt8) -> Bool
   ) -> Int {
@@ -63,7 +63,7 @@ enum YAML11 {
     drop(&rest, "+") || drop(&rest, "-")
   }
 
-  /// Drops `:` and minutes as often as they follow.
+  /// Drops the `:NN` groups of a base-60 number such as `1:30:00`, and returns their count.
   private static func dropSixties(_ rest: inout ArraySlice<UInt8>) -> Int {
     var count = 0
     while rest.first == UInt8(ascii: ":") {
@@ -145,7 +145,7 @@ enum YAML11 {
     return run.reduce(0) { $0 * 10 + Int($1 - 48) }
   }
 
-  /// The pattern by which PyYAML takes a timestamp apart.
+  /// Parses a timestamp by the same pattern as PyYAML, without checking that the date exists.
   private static func timestamp(_ bytes: [UInt8]) -> Timestamp? {
     var rest = bytes[...]
     var result = Timestamp()
@@ -174,7 +174,7 @@ enum YAML11 {
     return result
   }
 
-  /// Whether Python can make a date of it.
+  /// Returns true if the text is a timestamp from which Python can construct a valid date.
   private static func isDate(_ bytes: [UInt8]) -> Bool {
     guard let parts = timestamp(bytes), parts.year >= 1, (1...12).contains(parts.month) else {
       return false
@@ -187,8 +187,8 @@ enum YAML11 {
 
   // MARK: Numbers
 
-  /// The longest number that is read in another notation than the decimal one: what that takes
-  /// grows with the square of its length.
+  /// A binary, octal, hexadecimal or base-60 number may be at most this many bytes long, because
+  /// converting it takes quadratic time.
   private static let notationLimit = 1_000
 
   private static func integer(_ text: String) -> String? {
@@ -243,7 +243,7 @@ enum YAML11 {
     return sign * value
   }
 
-  /// Whether Python's lenient decoder finds whole groups.
+  /// Returns true if Python's lenient Base64 decoder would find only complete groups.
   private static func isBase64(_ text: String) -> Bool {
     let digits = text.utf8.count { byte in
       Character(Unicode.Scalar(byte)).isLetter || isDigit(byte) || "+/".utf8.contains(byte)
@@ -253,15 +253,18 @@ enum YAML11 {
   }
 }
 
-/// A whole number of any size, only for showing what another notation means in decimal.
+/// Represents an integer of any size, with just enough arithmetic to convert another base to
+/// decimal.
 private struct BigNumber: CustomStringConvertible {
   private static let base: UInt64 = 1_000_000_000
-  /// Least significant first.
+  /// The groups are base-1,000,000,000 digits, least significant first.
   private var groups: [UInt64] = []
 
   var isZero: Bool { groups.isEmpty }
 
-  /// Reads digits; false when there are none or one is foreign.
+  /// Appends digits in the given radix.
+  ///
+  /// Returns false if there are no digits or one is invalid.
   mutating func append(_ digits: Substring, radix: UInt64) -> Bool {
     for character in digits {
       guard let value = character.hexDigitValue, value < radix else { return false }

@@ -1,36 +1,43 @@
 import ForgeConfiguration
 import ForgeModel
 
-/// Leads from what DC/OS reports to what the operator wrote.
+/// Traces a parameter that DC/OS reports back to the setting that the operator wrote.
 ///
-/// DC/OS also reports parameters that it computes or misses, whose names stand in no file.
+/// This is needed because DC/OS also reports computed and missing parameters, whose names do not
+/// appear in the file.
 struct GenconfCauses {
   let version: DCOSVersion
   let document: PythonYAML.Document
-  /// Everything that DC/OS computed.
+  /// Maps each parameter that DC/OS resolved to its value.
   let values: [String: String]
 
-  /// The parameter that an operator writes for this one: itself, or what it is computed from.
+  /// Returns the key that an operator sets to control a parameter.
+  ///
+  /// This is the parameter itself, or an input from which DC/OS computes it.
   func key(for name: String) -> String {
     guard !isWritten(name), let formula = formula(of: parameter(name)) else { return name }
     let inputs = formula.inputs.map(key(for:))
-    // The input that fails stands last: those before it have rules of their own.
+    // A formula lists the input that can make it fail last, because the earlier inputs have their
+    // own rules.
     return inputs.last(where: isWritten) ?? inputs.last(where: isSettable) ?? name
   }
 
-  /// Where the cause stands; nil when the operator wrote nothing of it.
+  /// Returns the position of the setting that caused a parameter to be reported, or nil if the file
+  /// contains no such setting.
   func place(of name: String) -> SourcePosition? {
     document.place(of: key(for: name))
       ?? conditions(of: name).last { isWritten($0.name) }.flatMap { document.place(of: $0.name) }
   }
 
-  /// The written switches that make DC/OS look at a parameter, such as `use_proxy: true`.
+  /// Describes the settings in the file that make DC/OS read a parameter, such as `use_proxy:
+  /// true`.
   func reason(for name: String) -> String {
     conditions(of: name).filter { isWritten($0.name) }.map { "\($0.name): \($0.value)" }
       .joined(separator: " and ")
   }
 
-  /// What the operator can set so that DC/OS looks at a parameter; empty when nothing does it.
+  /// Describes the settings that would make DC/OS read a parameter, or returns an empty string if
+  /// there are none.
   func remedy(for name: String) -> String {
     let paths = paths(to: name).map { path in path.filter { values[$0.name] != $0.value } }
     guard
@@ -47,12 +54,13 @@ struct GenconfCauses {
     parameter(name).map { !$0.isFixed(in: version) } ?? false
   }
 
-  /// DC/OS wants truth values as text.
+  /// Quotes `true` and `false`, because DC/OS expects Booleans as strings.
   private static func quoted(_ value: String) -> String {
     ["true", "false"].contains(value) ? "'\(value)'" : value
   }
 
-  /// The row of this release: a later one may have another of the same name.
+  /// Returns the parameter's definition for this DC/OS version, because another version may define
+  /// the same name differently.
   private func parameter(_ name: String) -> GenconfParameter? {
     GenconfParameters.all.first { $0.name == name && $0.span.contains(version) }
   }
@@ -65,7 +73,7 @@ struct GenconfCauses {
     }
   }
 
-  /// The switches of the way on which DC/OS came to a parameter.
+  /// Returns the conditions that made DC/OS read a parameter in this configuration.
   private func conditions(of name: String) -> [GenconfSwitch] {
     if case .fixedIf(let other, _, _, _)? = parameter(name)?.origin.chosen(for: version) {
       return [GenconfSwitch(name: other, value: values[other] ?? "")]
@@ -74,7 +82,8 @@ struct GenconfCauses {
     return paths.first { path in path.allSatisfy { values[$0.name] == $0.value } } ?? []
   }
 
-  /// The switches under which DC/OS looks at a parameter, or at one that is computed from it.
+  /// Returns the alternative sets of conditions under which DC/OS reads a parameter, or another
+  /// parameter that is computed from it.
   private func paths(to name: String) -> [[GenconfSwitch]] {
     switch parameter(name)?.use.chosen(for: version) {
     case .when(let paths): paths
@@ -91,13 +100,15 @@ struct GenconfCauses {
 }
 
 extension PythonYAML.Document {
-  /// Where a parameter stands: its value, or its key when the value is below or elsewhere.
+  /// Returns the position of a parameter's value, or of its key if the value starts on a different
+  /// line.
   func place(of name: String) -> SourcePosition? {
     guard let key = keys[name], let value = values[name] else { return keys[name] }
     return value.line == key.line ? value : key
   }
 
-  /// Where a text stands in a parameter's list, otherwise where the parameter does.
+  /// Returns the position of an item in a parameter's list, or of the parameter if the item is not
+  /// found.
   func place(of item: String, in name: String) -> SourcePosition? {
     guard case .sequence(let items)? = nodes[name]?.content else { return place(of: name) }
     let found = items.first { node in

@@ -2,11 +2,13 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// Findings about values that `init` writes and that go stale when the cluster file changes.
+/// These checks find values in genconf that repeat a setting of the cluster file and no longer
+/// match it.
 ///
-/// `bootstrap_url` and `master_list` are among the findings about addresses.
+/// `bootstrap_url` and `master_list` are covered by the address checks instead.
 extension GenconfReview {
-  /// The resolver of the shipped configuration: the gateway of the built-in network.
+  /// The bundled example configuration uses this resolver, which is the gateway of the default
+  /// network.
   private static let shippedResolver = "10.1.1.1"
 
   func staleValues() -> [GenconfFinding] {
@@ -26,7 +28,8 @@ extension GenconfReview {
     let written = given["resolvers"] == nil ? [] : list("resolvers")
     let hosts = Set(written.map { URLAuthority(of: $0).host })
     let planned = cluster.network.nameServers.map(\.description)
-    // Without network.resolvers, others than the gateway are the operator's own choice.
+    // Without network.resolvers, any resolver other than the example's is assumed to be the
+    // operator's deliberate choice.
     guard !hosts.isEmpty, hosts != Set(planned),
       !cluster.network.resolvers.isEmpty || hosts == [Self.shippedResolver]
     else { return nil }
@@ -51,7 +54,9 @@ extension GenconfReview {
     )
   }
 
-  /// The shipped ip-detect takes the source address of the route to a peer.
+  /// Warns if the `peer` address in ip-detect is outside the nodes' network.
+  ///
+  /// The bundled script prints the source address of the route to that peer.
   private func peer(of cluster: ClusterSpec) -> GenconfFinding? {
     guard let script = DetectScripts(given: given).ipDetect(among: contents),
       let line = script.split(separator: "\n").first(where: { $0.hasPrefix("peer=") }),

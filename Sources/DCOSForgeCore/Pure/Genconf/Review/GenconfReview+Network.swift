@@ -2,7 +2,7 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// Findings about addresses: the bootstrap node, masters, resolvers and proxies.
+/// These checks cover the addresses of the bootstrap node, masters, resolvers and proxies.
 extension GenconfReview {
   // MARK: The bootstrap node
 
@@ -97,7 +97,8 @@ extension GenconfReview {
 
   // MARK: Resolvers
 
-  /// The key that DC/OS's resolvers come from.
+  /// Returns the key that supplies DC/OS's resolvers, which is either `resolvers` in genconf or
+  /// `network.resolvers` in the cluster file.
   var resolversKey: String {
     document.keys["resolvers"] == nil && cluster?.network.resolvers.isEmpty == false
       ? "network.resolvers" : "resolvers"
@@ -116,7 +117,8 @@ extension GenconfReview {
       ]
     }
     let nodes = list("master_list") + (cluster?.nodes.map(\.address.description) ?? [])
-    // The cluster file's own rules warn of its resolvers.
+    // Skip the warnings for network.resolvers, because the cluster file's validation already
+    // reports them.
     let faults = ResolverFault.all(in: items, nodes: nodes).filter {
       $0.isFatal || resolversKey == name
     }
@@ -138,9 +140,9 @@ extension GenconfReview {
     return findings
   }
 
-  // MARK: Proxies and other ZooKeepers
+  // MARK: Proxies and external ZooKeeper
 
-  /// URLs that lead nowhere, such as those that were copied from an example.
+  /// Reports URLs with an invalid host or port, such as placeholders copied from an example.
   func urls() -> [GenconfFinding] {
     let names = [
       "http_proxy", "https_proxy", "cluster_docker_registry_url", "oauth_issuer_url",
@@ -155,10 +157,10 @@ extension GenconfReview {
     }
   }
 
-  /// Hosts behind the proxy that its clients do not understand.
+  /// Warns about `no_proxy` entries with wildcards, which curl does not support.
   func proxies() -> [GenconfFinding] {
     guard values["use_proxy"] == "true" else { return [] }
-    // curl(1), --noproxy: the only wildcard is a single `*`. It fetches DC/OS on the nodes.
+    // Nodes download DC/OS with curl, whose only wildcard is a lone `*` (see --noproxy in curl(1)).
     let wildcards = list("no_proxy").lazy.filter { $0.contains("*") && $0 != "*" }
     return wildcards.prefix(Self.maximumSuggestions).map { item in
       finding(
@@ -167,7 +169,8 @@ extension GenconfReview {
     }
   }
 
-  /// The entries of exhibitor_zk_hosts.
+  /// Returns the hosts in `exhibitor_zk_hosts`, or an empty list if DC/OS rejects or ignores that
+  /// parameter.
   var zooKeeperHosts: [URLAuthority] {
     guard !reported.contains("exhibitor_zk_hosts"), let text = values["exhibitor_zk_hosts"] else {
       return []
@@ -175,9 +178,10 @@ extension GenconfReview {
     return text.split(separator: ",").map { URLAuthority(of: $0.trimmingPrefix(" ")) }
   }
 
-  /// Exhibitor starts a master's ZooKeeper only after it has read the other one.
+  /// Reports an `exhibitor_zk_hosts` entry that points to a master.
   ///
-  /// Source: the DC/OS documentation on exhibitor_storage_backend: zookeeper.
+  /// Exhibitor starts a master's ZooKeeper only after it has read its configuration from the
+  /// external one. The source is DC/OS's documentation of `exhibitor_storage_backend: zookeeper`.
   func zooKeepers() -> [GenconfFinding] {
     let masters = list("master_list")
     let own = zooKeeperHosts.filter {
@@ -187,7 +191,7 @@ extension GenconfReview {
     return [
       finding(
         "zookeeper-is-master", "exhibitor_zk_hosts",
-        error: own.contains { $0.port ?? "2181" == "2181" },
+        error: own.contains { ($0.port ?? "2181") == "2181" },
         "\(own.map(\.host).joined(separator: ", ")) is a master, "
           + "whose ZooKeeper is started by Exhibitor and so cannot hold Exhibitor's configuration",
         "use a ZooKeeper outside the masters, or exhibitor_storage_backend: static")

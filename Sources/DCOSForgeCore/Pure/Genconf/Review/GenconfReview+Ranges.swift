@@ -2,25 +2,29 @@ import ForgeDCOS
 import ForgeModel
 import ForgeSupport
 
-/// Findings about ranges that DC/OS and Docker take on every node.
+/// These checks find conflicts with the address ranges that DC/OS and Docker reserve on every node.
 extension GenconfReview {
-  /// A range that DC/OS or Docker uses on every node.
+  /// Represents an address range that DC/OS or Docker reserves on every node.
   struct AddressRange {
     var name: String
-    /// What an operator can choose it with; empty for a fixed one.
+    /// This parameter configures the range.
+    ///
+    /// It is empty if the range cannot be configured.
     var parameter: String
     var first: UInt32
     var last: UInt32
-    /// Whether every node has a route into the whole range; otherwise only into what is in use.
+    /// This is true if every node has a route for the whole range, and false if only the parts in
+    /// use are routed.
     var isRouted = false
 
-    /// Whether the address is out of reach for certain.
+    /// Returns true if an address inside this range is certain to be unreachable for DC/OS.
     fileprivate func shadows(_ outer: OuterAddress) -> Bool {
       outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
     }
   }
 
-  /// An address that nodes must reach outside their own ranges.
+  /// Represents an address that nodes must be able to reach, and which therefore must be outside
+  /// the reserved ranges.
   fileprivate struct OuterAddress {
     var what: String
     var parameter: String
@@ -36,7 +40,7 @@ extension GenconfReview {
       }
     }
     var found = list("master_list").map { outer("the master", "master_list", $0) }
-    // Those of DC/OS's own DNS have a finding of their own.
+    // Skip the addresses of DC/OS's own DNS, which the resolver check reports separately.
     found += list("resolvers").filter { !$0.hasPrefix("198.51.100.") }
       .map { outer("the resolver", resolversKey, $0) }
     for name in ["bootstrap_url", "http_proxy", "https_proxy", "exhibitor_address"]
@@ -54,7 +58,8 @@ extension GenconfReview {
     return (found + planned).compactMap(\.self)
   }
 
-  /// What nodes must reach is outside every range, and with a plan so is their whole network.
+  /// Reports reserved ranges that contain an address that nodes must reach, or that overlap the
+  /// planned cluster's network.
   func overlaps() -> [GenconfFinding] {
     guard !values.isEmpty else { return [] }
     let addresses = outerAddresses()
@@ -101,10 +106,13 @@ extension GenconfReview {
     }
   }
 
-  /// The nodes of an imported cluster, which has no network of its own, are outside every range.
+  /// Reports the nodes of an imported cluster whose addresses are inside a reserved range.
   ///
-  /// The cluster may already run that way, and an error would stop `plan` and `repair`: it is one
-  /// only for a range that an upgrade brings.
+  /// Nodes are checked individually because an imported cluster has no network definition.
+  ///
+  /// The finding is an error only for a range that an upgrade introduces. Otherwise it is a
+  /// warning, because the cluster may already run that way and an error would block `plan` and
+  /// `repair`.
   func importedOverlaps() -> [GenconfFinding] {
     guard let cluster, cluster.imported != nil, !values.isEmpty else { return [] }
     let checked = Set(outerAddresses().map(\.address))
@@ -134,9 +142,10 @@ extension GenconfReview {
       isRouted: isRouted)
   }
 
-  /// The first of Docker's ranges that overlaps no route and no resolver of a node.
+  /// Predicts Docker's bridge network, which is the first of its default ranges that overlaps none
+  /// of a node's routes or resolvers.
   ///
-  /// Source: `FindAvailableNetwork` in libnetwork's netutils/utils_linux.go.
+  /// This follows `FindAvailableNetwork` in libnetwork's netutils/utils_linux.go.
   private var dockerBridge: IPv4Network? {
     let ranges =
       (17...31).map { "172.\($0).0.0/16" } + (0..<16).map { "192.168.\($0 * 16).0/20" }
@@ -155,7 +164,8 @@ extension GenconfReview {
     return [docker].compactMap(\.self) + Self.ranges(with: values)
   }
 
-  /// The ranges that DC/OS takes with these values, whatever the nodes' network is.
+  /// Returns the ranges that DC/OS reserves with these parameter values, regardless of the nodes'
+  /// network.
   static func ranges(with values: [String: String]) -> [AddressRange] {
     var ranges: [AddressRange?] = [
       range("DC/OS's own DNS 198.51.100.0/29", "", .string("198.51.100.0/29"), isRouted: true)

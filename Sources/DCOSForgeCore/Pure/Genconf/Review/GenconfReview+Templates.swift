@@ -2,11 +2,12 @@ import ForgeDCOS
 import ForgeModel
 import ForgeSupport
 
-/// Findings about what DC/OS pastes into the files of nodes without escaping it.
+/// These checks find values that break the files into which DC/OS inserts them without escaping.
 ///
-/// Source: gen/dcos-config.yaml, gen/dcos-services.yaml and gen/build_deploy/bash.py of dcos/dcos.
+/// The sources are gen/dcos-config.yaml, gen/dcos-services.yaml and gen/build_deploy/bash.py of
+/// dcos/dcos.
 extension GenconfReview {
-  /// Values that pass DC/OS's validation and break the rendering of its templates.
+  /// Reports values that pass DC/OS's validation but break the rendering of its templates.
   func generation() -> [GenconfFinding] {
     var findings: [GenconfFinding] = given.keys.sorted().compactMap { name in
       guard let text = given[name], values[name] != nil, !Self.encodedAgain.contains(name) else {
@@ -18,9 +19,9 @@ extension GenconfReview {
           "generation-fails", name, error: true, "contains a non-ASCII character: \(fails)",
           "use ASCII only")
       }
-      guard text.dropLast().contains("\n") || text.hasSuffix("\n") && breaksOnLastNewline(name),
-        !isScalar(text, of: name)
-      else { return nil }
+      let hasInnerNewline = text.dropLast().contains("\n")
+      let hasHarmfulFinalNewline = text.hasSuffix("\n") && breaksOnLastNewline(name)
+      guard hasInnerNewline || hasHarmfulFinalNewline, !isScalar(text, of: name) else { return nil }
       return finding(
         "generation-fails", name, error: true, "contains a newline: \(fails)",
         "use a single line, with |- or quotes instead of |")
@@ -35,13 +36,15 @@ extension GenconfReview {
     return findings
   }
 
-  /// Parameters that DC/OS parses or encodes before it pastes them.
+  /// DC/OS parses or encodes these parameters before it inserts them into a template.
   private static let encodedAgain: Set<String> = [
     "superuser_service_account_public_key", "rexray_config", "custom_checks", "check_config",
     "no_proxy", "agent_list", "public_agent_list",
   ]
 
-  /// A script given as text is pasted behind `content: `, where a quoted scalar may span lines.
+  /// Returns true if the value is an inline detect script written as a quoted YAML scalar.
+  ///
+  /// DC/OS inserts it after `content: `, where a quoted scalar may span lines.
   private func isScalar(_ text: String, of name: String) -> Bool {
     guard DetectScripts.parameters.contains(where: { $0.text == name }),
       text.hasPrefix("'") || text.hasPrefix("\""),
@@ -64,7 +67,8 @@ extension GenconfReview {
     "ui_banner_image_path",
   ]
 
-  /// Where parameters are pasted, and the characters that mean something there.
+  /// Lists the kinds of file into which DC/OS inserts parameters, with the characters that are
+  /// special in each.
   private static let contexts: [(place: String, characters: String, parameters: [String])] = [
     (
       "between quotes in a JSON file", "\"\\\t",
@@ -92,13 +96,13 @@ extension GenconfReview {
     ("between quotes in nginx's configuration", "\"$", ["adminrouter_x_frame_options"]),
   ]
 
-  /// Parameters that become a value of ui-config.json as they are.
+  /// DC/OS inserts these parameters verbatim as JSON values in ui-config.json.
   private static let json = [
     "ui_banner", "ui_banner_header_title", "ui_banner_header_content", "ui_banner_footer_content",
     "ui_banner_image_path", "ui_banner_dismissible", "intercom_enabled", "ui_update_enabled",
   ]
 
-  /// Values that are generated, and break or change a file on the nodes.
+  /// Warns about values that render without error but corrupt or alter a file on the nodes.
   func templates() -> [GenconfFinding] {
     func used(_ name: String) -> String? {
       values[name] == nil || reported.contains(name) ? nil : given[name]
@@ -131,7 +135,7 @@ extension GenconfReview {
     return findings.compactMap(\.self)
   }
 
-  /// What is wrong with the text of the scripts that find a node's addresses.
+  /// Reports problems in the text of the detect scripts, such as ip-detect.
   func scripts() -> [GenconfFinding] {
     DetectScripts(given: given).paths.flatMap { parameter, path -> [GenconfFinding] in
       guard let bytes = contents.text(at: path),
@@ -140,7 +144,7 @@ extension GenconfReview {
       let errors = IPDetectScript.findings(bytes).map {
         finding("ip-detect", parameter, error: true, "\(path): \($0)")
       }
-      // Only a warning: it may be part of a message or pattern.
+      // A placeholder is only a warning, because the text may be part of a message or pattern.
       guard let word = IPDetectScript.placeholder(in: bytes) else { return errors }
       let message = "\(path): \(word) looks like a placeholder"
       return errors + [finding("ip-detect", parameter, message, "replace it with your value")]

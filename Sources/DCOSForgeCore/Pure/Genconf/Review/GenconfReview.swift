@@ -4,31 +4,33 @@ import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// Finds what DC/OS accepts and should not.
+/// Finds problems in a configuration that DC/OS's own validation accepts.
 ///
-/// Source: what the services do with the values: the units and programs of `dcos/dcos` that read
-/// them. It never changes DC/OS's verdict.
+/// The checks are based on how the units and programs in `dcos/dcos` use the values. They never
+/// change DC/OS's predicted verdict.
 struct GenconfReview {
   let version: DCOSVersion
-  /// The release that the nodes have, before an upgrade.
+  /// This is the version that the nodes run before an upgrade.
   let installed: DCOSVersion?
   let document: PythonYAML.Document
-  /// What is given, as text.
+  /// Maps each parameter that the file sets to its value as a string.
   let given: [String: String]
-  /// Everything that DC/OS computed; empty after a traceback.
+  /// Maps each parameter that DC/OS resolved to its value.
+  ///
+  /// It is empty if the installer would crash.
   let values: [String: String]
-  /// What DC/OS reports already.
+  /// DC/OS's own validation already reports these parameters.
   let reported: Set<String>
   let contents: GenconfContents
   let cluster: ClusterSpec?
   let causes: GenconfCauses
-  /// Whether the SSH installer's rules are asked for.
+  /// This is true if the rules of DC/OS's SSH installer apply.
   let isSSH: Bool
 
-  /// The most findings of one kind that are shown; the others are counted.
+  /// At most this many findings with the same ID are shown, and the rest are only counted.
   static let maximumOfAKind = 100
 
-  /// The findings in the order of their rules.
+  /// Runs every check, and returns the findings in a fixed order of checks.
   func findings() -> [GenconfFinding] {
     let all =
       keys() + notations() + cloud() + durations() + names() + bootstrap() + masters()
@@ -48,7 +50,7 @@ struct GenconfReview {
       }
   }
 
-  /// A finding at the parameter, or at an item of its list.
+  /// Creates a finding located at a parameter, or at one item of its list.
   func finding(
     _ id: String, _ parameter: String, item: String? = nil, error: Bool = false,
     _ message: String, _ fix: String = ""
@@ -59,18 +61,18 @@ struct GenconfReview {
         ?? document.place(of: parameter), message: message, fix: fix, source: .dcosforge)
   }
 
-  /// The items of a list value that passed its rule; empty otherwise.
+  /// Returns the items of a list parameter, or an empty list if the parameter is unset or invalid.
   func list(_ name: String) -> [String] {
     guard !reported.contains(name), let text = values[name] ?? given[name] else { return [] }
     return (try? GenconfRule.texts(text)) ?? []
   }
 
-  /// For how many unknown keys the nearest known one is looked for.
+  /// A spelling suggestion is computed for at most this many unknown keys.
   static let maximumSuggestions = 50
 
   // MARK: Keys
 
-  /// Keys that DC/OS skips, and values that nothing uses.
+  /// Warns about keys that are repeated, unknown, unused or internal to DC/OS.
   private func keys() -> [GenconfFinding] {
     var findings = document.repeated.map { name, position in
       var repeated = finding(
@@ -102,7 +104,7 @@ struct GenconfReview {
     return findings
   }
 
-  /// The keys of DC/OS's own SSH installer that are given, in the order of the file.
+  /// Returns the keys in the file that belong to DC/OS's SSH installer, in file order.
   private func installerKeys() -> [String] {
     (GenconfParameters.sshInstaller.map(\.name) + ["extra_ssh_options"])
       .filter { given[$0] != nil }.sorted { one, other in
@@ -113,7 +115,7 @@ struct GenconfReview {
       }
   }
 
-  /// One finding for all of them: they were all written for the same reason.
+  /// Returns a single finding for all keys of DC/OS's SSH installer, because they share one cause.
   private func installer(of names: [String]) -> GenconfFinding {
     let others = names.dropFirst().joined(separator: ", ")
     return finding(
@@ -129,7 +131,9 @@ struct GenconfReview {
     "dcos_overlay_network_json", "_superuser_service_account_public_key_json",
   ]
 
-  /// Keys of DC/OS's documents that the open-source edition skips.
+  /// DC/OS's documentation lists these keys, but the open-source edition ignores them.
+  ///
+  /// Each maps to the advice to show.
   private static let documented: [String: String] = [
     "log_directory": "", "cosmos_config": "", "security": "enterprise only",
     "network_cni_root_dir_persist": "use mesos_cni_root_dir_persist instead",
@@ -144,7 +148,8 @@ struct GenconfReview {
     "external_certificate_validity_days": "enterprise only", "customer_key": "no longer read",
   ]
 
-  /// Names of DC/OS's web installer, which ended with 1.10, and what DC/OS calls the same.
+  /// Maps the key names of DC/OS's web installer, last shipped in 1.10, to the equivalent
+  /// parameters.
   private static let renamed = [
     "ip_detect_path": "ip_detect_filename", "ip_detect_public_path": "ip_detect_public_filename",
   ]
@@ -173,7 +178,8 @@ struct GenconfReview {
       near.map { "did you mean \($0)?" } ?? "remove it")
   }
 
-  /// Values that YAML 1.1 turns into something else than what is written.
+  /// Warns about unquoted values that YAML 1.1 reads differently from how they are written, such as
+  /// an octal number.
   private func notations() -> [GenconfFinding] {
     document.nodes.keys.sorted().compactMap { name in
       guard case .scalar(let written, .plain)? = document.nodes[name]?.content,
@@ -195,7 +201,9 @@ struct GenconfReview {
 
   // MARK: Values
 
-  /// Keys for the cloud that later releases let pass empty.
+  /// Reports an empty AWS or Azure key that Exhibitor needs.
+  ///
+  /// Later DC/OS versions accept the empty value.
   private func cloud() -> [GenconfFinding] {
     let needed = [
       ("exhibitor_azure_account_key", values["exhibitor_storage_backend"] == "azure"),
@@ -215,7 +223,7 @@ struct GenconfReview {
       .compactMap { name in
         guard let text = given[name], !reported.contains(name) else { return nil }
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        // systemd drops blanks at the end of a value.
+        // systemd strips trailing whitespace from a value.
         let unit = String(
           text.dropFirst(number.count).reversed().drop(while: \.isWhitespace).reversed())
         guard Double(number) == nil || !units.contains(unit) else { return nil }
@@ -226,7 +234,8 @@ struct GenconfReview {
       }
   }
 
-  /// Texts that must be one of some names, which DC/OS forgot to check.
+  /// Reports invalid values that DC/OS does not check, such as an unknown log sink or a malformed
+  /// cluster name.
   private func names() -> [GenconfFinding] {
     let isFluent = GenconfSpan.v1_13.contains(version)
     let sinks =
@@ -262,12 +271,13 @@ struct GenconfReview {
     return findings
   }
 
-  /// What an environment file makes of the name; nil when it stays as it is.
+  /// Describes how the cluster name would be altered in an environment file, or returns nil if it
+  /// stays intact.
   ///
-  /// It becomes MESOS_CLUSTER in /opt/mesosphere/etc/mesos-master-provider (dcos/dcos,
-  /// gen/dcos-config.yaml). systemd.exec(5), EnvironmentFile: blanks around a value go, quotes
-  /// around it too, a backslash takes the next character along; all else is text. The installer,
-  /// which has no locale, writes ASCII only.
+  /// The name becomes MESOS_CLUSTER in /opt/mesosphere/etc/mesos-master-provider
+  /// (gen/dcos-config.yaml of dcos/dcos). According to EnvironmentFile in systemd.exec(5),
+  /// surrounding whitespace and quotes are stripped, and a backslash escapes the next character.
+  /// The installer has no locale, so it writes only ASCII.
   private static func fault(ofClusterName text: String) -> String? {
     let lost = "DC/OS stores the name in an environment file, where"
     if text.isEmpty { return "empty" }
@@ -295,7 +305,7 @@ struct GenconfReview {
     return findings
   }
 
-  /// The provider of DC/OS's defaults is gone; an operator's own is not.
+  /// Warns if login uses DC/OS's default OAuth provider, which has been shut down.
   private func login() -> [GenconfFinding] {
     guard values["oauth_enabled"] == "true" else { return [] }
     let keys = ["oauth_issuer_url", "oauth_auth_redirector", "oauth_auth_host"]
@@ -318,10 +328,11 @@ struct GenconfReview {
     ]
   }
 
-  /// Docker's credentials reach the nodes, but Mesos only with a switch of their own.
+  /// Warns if Docker credentials are set without `cluster_docker_credentials_enabled`, in which
+  /// case Mesos ignores them.
   ///
-  /// Source: `MESOS_DOCKER_CONFIG` in gen/dcos-config.yaml. What is written to /etc/mesosphere may
-  /// be for others.
+  /// See `MESOS_DOCKER_CONFIG` in gen/dcos-config.yaml. Credentials that are written to
+  /// /etc/mesosphere get no warning, because other programs may use them.
   private func credentials() -> [GenconfFinding] {
     let name = "cluster_docker_credentials"
     guard let text = values[name], given[name] != nil, text != "{}",

@@ -1,17 +1,16 @@
 import ForgeSupport
 
-/// A rule over several parameters, which DC/OS reports under every one of them.
+/// Represents a validation rule over several parameters, whose failure DC/OS reports under each of
+/// them.
 ///
-/// It holds only where DC/OS computed all of them without an error. Source: the functions with
-/// several arguments in `gen/calc.py` and `ssh/validate.py`.
+/// The rule applies only if all its parameters were resolved without error. The sources are the
+/// functions with several arguments in `gen/calc.py` and `ssh/validate.py`.
 struct GenconfCrossRule: Sendable {
-  /// A stable name.
   let id: String
-  /// The releases with the rule.
+  /// The rule exists only in these DC/OS versions.
   let span: GenconfSpan
-  /// The parameters it reads.
   let parameters: [String]
-  /// Whether only the SSH installer has it.
+  /// This is true if only DC/OS's SSH installer applies the rule.
   let isSSH: Bool
   let check: @Sendable ([String: String]) throws(GenconfFault) -> Void
 
@@ -26,7 +25,6 @@ struct GenconfCrossRule: Sendable {
     self.check = check
   }
 
-  /// All of them.
   static let all: [GenconfCrossRule] = [
     defaultOverlay, ipv6, discovery, tls, taskHistory, checkNames, superuser, sharedMemory,
     calicoWithoutSwitch, calico, apart("master_list", "agent_list"),

@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// The rule for custom_checks and check_config.
 extension GenconfRule {
-  /// What custom_checks must be.
+  /// Validates the value of `custom_checks` or `check_config`.
   static let checks = GenconfRule(
     "cluster_checks and node_checks as documented: names without spaces; description, cmd as a "
       + "list, timeout such as 5s; every node check in prestart or poststart"
@@ -42,7 +41,7 @@ extension GenconfRule {
     }
   }
 
-  /// Checks by name; there must be at least one.
+  /// Validates a mapping from check names to their definitions, which must not be empty.
   private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfFault) {
     guard case .dictionary(let checks) = value, !checks.isEmpty else {
       throw .rejected("checks must be a mapping with at least one check")
@@ -83,7 +82,9 @@ extension GenconfRule {
     return !name.isEmpty && !name.unicodeScalars.contains(where: PythonText.isASCIISpace)
   }
 
-  /// Digits, perhaps a fraction, and a unit; a newline at the end passes.
+  /// Returns true for a number with an optional fraction, followed by a time unit.
+  ///
+  /// As in DC/OS, a trailing newline is accepted.
   private static func isTimeout(_ text: String) -> Bool {
     var rest = text.unicodeScalars[...]
     if rest.last == "\n" { rest.removeLast() }
@@ -100,7 +101,8 @@ extension GenconfRule {
     return ["ns", "us", "\u{B5}s", "ms", "s", "m", "h"].contains(String(rest))
   }
 
-  /// The names of checks in a value that its own rule passed.
+  /// Returns the names of the cluster checks and node checks in a value that has already been
+  /// validated.
   static func checkNames(_ value: String) throws(GenconfFault) -> (
     cluster: Set<String>, node: Set<String>
   ) {
@@ -112,7 +114,8 @@ extension GenconfRule {
     return (names(checks["cluster_checks"]), names(checks["node_checks"]?["checks"]))
   }
 
-  /// DC/OS's own checks, as a value of check_config that holds their names only.
+  /// Returns a stand-in value for `check_config` that has the names of DC/OS's built-in checks,
+  /// with dummy definitions.
   static func builtInChecks(in version: DCOSVersion, checksTime: Bool) -> String {
     var names = [
       "components_master", "components_agent", "xz", "tar", "curl", "unzip", "ip_detect_script",

@@ -1,9 +1,10 @@
 import ForgeModel
 import ForgeSupport
 
-/// The rules for addresses and networks.
 extension GenconfRule {
-  /// Whether `inet_pton` takes a text for an IPv4 address; a NUL ends in a traceback.
+  /// Returns true if `inet_pton` accepts the text as an IPv4 address.
+  ///
+  /// Throws a crash for a NUL character, as DC/OS's installer does.
   static func isV4(_ text: String) throws(GenconfFault) -> Bool {
     guard !text.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")
@@ -11,14 +12,12 @@ extension GenconfRule {
     return IPv4Address(text) != nil
   }
 
-  /// One IPv4 address.
   static let v4Address = GenconfRule("an IPv4 address") { (value, _) throws(GenconfFault) in
     guard try isV4(value) else {
       throw .rejected("must be an IPv4 address, but is \(value.excerpt)")
     }
   }
 
-  /// One IPv6 address.
   static let v6Address = GenconfRule("an IPv6 address") { (value, _) throws(GenconfFault) in
     guard !value.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")
@@ -28,7 +27,6 @@ extension GenconfRule {
     }
   }
 
-  /// A list of IPv4 addresses.
   static let v4List = GenconfRule("a list of IPv4 addresses, without duplicates") {
     (value, _) throws(GenconfFault) in
     let items = try texts(value)
@@ -36,12 +34,13 @@ extension GenconfRule {
     try refuseForeign(items)
   }
 
-  /// A list of IPv4 addresses that may have ports.
   static let endpoints = GenconfRule(
     "a list of IPv4 addresses, each with or without :port, without duplicates"
   ) { (value, _) throws(GenconfFault) in try checkEndpoints(value) }
 
-  /// The resolvers; from 2.2 on the addresses of dcos-net itself are refused.
+  /// Validates `resolvers`.
+  ///
+  /// Starting with 2.2, DC/OS also rejects the addresses of dcos-net itself.
   static let resolvers = GenconfRule(
     "a list of IPv4 addresses, each with or without :port, without duplicates; since 2.2 not "
       + "198.51.100.1 to .3"
@@ -66,7 +65,7 @@ extension GenconfRule {
     try refuseForeign(hosts)
   }
 
-  /// The part before the port, which must be one.
+  /// Returns the host of `HOST[:PORT]`, and throws if the port is invalid.
   private static func host(of item: String) throws(GenconfFault) -> String {
     let (host, port) = PythonText.lastPartition(item, at: ":")
     guard let host else { return item }
@@ -90,11 +89,12 @@ extension GenconfRule {
     }
   }
 
-  /// What dns_forward_zones must be.
+  /// Validates `dns_forward_zones`.
   static let forwardZones = GenconfRule(
     "a mapping from zones to lists of IPv4 addresses, each with or without :port"
   ) { (value, _) throws(GenconfFault) in
-    // dcos/dcos up to 1.10 took a list of pairs, `[[zone, [address]]]`.
+    // DC/OS up to 1.10 took a list of pairs, `[[zone, [address]]]`, so the advice mentions that
+    // form.
     let written = try json(value, as: "a mapping")
     guard case .dictionary(let zones) = written else {
       throw .rejected(
@@ -112,7 +112,9 @@ extension GenconfRule {
     }
   }
 
-  /// A network; up to 2.0 an IPv6 one passes where IPv4 is meant.
+  /// Requires an IPv4 network.
+  ///
+  /// Up to 2.0, DC/OS also accepts an IPv6 network here.
   static let network = GenconfRule("an IPv4 network without host bits") {
     (value, setting) throws(GenconfFault) in
     try requireNetwork(.string(value), isV6: false, setting.version)

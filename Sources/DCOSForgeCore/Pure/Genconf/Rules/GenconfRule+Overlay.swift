@@ -1,11 +1,11 @@
 import ForgeModel
 
-/// The rule for dcos_overlay_network, whose value may be any JSON.
+/// This extension validates `dcos_overlay_network`, whose value may be any JSON.
 ///
-/// The code of DC/OS looks into it without asking what it is, so that many wrong shapes end in a
-/// traceback instead of a message; 2.1 rewrote it and asks for more.
+/// DC/OS accesses the value without checking its types, so many malformed values crash the
+/// installer instead of producing a message. DC/OS 2.1 rewrote the validation and requires more
+/// fields.
 extension GenconfRule {
-  /// What dcos_overlay_network must be.
   static let overlay = GenconfRule(
     "vtep_mac_oui, vtep_subnet, since 2.1 vtep_subnet6, and overlays with a name of at most 13 "
       + "characters and subnet or subnet6, all without host bits"
@@ -20,7 +20,7 @@ extension GenconfRule {
     for item in elements(of: overlays) { try check(item, in: overlay, version) }
   }
 
-  /// What each overlay needs.
+  /// Validates one item of the `overlays` list.
   private static func check(_ item: PythonValue, in overlay: PythonValue, _ version: DCOSVersion)
     throws(GenconfFault)
   {
@@ -46,7 +46,10 @@ extension GenconfRule {
     }
   }
 
-  /// From 2.1 on the tunnel networks of both families are needed, whatever the overlays.
+  /// Validates the VTEP settings.
+  ///
+  /// Starting with 2.1, both the IPv4 and the IPv6 VTEP subnet are required, whichever overlays are
+  /// defined.
   private static func checkTunnels(of overlay: PythonValue, _ version: DCOSVersion)
     throws(GenconfFault)
   {
@@ -71,7 +74,8 @@ extension GenconfRule {
         try requireNetwork(subnet, isV6: false, version)
         continue
       }
-      // The message is made from a key that is not there.
+      // DC/OS builds its error message from a top-level `subnet6` key, and crashes if that key is
+      // missing.
       guard overlay["subnet6"] != nil else {
         throw .crash("subnet6 of an overlay is not a valid CIDR")
       }
@@ -95,7 +99,8 @@ extension GenconfRule {
     }
   }
 
-  /// Python's `in`: a key, an element, or a part of a text.
+  /// Emulates Python's `in` operator, which tests for a dictionary key, a list element or a
+  /// substring.
   private static func holds(_ text: String, in value: PythonValue) throws(GenconfFault) -> Bool {
     switch value {
     case .dictionary: value[text] != nil
@@ -105,7 +110,7 @@ extension GenconfRule {
     }
   }
 
-  /// Python's `len`; nil where it raises.
+  /// Emulates Python's `len`, and returns nil where Python raises an exception.
   private static func length(of value: PythonValue) -> Int? {
     switch value {
     case .dictionary(let pairs): pairs.count

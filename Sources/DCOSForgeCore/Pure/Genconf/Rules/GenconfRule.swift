@@ -1,20 +1,22 @@
 import ForgeModel
 import ForgeSupport
 
-/// What the value of one parameter must be, in words and as a check.
+/// Defines the validation of one DC/OS parameter, as a description and a check.
 ///
-/// A check sees the text that DC/OS made of the value. Source: the `validate_*` functions of
-/// `gen/calc.py`, the cases of `switch` in `gen/dcos-config.yaml`.
+/// The check receives the value after DC/OS has converted it to a string. The sources are the
+/// `validate_*` functions in `gen/calc.py` and the `switch` cases in `gen/dcos-config.yaml`.
 struct GenconfRule: Sendable {
-  /// The rule for people; empty when every value passes.
+  /// This text describes the rule to the operator.
+  ///
+  /// It is empty if every value is accepted.
   let text: String
-  /// What a check may look at beside the value.
+  /// Provides the context that a check may use in addition to the value.
   struct Setting {
     var version: DCOSVersion
     var contents: GenconfContents
   }
 
-  /// Throws what DC/OS would do.
+  /// Throws the rejection or crash that DC/OS's installer would produce for the value.
   let check: @Sendable (String, Setting) throws(GenconfFault) -> Void
 
   init(
@@ -25,10 +27,9 @@ struct GenconfRule: Sendable {
     self.check = check
   }
 
-  /// Everything passes.
+  /// Accepts every value.
   static let none = GenconfRule("") { (_, _) throws(GenconfFault) in }
 
-  /// One of some texts.
   static func choice(_ values: String...) -> GenconfRule {
     GenconfRule("one of " + values.map { $0.isEmpty ? "empty" : $0 }.joined(separator: ", ")) {
       (value, _) throws(GenconfFault) in
@@ -39,10 +40,9 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// `true` or `false`, in lower case.
+  /// Accepts only lowercase `true` and `false`.
   static let boolean = choice("true", "false")
 
-  /// A whole number in a range.
   static func integer(_ low: Int, _ high: Int? = nil) -> GenconfRule {
     GenconfRule(
       high.map { "a whole number from \(low) to \($0)" } ?? "a whole number of at least \(low)"
@@ -59,14 +59,15 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// A whole number, whatever its size.
   static let anyInteger = GenconfRule("a whole number") { (value, _) throws(GenconfFault) in
     guard PythonText.integer(value) != nil else {
       throw .rejected("must be a whole number, but is \(value.excerpt)")
     }
   }
 
-  /// A port for which DC/OS forgot the message, so that a number out of range ends in a traceback.
+  /// Validates Admin Router's gRPC port.
+  ///
+  /// DC/OS's check has no error message, so a number out of range crashes the installer.
   static let grpcPort = GenconfRule("a whole number from 1 to 65535") {
     (value, _) throws(GenconfFault) in
     guard let number = PythonText.integer(value) else {
@@ -77,7 +78,9 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// The size of Mesos's logs; a text that is no number ends in a traceback.
+  /// Validates `mesos_log_retention_mb`.
+  ///
+  /// A non-numeric value crashes DC/OS's installer.
   static let logRetention = GenconfRule("a whole number of at least 1024") {
     (value, _) throws(GenconfFault) in
     guard let number = PythonText.integer(value) else {
@@ -86,7 +89,9 @@ struct GenconfRule: Sendable {
     guard number >= 1024 else { throw .rejected("must be at least 1024, but is \(number)") }
   }
 
-  /// The number of masters; a text that is no number ends in a traceback.
+  /// Validates `num_masters`.
+  ///
+  /// A non-numeric value crashes DC/OS's installer.
   static let masterCount = GenconfRule("1, 3, 5, 7 or 9") { (value, _) throws(GenconfFault) in
     guard let number = PythonText.integer(value) else {
       throw .crash("\(value.excerpt) is not a whole number")
@@ -96,24 +101,20 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// A path from the root.
   static let absolutePath = GenconfRule("an absolute path") { (value, _) throws(GenconfFault) in
     guard value.hasPrefix("/") else {
       throw .rejected("must be an absolute path, but is \(value.excerpt)")
     }
   }
 
-  /// A mapping.
   static let dictionary = GenconfRule("a mapping") { (value, _) throws(GenconfFault) in
     _ = try object(value)
   }
 
-  /// A list of texts.
   static let textList = GenconfRule("a list of strings") { (value, _) throws(GenconfFault) in
     _ = try texts(value)
   }
 
-  /// What bootstrap_url must be.
   static let bootstrapURL = GenconfRule("longer than one character, no trailing slash") {
     (value, _) throws(GenconfFault) in
     guard value.unicodeScalars.count > 1 else { throw .rejected("must be a URL") }
@@ -122,7 +123,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// What exhibitor_bootstrap_ca_url must be.
+  /// Validates `exhibitor_bootstrap_ca_url`.
   static let authorityURL = GenconfRule("empty, or https:// without a trailing slash") {
     (value, _) throws(GenconfFault) in
     guard !value.isEmpty else { return }
@@ -132,12 +133,11 @@ struct GenconfRule: Sendable {
     else { throw .rejected("must be an https:// URL") }
   }
 
-  /// What s3_prefix must be.
   static let s3Prefix = GenconfRule("no trailing slash") { (value, _) throws(GenconfFault) in
     guard !value.hasSuffix("/") else { throw .rejected("must not end in /") }
   }
 
-  /// What exhibitor_zk_hosts must be.
+  /// Validates `exhibitor_zk_hosts`.
   static let zooKeeperHosts = GenconfRule("does not start with zk://") {
     (value, _) throws(GenconfFault) in
     guard !value.hasPrefix("zk://") else {
@@ -145,12 +145,12 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// What exhibitor_zk_path must be.
+  /// Validates `exhibitor_zk_path`.
   static let zooKeeperPath = GenconfRule("starts with /") { (value, _) throws(GenconfFault) in
     guard value.hasPrefix("/") else { throw .rejected("must start with /") }
   }
 
-  /// What dns_search must be.
+  /// Validates `dns_search`.
   static let searchDomains = GenconfRule(
     "at most 6 space-separated domains, under 256 characters, no comma, no newline"
   ) { (value, _) throws(GenconfFault) in
@@ -164,7 +164,7 @@ struct GenconfRule: Sendable {
     guard PythonText.words(value) <= 6 else { throw .rejected("must have at most 6 domains") }
   }
 
-  /// What mesos_recovery_timeout must be.
+  /// Validates `mesos_recovery_timeout`.
   static let recoveryTimeout = GenconfRule(
     "a number followed by one of ns, us, ms, secs, mins, hrs, days, weeks"
   ) { (value, _) throws(GenconfFault) in
@@ -182,7 +182,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// What adminrouter_x_frame_options must be.
+  /// Validates `adminrouter_x_frame_options`.
   static let frameOptions = GenconfRule("DENY, SAMEORIGIN or ALLOW-FROM with a URL") {
     (value, _) throws(GenconfFault) in
     var text = value.unicodeScalars[...]
@@ -198,7 +198,9 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// What dcos_dns_store_modes must be; a text that is no list in JSON ends in a traceback.
+  /// Validates `dcos_dns_store_modes`.
+  ///
+  /// A value that is not valid JSON crashes DC/OS's installer.
   static let storeModes = GenconfRule("a list of lww and set, each at most once, not empty") {
     (value, _) throws(GenconfFault) in
     let loaded: PythonValue
@@ -213,7 +215,7 @@ struct GenconfRule: Sendable {
     guard Set(modes).count == modes.count else { throw .rejected("contains a mode twice") }
   }
 
-  /// The SSH installer's key, which some releases look at.
+  /// Validates the private key of DC/OS's SSH installer, in the versions that check it.
   static let key = GenconfRule("an unencrypted key file not accessible by group or others") {
     (value, setting) throws(GenconfFault) in
     guard !GenconfSpan.uncheckedKey.contains(setting.version) else { return }
@@ -231,7 +233,9 @@ struct GenconfRule: Sendable {
 
   // MARK: Shared readers
 
-  /// The value as JSON; text that is none is rejected as not being `what`.
+  /// Parses the value as JSON.
+  ///
+  /// If it is malformed, the error says that the value must be `what`.
   static func json(
     _ value: String, as what: String = "a list or a mapping"
   ) throws(GenconfFault) -> PythonValue {
@@ -267,10 +271,12 @@ struct GenconfRule: Sendable {
 }
 
 extension PythonText {
-  /// What `float` gives for digits of any script with at most one point.
+  /// Emulates Python's `float` for a text of digits in any Unicode script, with at most one decimal
+  /// point.
   static func decimal(_ text: String) -> Double {
     let plain = text.unicodeScalars.map { scalar in digit(scalar).map(String.init) ?? "." }.joined()
-    return Double(plain.hasPrefix(".") ? "0" + plain : plain.hasSuffix(".") ? plain + "0" : plain)
-      ?? .infinity
+    if plain.hasPrefix(".") { return Double("0" + plain) ?? .infinity }
+    if plain.hasSuffix(".") { return Double(plain + "0") ?? .infinity }
+    return Double(plain) ?? .infinity
   }
 }

@@ -1,12 +1,12 @@
 import FoundationEssentials
 
-/// Recognises an RSA public key in PEM, by the outline of its DER and no more.
+/// Recognizes an RSA public key in PEM format by checking only the structure of its DER encoding.
 ///
-/// Source: RFC 7468 and RFC 8017, appendix A.1.1.
+/// The sources are RFC 7468 and appendix A.1.1 of RFC 8017.
 package enum PublicKeyPEM {
   private static let begin = "-----BEGIN "
 
-  /// Whether a text holds a key that OpenSSL would read as one of RSA.
+  /// Returns true if the text contains a public key that OpenSSL would read as RSA.
   static func isRSA(_ text: String) -> Bool {
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     guard let first = lines.firstIndex(where: { $0.hasPrefix(begin) }) else { return false }
@@ -23,7 +23,9 @@ package enum PublicKeyPEM {
     }
   }
 
-  /// Reads one element of a tag and gives its content; the input is what follows it.
+  /// Consumes one DER element with the given tag from the input, and returns its content.
+  ///
+  /// Returns nil if the next element does not match.
   private static func element(_ tag: UInt8, _ input: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>?
   {
     var rest = input
@@ -52,7 +54,7 @@ package enum PublicKeyPEM {
     return isKey(bits)
   }
 
-  /// A sequence of modulus and exponent.
+  /// Returns true if the DER data is a sequence of a modulus and an exponent.
   private static func isKey(_ der: ArraySlice<UInt8>) -> Bool {
     var input = der
     guard var key = element(0x30, &input), let modulus = element(0x02, &key),

@@ -2,23 +2,30 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Judges a node's clock against the other nodes, its time source and this machine.
+/// Compares a node's clock with the other nodes, with its time source and with the workstation.
 package struct ClockComparison {
-  /// How far one may be from the others; DC/OS's own limit on the error is 100 ms, and what is
-  /// reported here is certain.
+  /// A clock may differ from the others by at most this much.
+  ///
+  /// The limit is well above DC/OS's own limit of 100 ms, so a reported offset is certain to be a
+  /// problem.
   private static let limitMilliseconds: Int64 = 1000
 
-  /// How far the nodes may be from this machine, whose own clock need not be exact.
+  /// The nodes may differ from the workstation by at most this much.
+  ///
+  /// The limit is generous because the workstation's clock may be inexact.
   private static let workstationLimitMilliseconds: Int64 = 60_000
 
   private let reference: ClosedRange<Int64>?
-  /// How far most nodes are certainly ahead of this machine (behind: negative); nil within the limit.
+  /// This is the minimum number of milliseconds by which the median node is ahead of the
+  /// workstation, or behind it if negative.
+  ///
+  /// It is nil if the offset is within the limit.
   let offsetFromWorkstation: Int64?
 
-  /// Takes the median of the nodes' offsets for the right time; with fewer than three there is
-  /// none.
+  /// Uses the median of the nodes' clock offsets as the reference time, provided that there are at
+  /// least three.
   ///
-  /// A clock that knows itself to be wrong has no vote.
+  /// A clock that chronyd reports as wrong is excluded from the median.
   init(_ observations: [NodeObservation]) {
     let offsets = observations.filter { Self.lag(of: try? $0.reading.get().clock) == nil }
       .compactMap(\.clockOffset)
@@ -31,7 +38,9 @@ package struct ClockComparison {
     offsetFromWorkstation = abs(certain) > Self.workstationLimitMilliseconds ? certain : nil
   }
 
-  /// `offset` is how far the node is ahead of this machine.
+  /// Evaluates one node's clock.
+  ///
+  /// `offset` bounds the milliseconds by which the node is ahead of the workstation.
   func observation(of reading: HealthReport, offset: ClosedRange<Int64>?) -> Observation {
     if let clock = reading.clock, let lag = Self.lag(of: clock) {
       return .fail("\(Self.text(-lag)) its time source: \(clock.source)", .clockOffset)
@@ -43,9 +52,10 @@ package struct ClockComparison {
       return reading.failures[.timedatectl]?.failure(of: "timedatectl") ?? .unknown("was not read")
     }
     let outside = offsetFromWorkstation.map { "\(Self.text($0)) this machine" }
-    // The cluster's own time server trusts itself; the kernel's flag says nothing there.
+    // The cluster's own time server uses its local clock as the source, so the kernel's
+    // synchronization flag is meaningless there.
     if clock.isGood || clock.source == ClockRecord.local {
-      // Only a warning, because this machine may be the one that is wrong.
+      // This is only a warning, because the workstation's clock may be the wrong one.
       return outside.map { .warn("the nodes agree, but are \($0)", .clockDiffers) }
         ?? .ok(clock.source)
     }
@@ -56,21 +66,24 @@ package struct ClockComparison {
       : .fail("not synchronized" + details, .clockUnsynchronised)
   }
 
-  /// How far chronyd says that the clock is behind, in milliseconds; nil within the limit.
+  /// Returns the milliseconds by which chronyd reports the clock behind its source, or nil if that
+  /// is within the limit.
   private static func lag(of clock: ClockRecord?) -> Int64? {
     guard let clock, !clock.isGood, let seconds = clock.lagSeconds else { return nil }
     let lag = Int64(seconds * 1000)
     return abs(lag) > limitMilliseconds ? lag : nil
   }
 
-  /// Such as `8h00m behind`.
+  /// Formats an offset as, for example, `8h00m behind` or `5s ahead of`.
   private static func text(_ milliseconds: Int64) -> String {
     let size = Duration.milliseconds(abs(milliseconds)).brief
     return size + (milliseconds > 0 ? " ahead of" : " behind")
   }
 
-  /// How far a clock is certainly ahead of the others (behind: negative) beyond the limit; nil when
-  /// it is not.
+  /// Returns the minimum number of milliseconds by which a clock is ahead of the other nodes, or
+  /// behind them if negative.
+  ///
+  /// Returns nil if the offset is within the limit or unknown.
   private func error(of offset: ClosedRange<Int64>?) -> Int64? {
     guard let offset, let reference else { return nil }
     let ahead = offset.lowerBound - reference.upperBound

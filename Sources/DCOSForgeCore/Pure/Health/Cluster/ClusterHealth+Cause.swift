@@ -1,17 +1,18 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Which failure explains the verdict, and which others follow from it.
+/// This extension finds the failure that explains the cluster's verdict, and marks the failures
+/// that result from it.
 extension ClusterHealth {
   func rootCause(hasZooKeeperQuorum: Bool) -> HealthCause? {
-    // The host comes first: whatever the nodes report may follow from it.
+    // A hypervisor host fault takes priority, because it can cause anything that the nodes report.
     if let node = nodes.first(where: { $0.role == .master && $0.hostFault?.state == .fail }) {
       return HealthCause(node: node.node, component: .machine)
     }
     let outage =
       verdict == .down ? causeOfOutage(hasZooKeeperQuorum ? .mesosMaster : .exhibitor) : nil
     guard let first = outage ?? firstFailure(where: { _, _ in true }) else { return nil }
-    // The rule that blocks a path may be on its other end.
+    // A blocked connection may be caused by the firewall or address of the node at the other end.
     if first.component == .connectivity {
       return firstFailure { node, check in
         [.address, .firewall].contains(check) && (outage == nil || node.role == .master)
@@ -24,7 +25,8 @@ extension ClusterHealth {
     } ?? first
   }
 
-  /// Only what keeps a master out of the quorum that is lost.
+  /// Finds the cause of a lost ZooKeeper or Mesos quorum, considering only failures that keep a
+  /// master out of that quorum.
   private func causeOfOutage(_ store: HealthComponent) -> HealthCause? {
     let unhealthy = nodes.filter { $0[store]?.state.isGood == false }
     let missing = unhealthy.filter { !$0.waitsForQuorum.contains(store) }
@@ -36,7 +38,8 @@ extension ClusterHealth {
       guard suspects.contains(node.node) else { return false }
       return switch check {
       case .docker: false
-      // DC/OS's units refuse to start without a synchronized clock, but keep running.
+      // An unsynchronized clock keeps DC/OS's units from starting but does not stop running ones,
+      // so it counts only if the unit failed to start.
       case .clock: !isLogLost && node[store]?.units.isEmpty == false && !node.isStopped(store)
       case .exhibitor: !isLogLost
       default: true
@@ -44,7 +47,9 @@ extension ClusterHealth {
     }
   }
 
-  /// In the order of components over all masters, then all agents, then the bootstrap node.
+  /// Returns the first matching failure.
+  ///
+  /// Masters are searched first, then agents, then the bootstrap node, each in component order.
   private func firstFailure(where counts: (NodeHealth, HealthComponent) -> Bool) -> HealthCause? {
     let failing = nodes.filter { $0.state == .fail }
     for tier in [NodeRole.master, .agent, .bootstrap] {
@@ -60,11 +65,12 @@ extension ClusterHealth {
     return nil
   }
 
-  /// Marks the failures that follow from the cause.
+  /// Marks the failures that result from the root cause.
   ///
-  /// They are what it explains on its own node, and, when it is on a master, DC/OS's parts
-  /// elsewhere: those that come later on other masters, and those on agents. Agents do not wait
-  /// for each other. Machines of one silent host wait together, as do those with one host fault.
+  /// These are the failures that the cause explains on its own node. If the cause is on a master,
+  /// they also include later DC/OS components on the other masters, and DC/OS components on agents.
+  /// A failure on one agent never explains a failure on another. VMs that share an unresponsive
+  /// hypervisor or the same host fault are marked together.
   static func annotate(_ nodes: inout [NodeHealth], waitingOn cause: HealthCause) {
     let causeIsMaster = nodes.contains {
       $0.node == cause.node && $0.tier(of: cause.component) == .master
@@ -85,16 +91,22 @@ extension ClusterHealth {
       for part in nodes[index].components.indices
       where nodes[index].components[part].state == .fail {
         let component = nodes[index].components[part].component
-        // An agent's own services need only a master's ZooKeeper, Mesos and DNS.
+        // An agent's own services depend only on the masters' ZooKeeper, Mesos and DNS.
         let isLater =
           nodes[index].role == .master
           ? component > cause.component || nodes[index].waitsForQuorum.contains(component)
           : cause.component <= .dnsForwarder || component >= .otherUnits
-        let follows =
-          nodes[index].node == cause.node
-          ? cause.component.explains(component) && (causeIsMaster || nodes[index].role != .master)
-          : nodes[index].machine == silentHost && nodes[index][.machine]?.state == .fail
-            || causeIsMaster && component.isOfDCOS && cause.component != .docker && isLater
+        let follows: Bool
+        if nodes[index].node == cause.node {
+          follows =
+            cause.component.explains(component) && (causeIsMaster || nodes[index].role != .master)
+        } else {
+          let sharesHypervisor =
+            nodes[index].machine == silentHost && nodes[index][.machine]?.state == .fail
+          let dependsOnMaster =
+            causeIsMaster && component.isOfDCOS && cause.component != .docker && isLater
+          follows = sharesHypervisor || dependsOnMaster
+        }
         if follows { nodes[index].components[part].waitsOn = cause }
       }
     }
@@ -102,14 +114,21 @@ extension ClusterHealth {
 }
 
 extension NodeHealth {
-  /// Whom a failure of the check concerns: a master's path to an agent costs only that agent.
+  /// Returns the role that a failure of the component affects.
+  ///
+  /// A master's broken connection to an agent counts as an agent failure, because only that agent
+  /// is lost.
   fileprivate func tier(of component: HealthComponent) -> NodeRole {
-    role.isAgent || component == .connectivity && !isCutOffFromMaster ? .agent : role
+    let affectsOnlyAgents = component == .connectivity && !isCutOffFromMaster
+    return role.isAgent || affectsOnlyAgents ? .agent : role
   }
 
-  /// Among nodes that fail the same check, the lowest is the cause.
+  /// Ranks nodes that fail the same check.
+  ///
+  /// The node with the lowest rank is the most likely cause.
   fileprivate func rank(_ component: HealthComponent) -> Int {
-    // A server that runs and finds no quorum waits for one that does not run.
+    // A server that is running but has no quorum ranks last, because it is waiting for a server
+    // that is down.
     if waitsForQuorum.contains(component) { return 4 }
     if self[component]?.isStarting == true { return 3 }
     if component == .exhibitor, zooKeeper != nil { return 2 }

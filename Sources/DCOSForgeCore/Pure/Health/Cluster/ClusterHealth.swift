@@ -3,16 +3,16 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// How the whole cluster is.
+/// Summarizes the health of the whole cluster.
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {
-    /// Every component of every node is well, or ignored.
+    /// Every component of every node is healthy or ignored.
     case healthy
-    /// The control plane works; something else does not, or could not be asked.
+    /// ZooKeeper and Mesos work, but another component has failed or could not be checked.
     case degraded
     /// ZooKeeper or Mesos has no quorum or no leader.
     case down
-    /// Too little could be asked to say.
+    /// Too few masters responded to decide.
     case unknown
 
     /// The exit code of `status`.
@@ -27,32 +27,49 @@ package struct ClusterHealth: Hashable, Sendable {
   }
 
   package var verdict: Verdict
-  /// The nodes: masters first, then agents, then the bootstrap node, each in the cluster's order.
+  /// Masters come first, then agents, then the bootstrap node, each in the order of the cluster
+  /// file.
   package var nodes: [NodeHealth]
-  /// Where to look first; nil when nothing failed.
+  /// This is the failure to investigate first, or nil if nothing failed.
   package var firstCause: HealthCause?
-  /// What the loss of one host would do, in words; nil unless there are several and all answered.
+  /// Describes what would happen if one hypervisor failed.
+  ///
+  /// It is nil unless the cluster has several hypervisors and all of them responded.
   package var survival: String?
-  /// Which paths between nodes were probed; nil if all were.
+  /// Describes the sample of node-to-node connections that was probed.
+  ///
+  /// It is nil if all connections were probed.
   package var sampling: String?
-  /// What was changed outside dcosforge, and is not in the files; only `status` looks.
+  /// Lists changes that were made outside dcosforge and are not reflected in the configuration
+  /// files.
+  ///
+  /// Only `status` fills this in.
   package var drift: [Drift] = []
-  /// The addresses of agents that Mesos has and the cluster file lacks; only `status` looks.
+  /// Lists the addresses of agents that are registered with Mesos but missing from the cluster
+  /// file.
+  ///
+  /// Only `status` fills this in.
   package var unlistedAgents: [String] = []
-  /// Why the nodes' checks say nothing about this cluster: it has no VMs, or not these keys.
+  /// Explains why the node checks are meaningless, for example because the cluster has no VMs or
+  /// was created with other SSH keys.
   package var obstacle: ForgeError?
-  /// The run that holds the lease; read only if the cluster is unhealthy.
+  /// This is the run that currently holds the cluster's lease.
+  ///
+  /// It is read only if the cluster is unhealthy.
   package var run: LockHolder?
-  /// Whether most clocks are more than a minute behind this machine's.
+  /// This is true if most nodes' clocks are more than a minute behind the workstation's.
   package var lagsWorkstation = false
-  /// Whether the VMs' metadata shows that no `up` has finished yet.
+  /// This is true if the VMs' metadata shows that no `up` has finished yet.
   package var isNew = false
-  /// For each node whose wipe is unfinished: what is left of it, and the ways on.
+  /// Contains one error for each node with an unfinished wipe, which describes the remaining work
+  /// and how to continue.
   package var unfinishedWipes: [ForgeError] = []
 }
 
 extension ClusterHealth {
-  /// Evaluates what was seen of the nodes; `ignoring` names checks that do not count.
+  /// Evaluates the observations of all nodes.
+  ///
+  /// `ignoring` names the checks that must not affect the verdict.
   package init(
     _ observations: [NodeName: NodeObservation], nodes: [NodeSpec], version: DCOSVersion,
     ignoring ignored: [String] = []
@@ -82,13 +99,13 @@ extension ClusterHealth {
     let reports = ordered.map { try? observations[$0.name]?.reading.get() }
     Connectivity.annotate(&health, ordered, reports)
     LeaderView.annotate(&health, ordered, reports)
-    // In an outage the cause is wanted, whichever check shows it.
+    // During an outage no check is ignored, because any of them may reveal the cause.
     let outage = plane.outage
     if outage == nil, !ignored.isEmpty { Self.ignore(ignored, in: &health) }
     let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
       verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health)
-    lagsWorkstation = clocks.offsetFromWorkstation ?? 0 < 0
+    lagsWorkstation = (clocks.offsetFromWorkstation ?? 0) < 0
     firstCause = isHealthy ? nil : rootCause(hasZooKeeperQuorum: plane.hasZooKeeperQuorum)
     if let firstCause { Self.annotate(&self.nodes, waitingOn: firstCause) }
   }
@@ -102,7 +119,7 @@ extension ClusterHealth {
     }
   }
 
-  /// Where the nodes that were read last met others, by hardware address.
+  /// Merges the nodes' neighbor (ARP) tables into a list of IP addresses for each MAC address.
   private static func neighbours(
     _ observations: [NodeName: NodeObservation]
   ) -> [MACAddress: [IPv4Address]] {
@@ -114,8 +131,10 @@ extension ClusterHealth {
     return seen.mapValues { $0.sorted() }
   }
 
-  /// The nodes that have another's address beside their own, and those whose address a stranger
-  /// has.
+  /// Describes the address conflict of each affected node.
+  ///
+  /// A node either also uses another node's address, or shares its address with a machine outside
+  /// the cluster.
   private static func addressConflicts(
     _ observations: [NodeName: NodeObservation], _ neighbours: [MACAddress: [IPv4Address]],
     nodes: [NodeSpec]
@@ -123,7 +142,7 @@ extension ClusterHealth {
     let owners = Dictionary(nodes.map { ($0.address, $0) }) { first, _ in first }
     let own = Set(nodes.map(\.mac))
     var conflicts: [NodeName: String] = [:]
-    // A router may answer for many addresses.
+    // Skip MAC addresses with several IP addresses, because a router may respond for many.
     for (mac, addresses) in neighbours.sorted(by: { $0.key.rawValue < $1.key.rawValue })
     where !own.contains(mac) && addresses.count == 1 {
       guard let owner = owners[addresses[0]], owner.existing == nil else { continue }
@@ -139,10 +158,10 @@ extension ClusterHealth {
     return conflicts
   }
 
-  /// Whether everything is well.
   package var isHealthy: Bool { verdict == .healthy }
 
-  /// The first failed check of each node, unless it only waits for a quorum.
+  /// Returns the first failed check of each node, omitting nodes where that check is only waiting
+  /// for a quorum.
   package var causes: [HealthCause] {
     nodes.compactMap { node in
       node.components.first { $0.state == .fail }.flatMap {
@@ -152,12 +171,13 @@ extension ClusterHealth {
     }
   }
 
-  /// The code of the first cause; nil when nothing failed, or its fault is not known.
+  /// Returns the known fault code of the first cause, or nil if nothing failed or the failure is
+  /// not a known fault.
   package var faultCode: FaultCode? {
     firstCause.flatMap { self[$0] }.flatMap(KnownFaults.of)?.code
   }
 
-  /// One line: the verdict and where to look first.
+  /// Returns one line with the verdict and the failure to investigate first.
   package var summary: String {
     if let obstacle { return "\(verdict.rawValue): \(obstacle.summary)" }
     guard let firstCause, let component = self[firstCause] else {
@@ -176,8 +196,10 @@ extension ClusterHealth {
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
   }
 
-  /// The warnings about the host or the clocks, and that tasks, a failover or an installation would
-  /// fail.
+  /// Returns the warnings that deserve mention in the summary.
+  ///
+  /// They concern the hypervisor or the clocks, or predict that tasks, a failover or an
+  /// installation would fail.
   package var risks: [ComponentHealth] {
     nodes.flatMap { node in
       node.components.filter {
@@ -188,11 +210,12 @@ extension ClusterHealth {
     }
   }
 
-  /// The first check that is unknown; nil when all are known.
+  /// Returns the first check whose result is unknown, or nil if there is none.
   private var firstUnknown: HealthCause? {
     nodes.lazy.compactMap { node in
       let unknown = node.components.filter { $0.state == .unknown }
-      // Without a report, the address check does not say why.
+      // Prefer any other check, because the address check gives no reason when a node sent no
+      // report.
       return (unknown.first { $0.component != .address } ?? unknown.first).map {
         HealthCause(node: node.node, component: $0.component)
       }
@@ -204,7 +227,8 @@ extension ClusterHealth {
     }
   }
 
-  /// What the ignored checks found: a line for each check and finding, with its nodes.
+  /// Describes the problems that ignored checks found, with one line for each distinct problem and
+  /// the nodes that have it.
   package var ignoredFindings: [String] {
     let found = Dictionary(grouping: ignored.filter { $0.part.found != .ok }, by: \.part)
     return found.sorted {
@@ -217,8 +241,10 @@ extension ClusterHealth {
     }
   }
 
-  /// The way on where the first failing check is wrong, to be appended to other advice; empty where
-  /// ignoring it would not help, as for those in `needed`, and for ZooKeeper and Mesos themselves.
+  /// Returns a suggestion to ignore the first failing check, for appending to other advice.
+  ///
+  /// The result is empty if ignoring the check would not help, which is the case for the checks in
+  /// `needed` and for ZooKeeper and Mesos themselves.
   package func ignoreAdvice(except needed: [HealthComponent] = []) -> String {
     guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component, check > .ssh,
       !(needed + [.exhibitor, .mesosMaster, .mesosAgent]).contains(check)

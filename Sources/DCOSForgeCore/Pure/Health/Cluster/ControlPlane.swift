@@ -3,26 +3,34 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// What only all masters together show: a quorum and one leader, of ZooKeeper and of Mesos.
+/// Determines from all masters together whether ZooKeeper and Mesos each have a quorum and exactly
+/// one leader.
 ///
-/// It is read from ZooKeeper and Mesos themselves, so that no other check can sway it, nor can
-/// ignoring one.
+/// It uses only the responses of ZooKeeper and Mesos, so neither other checks nor ignored checks
+/// can affect the result.
 struct ControlPlane {
   private let masters: [NodeSpec]
-  /// The masters whose machines do not run.
+  /// These masters have no running VM.
   private var off: Set<NodeName> = []
-  /// Those whose ZooKeeper and Mesos master were both asked, and answered or refused.
+  /// On these masters, the probes of both ZooKeeper and Mesos were conclusive, with either a
+  /// response or a refused connection.
   private var answered: Set<NodeName> = []
-  /// Those whose ZooKeeper, and those whose Mesos master, reported what they are.
+  /// These two sets contain the masters whose ZooKeeper server, and whose Mesos master, reported
+  /// its state.
   private var zooKeeperReporters: Set<NodeName> = []
   private var mesosReporters: Set<NodeName> = []
-  /// Those whose ZooKeeper serves, and those where it leads (or is alone by plan).
+  /// These two sets contain the masters whose ZooKeeper is serving, and those where it is the
+  /// leader.
+  ///
+  /// A standalone server counts as the leader of a single-master cluster.
   private var serving: Set<NodeName> = []
   private var zooKeeperLeaders: Set<NodeName> = []
-  /// Those whose replica of Mesos's log votes, and those where it certainly does not.
+  /// These two sets contain the masters whose replica of the Mesos log is voting, and those whose
+  /// replica certainly is not.
   private var withMesos: Set<NodeName> = []
   private var withoutMesos: Set<NodeName> = []
-  /// Those that say that they are elected, and those of them that have recovered their registry.
+  /// These two sets contain the Mesos masters that report being elected, and the elected ones that
+  /// have also recovered their registry.
   private var elected: Set<NodeName> = []
   private var mesosLeaders: Set<NodeName> = []
 
@@ -58,9 +66,10 @@ struct ControlPlane {
     if metrics.isLeading { mesosLeaders.insert(name) }
   }
 
-  /// Marks what is wrong only between masters.
+  /// Marks the failures that only a comparison of masters reveals.
   ///
-  /// Nobody leading is wrong once all masters have reported; two leading always is.
+  /// Having no leader is a failure once all masters have reported, and having two leaders always
+  /// is.
   func annotate(_ nodes: inout [NodeHealth]) {
     annotate(
       &nodes, .exhibitor, leaders: zooKeeperLeaders, of: zooKeeperReporters, "ZooKeeper leader")
@@ -75,9 +84,8 @@ struct ControlPlane {
     guard leaders.count > 1 || nobody else { return }
     let names = leaders.sorted().map(\.description).joined(separator: ", ")
     let seen = nobody ? "no \(what)" : "more than one \(what): \(names)"
-    let code: FaultCode =
-      component == .mesosMaster
-      ? .noMesosLeader : nobody ? .noZooKeeperLeader : .twoZooKeeperLeaders
+    let zooKeeperCode: FaultCode = nobody ? .noZooKeeperLeader : .twoZooKeeperLeaders
+    let code: FaultCode = component == .mesosMaster ? .noMesosLeader : zooKeeperCode
     for index in nodes.indices where nodes[index].role == .master {
       guard nobody || leaders.contains(nodes[index].node) else { continue }
       for part in nodes[index].components.indices
@@ -91,24 +99,26 @@ struct ControlPlane {
 
   var hasZooKeeperQuorum: Bool { serving.count > masters.count / 2 && zooKeeperLeaders.count == 1 }
 
-  /// `down` or `unknown`; nil when ZooKeeper and Mesos each have a quorum and one leader.
+  /// Returns `down` or `unknown`, or nil if ZooKeeper and Mesos each have a quorum and one leader.
   var outage: ClusterHealth.Verdict? {
     guard !masters.isEmpty else { return nil }
     let quorum = masters.count / 2 + 1
     let lost = max(zooKeeperReporters.count - serving.count, withoutMesos.count) + off.count
-    // A Mesos leader that has lost its quorum notices only when it next writes to its registry.
+    // Count the surviving masters instead of trusting the Mesos leader, which notices a lost quorum
+    // only when it next writes to its registry.
     if masters.count - lost < quorum || zooKeeperLeaders.count > 1 { return .down }
     if zooKeeperLeaders.isEmpty, zooKeeperReporters.count == masters.count { return .down }
     if serving.count >= quorum, elected.count == 1, mesosLeaders.count == 1 {
       return withMesos.count >= quorum ? nil : .unknown
     }
-    // All that is missing could be on a master that has not reported.
+    // Unless every master is accounted for, the missing leader or quorum could be on a master that
+    // has not reported.
     return answered.count + off.count == masters.count ? .down : .unknown
   }
 }
 
 extension HealthReport {
-  /// The metrics of the node's Mesos master; nil where none answered.
+  /// Returns the metrics of the node's Mesos master, or nil if it did not respond.
   var masterMetrics: MesosMetrics? {
     func read() -> MesosMetrics? { probes[.mesosMaster].flatMap(MesosMetrics.init) }
     return cache?.value(of: HealthProbe.Kind.mesosMaster, read) ?? read()

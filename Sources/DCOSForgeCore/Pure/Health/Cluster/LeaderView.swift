@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// What the leading Mesos master knows of frameworks, agents and their tasks.
+/// Checks frameworks, agents and tasks against the state that the leading Mesos master reports.
 struct LeaderView {
   private struct Summary: Decodable {
     struct Framework: Decodable {
@@ -19,10 +19,11 @@ struct LeaderView {
       var active: Bool?
       var deactivated: Bool?
 
-      /// A drained agent is inactive too.
+      /// An inactive agent counts as disconnected unless it was deactivated on purpose, as a
+      /// drained agent is.
       var isDisconnected: Bool { active == false && deactivated != true }
 
-      /// From `slave(1)@10.1.1.61:5051`.
+      /// Extracts the IP address from a process ID such as `slave(1)@10.1.1.61:5051`.
       var address: String? {
         pid?.split(whereSeparator: { "@:".contains($0) }).dropFirst().first.map(String.init)
       }
@@ -50,13 +51,16 @@ struct LeaderView {
       case framework = "framework_id"
     }
 
-    /// A command that crashes reaches one of these states first.
+    /// Returns the time when the task started, or nil if it never did.
+    ///
+    /// Even a task whose command crashes reaches one of these states first.
     var started: Double? {
       statuses.first { ["TASK_STARTING", "TASK_RUNNING"].contains($0.state) }?.timestamp
     }
   }
 
-  /// Marathon's longest default launch delay (`AppDefinition.scala` of 1.6).
+  /// A task failure counts as recent for this long, which is Marathon's default maximum launch
+  /// delay (`AppDefinition.scala` of Marathon 1.6).
   private static let recentSeconds = 3600.0
 
   private let summary: Summary?
@@ -75,7 +79,9 @@ struct LeaderView {
     marathonID = read(Info.self, .marathonInfo)?.frameworkId
   }
 
-  /// `specs` and `reports` are in the order of `nodes`.
+  /// Adds the results that depend on the Mesos leader's state to each node's health.
+  ///
+  /// `specs` and `reports` must be in the same order as `nodes`.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
     let leaders = nodes.indices.filter { nodes[$0].leadsMesos }
@@ -117,7 +123,9 @@ struct LeaderView {
     }
   }
 
-  /// A framework whose own check fails, or is ignored for that, is not reported again.
+  /// Checks that Marathon and Metronome are subscribed to Mesos.
+  ///
+  /// A framework whose own check has failed or is ignored is not reported again.
   private func subscriptions(_ leader: NodeHealth, _ report: HealthReport) -> Observation {
     guard let frameworks = summary?.frameworks else {
       let answer = report.probes[.mesosSummary]
@@ -133,7 +141,8 @@ struct LeaderView {
         if listed.contains(where: { $0.active != false && $0.connected != false }) {
           return .ok("\(name) is subscribed")
         }
-        // Without Marathon's ID, nothing shows that either has ever subscribed under this name.
+        // Without Marathon's framework ID, an unlisted framework is not a failure, because it may
+        // be subscribed under another name.
         guard leader[component]?.state == .ok, !listed.isEmpty || marathonID != nil else {
           return .ok("\(name) was not checked")
         }
@@ -143,7 +152,9 @@ struct LeaderView {
       })
   }
 
-  /// By agent address: the recent tasks that failed before starting, since one last started there.
+  /// Maps each agent's address to the recent tasks that failed there before starting.
+  ///
+  /// Only failures after the agent's last successful start count.
   private func launchFailures(now: Double) -> [String: [Task]] {
     guard !tasks.isEmpty else { return [:] }
     let byAgent = Dictionary(grouping: tasks, by: \.agent)
@@ -152,22 +163,24 @@ struct LeaderView {
       guard let own = byAgent[agent.id ?? ""], let address = agent.address else { continue }
       let since = own.compactMap(\.started).reduce(now - Self.recentSeconds, max)
       failures[address] = own.filter {
-        $0.state == "TASK_FAILED" && $0.started == nil && $0.statuses.last?.timestamp ?? 0 > since
+        $0.state == "TASK_FAILED" && $0.started == nil && ($0.statuses.last?.timestamp ?? 0) > since
       }
     }
     return failures
   }
 
-  /// One app may have a wrong image, URI or executor of its own.
+  /// Warns if task launch failures point to the agent instead of an app.
   ///
-  /// So it counts only if Mesos's own
-  /// executor exited, which is no launch error (`src/slave/slave.cpp` of Apache Mesos).
+  /// Failures of a single app may be due to its own image, URI or executor. They therefore count
+  /// only if Mesos's built-in executor exited, which Mesos does not count as a launch error
+  /// (`src/slave/slave.cpp` of Apache Mesos).
   private func launches(_ failed: [Task], agent: MesosMetrics?, leader: MesosMetrics?)
     -> Observation
   {
-    let builtIn = Double(failed.count { $0.executor ?? "" == "" })
+    let builtIn = Double(failed.count { ($0.executor ?? "").isEmpty })
     let exits = min(builtIn - (agent?.launchErrors ?? builtIn), leader?.executorExits ?? 0)
-    // Other frameworks name each run or instance differently.
+    // Count each other framework as one app, because such frameworks give every run or instance a
+    // different task name.
     let apps = Set(
       failed.map { $0.framework == nil || $0.framework == marathonID ? $0.name : $0.framework })
     guard apps.count > 1 || exits >= 2 else { return .ok() }
@@ -176,7 +189,7 @@ struct LeaderView {
 }
 
 extension HealthReport {
-  /// What the node's Mesos-DNS gives for `leader.mesos`.
+  /// Returns the addresses to which the node's Mesos-DNS resolves `leader.mesos`.
   var leaderAddresses: [String] {
     struct Host: Decodable { var ip: String }
     func read() -> [String] {

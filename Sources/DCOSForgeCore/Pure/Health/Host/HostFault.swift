@@ -1,15 +1,18 @@
 package import ForgeModel
 import ForgeSupport
 
-/// A fault of a hypervisor host that shows on its VMs.
+/// Describes a fault of a hypervisor host that affects its VMs.
 ///
-/// VMs with the same cause get equal values, so that the cause is reported once.
+/// VMs with the same cause get equal values, so that the cause is reported only once.
 package struct HostFault: Hashable, Sendable {
-  /// ``HealthState/fail`` if it explains why the node is silent, and a warning otherwise.
+  /// The state is ``HealthState/fail`` if the fault explains why the node does not respond, and a
+  /// warning otherwise.
   package let state: HealthState
   package let text: String
   package let code: FaultCode
-  /// The command that cures it, if that is not the known fault's.
+  /// This command fixes the fault.
+  ///
+  /// It is nil if the remedy of the corresponding known fault applies.
   package let remedy: Remedy?
 
   fileprivate init(_ state: HealthState, _ text: String, _ code: FaultCode, command: String? = nil)
@@ -20,15 +23,17 @@ package struct HostFault: Hashable, Sendable {
     remedy = command.map { .external(.configureHost, "as root on the host", command: $0) }
   }
 
-  /// The text with its command, for a warning of `plan` or `doctor`.
+  /// Returns the description together with its remedy, for a warning of `plan` or `doctor`.
   package var warning: String { text + (remedy.map { "; \($0.text)" } ?? "") }
 }
 
-/// What one hypervisor shows of the cluster's network, pool and VMs.
+/// Detects host faults from the state of the cluster's network, storage pool and VMs on one
+/// hypervisor.
 package struct HostReview: Sendable {
-  /// The MTU that the nodes assume, which is Ethernet's.
+  /// The nodes assume the standard Ethernet MTU.
   private static let usualMTU = 1500
-  /// With less free space, a paused VM was most likely stopped by a failed write.
+  /// If the pool has less free space than this, a paused VM was most likely stopped by a failed
+  /// write.
   private static let fullPool = ByteCount.mebibytes(64)
 
   private let spec: NetworkSpec
@@ -51,9 +56,9 @@ package struct HostReview: Sendable {
     detachedCount = vms.count(where: \.isDetached)
   }
 
-  /// Nil if the host shows nothing.
+  /// Returns the host fault that affects a VM, or nil if none is found.
   ///
-  /// A node that answers has at most a warning.
+  /// A running VM whose node responds gets at most a warning.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
     guard vm.state == .running else { return reasonForStandstill(of: vm) }
     return (isSilent ? reasonForSilence(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault
@@ -131,7 +136,8 @@ package struct HostReview: Sendable {
       .warn, "its port \(tap) on \(location) has MTU \(mtu), below \(Self.usualMTU)", .pathMTU)
   }
 
-  /// Nil if a name, which comes from the host, would need quoting.
+  /// Builds an `ip` command line, or returns nil if a name reported by the host would need shell
+  /// quoting.
   private static func ip(_ words: [String]) -> String? {
     let isPlain = words.joined().allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
     return isPlain ? (["ip"] + words).joined(separator: " ") : nil

@@ -2,27 +2,30 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// Something that goes wrong in practice: how it is recognised, why it happens, what to do.
+/// Describes a failure that occurs in practice, including how to recognize it, its cause and its
+/// remedy.
 package struct KnownFault: Sendable {
-  /// How a fault is recognised in what another program says: one of the texts, in a certain place.
+  /// Recognizes a known fault by text in the output of another program.
   ///
-  /// Never a text of our own: what dcosforge itself recognises has a ``FaultCode``.
+  /// A sign never matches dcosforge's own messages, because the faults that dcosforge detects
+  /// itself have a ``FaultCode``.
   package struct Sign: Sendable {
-    /// Where a text stands.
+    /// Specifies where the text must appear.
     package enum Place: Hashable, Sendable {
-      /// In the journal of a component's units.
+      /// The text appears in the journal of the component's units.
       case journal(HealthComponent)
-      /// In the output that an error of any command quotes.
+      /// The text appears in the program output that any dcosforge error quotes.
       case error
-      /// The same, in errors of the hypervisor only: a node may say the same of itself.
+      /// The text appears in a hypervisor error.
+      ///
+      /// This is for messages that a node could also print about itself.
       case hypervisorError
     }
 
-    /// Where it stands.
     package var place: Place
-    /// The texts; one of them is enough.
+    /// The sign matches if any one of these texts appears.
     ///
-    /// A text with `…` in it must have all its parts, in that order.
+    /// A `…` in a text matches any characters between its parts.
     package var texts: [String]
 
     init(_ place: Place, _ texts: String...) {
@@ -30,7 +33,7 @@ package struct KnownFault: Sendable {
       self.texts = texts
     }
 
-    /// The same texts in the journal of every component that has units.
+    /// Returns one sign with these texts for the journal of each component that has units.
     static func anyJournal(_ texts: String...) -> [Sign] {
       HealthComponent.allCases.filter { part in
         part == .otherUnits || NodeRole.allCases.contains { !part.units(for: $0).isEmpty }
@@ -41,7 +44,6 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// Whether one of the texts is there.
     func matches(_ text: String) -> Bool {
       texts.contains { pattern in
         var rest = text[...]
@@ -53,7 +55,9 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// The sign in words; scripts parse this form in `explain -o json`.
+    /// Describes the sign in words.
+    ///
+    /// Keep the wording stable, because scripts parse it in the output of `explain -o json`.
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {
@@ -64,28 +68,35 @@ package struct KnownFault: Sendable {
     }
   }
 
-  /// The stable name.
+  /// The ID is the fault's stable name, which `dcosforge explain` accepts.
   package var id: String
-  /// One line.
+  /// The title is a single line.
   package var title: String
-  /// The code under which dcosforge itself reports it; nil when only the signs show it.
-  package let code: FaultCode?
-  /// How else it is recognised; any of these.
-  package var signs: [Sign]
-  /// Why it happens.
-  package var cause: String
-  /// What to do.
-  package var fix: String
-  /// A command that says more or puts it right.
+  /// dcosforge reports the fault under this code.
   ///
-  /// NODE, ADDRESS, DOMAIN and URI stand for the node and its machine, in the fix too.
+  /// It is nil if the fault is recognized only by its signs.
+  package let code: FaultCode?
+  /// A match of any one of these signs identifies the fault.
+  package var signs: [Sign]
+  package var cause: String
+  /// This text tells the operator how to fix the fault.
+  package var fix: String
+  /// This command gives more information or fixes the fault.
+  ///
+  /// Here and in `fix`, the placeholders NODE, ADDRESS, DOMAIN and URI stand for the node and its
+  /// VM.
   package var command: String
-  /// What mends it, with the same placeholders; never empty.
+  /// Lists the remedies, which may use the same placeholders as `command`.
+  ///
+  /// The list is never empty.
   package var next: [Remedy]
-  /// Where the fact comes from.
+  /// Names the upstream code or documentation on which the entry is based.
   package var source: String
 
-  /// Without `next`, the move is the command if that mends the fault, and otherwise the fix.
+  /// Creates an entry.
+  ///
+  /// If `next` is nil, the remedy is `command` when that command fixes the fault, and the `fix`
+  /// text otherwise.
   init(
     _ id: String, _ title: String, signs: [Sign] = [], cause: String, fix: String,
     command: String = "", next: [Remedy]? = nil, orWipe: Bool = false, source: String
@@ -107,7 +118,7 @@ package struct KnownFault: Sendable {
 
   private static let wipe = Remedy.wipe("NODE")
 
-  /// Nil for a command that only inspects.
+  /// Converts a command into a remedy, or returns nil if the command only inspects.
   private static func remedy(running command: String) -> Remedy? {
     if command.hasPrefix("dcosforge repair") { return .repair }
     let mends = ["systemctl restart", "systemctl enable", "systemctl disable", "groupadd"]
@@ -115,20 +126,20 @@ package struct KnownFault: Sendable {
     return mends ? .run(String(command.trimmingPrefix("dcosforge "))) : nil
   }
 
-  /// The moves where the node is not known.
+  /// Returns the remedies to suggest when the affected node is unknown.
   package var nextWithoutNode: [Remedy] {
     let remedies = next.filter { !$0.command.contains("NODE") }
     return remedies.isEmpty ? [.fix(id, fix)] : remedies
   }
 
-  /// The fault with its commands as they run for a node.
+  /// Returns the fault with its placeholders filled in for a node.
   package func addressed(to node: NodeSpec, domain: String, uri: String) -> KnownFault {
     let values = [
       "NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain,
     ]
     func fill(_ text: String) -> String {
       let isPublic = node.role == .publicAgent && text.hasSuffix(" dcos-mesos-slave")
-      // One pass: a value is never taken for a placeholder.
+      // Replace in a single pass, so that a substituted value is never mistaken for a placeholder.
       return text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
         values[String($0.0)] ?? "-c \(uri)"
       } + (isPublic ? "-public" : "")
@@ -146,7 +157,9 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// An existing machine has no domain, and no console that dcosforge could open.
+  /// Returns the fault without the remedies that need a VM.
+  ///
+  /// An existing machine has no libvirt domain and no console that dcosforge could open.
   private var withoutVM: KnownFault {
     var fault = self
     if command.contains("virsh") || command.contains("dcosforge console") { fault.command = "" }
@@ -159,7 +172,7 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// The fault of a unit that systemd keeps restarting, where starting it once more cannot help.
+  /// Adapts the fault for a unit that systemd keeps restarting, replacing any advice to restart it.
   package func inCrashLoop(of unit: String, _ component: HealthComponent) -> KnownFault {
     var fault = self
     if fix.hasPrefix("start the unit") || fix.hasPrefix("restart ") {
@@ -175,7 +188,7 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// The fault with one other move in place of its own.
+  /// Returns the fault with its remedies replaced by the given one.
   package func advising(_ remedy: Remedy) -> KnownFault {
     var fault = self
     fault.fix = remedy.text
@@ -184,51 +197,50 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// All ways in which it is recognised, in words.
+  /// Describes in words each way in which the fault is recognized.
   package var recognition: [String] {
     (code == nil ? [] : ["dcosforge reports the code \(id)"]) + signs.map(\.description)
   }
 }
 
-/// Everything that is known to go wrong.
+/// Provides the catalog of known faults, and matches checks, journal lines and errors against it.
 package enum KnownFaults {
-  /// All entries.
-  ///
-  /// The order decides when several fit: the more particular stands first.
+  /// If several entries match, the first one wins, so more specific entries come first.
   package static let all: [KnownFault] =
     [
       hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,
       building, workstation,
     ].flatMap(\.self)
 
-  /// The entry of that name.
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }
 
-  /// The known id that is spelt most like this.
+  /// Returns the known ID closest to a misspelled one, or nil if none is close.
   package static func nearest(to id: String) -> String? {
     ForgeSupport.nearest(to: id, among: all.map(\.id))
   }
 
-  /// The entry of what a check found.
+  /// Returns the known fault that corresponds to a health check's fault codes.
   package static func of(_ check: ComponentHealth) -> KnownFault? {
     all.first { $0.code.map(check.codes.contains) == true }
   }
 
-  /// The entry that a line of the journal of a component's units speaks of.
+  /// Returns the known fault that matches a line in the journal of a component's units.
   package static func of(_ component: HealthComponent, journal line: String) -> KnownFault? {
     all.first { $0.matches(line, in: .journal(component)) }
   }
 
-  /// The entry of an error.
+  /// Returns the known fault that matches an error's quoted output or its fault code.
   package static func of(_ error: ForgeError) -> KnownFault? {
     let findings = error.findings.map { "\($0.check) \($0.detail)" }
     let output = findings.isEmpty ? error.observed : findings.joined(separator: "\n")
     let coded = error.code.flatMap { named($0.rawValue) }
-    // Programs say the same on every machine, so a sign counts only for the machine that failed.
+    // Ignore signs for errors on the workstation, because its programs print the same messages as
+    // those on a node or hypervisor.
     if error.category == .configuration || workstation.contains(where: { $0.id == coded?.id }) {
       return coded
     }
-    // What a program says of itself is more particular than what is seen of it from outside.
+    // A program's own message takes priority over the fault code, because it is more specific than
+    // what dcosforge observes from outside.
     guard error.category == .hypervisor else {
       return all.first { $0.matches(output, in: .error) } ?? coded
     }

@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// DC/OS's own parts, and building a cluster.
+/// These known faults concern DC/OS's services and the installation of a cluster.
 extension KnownFaults {
   static let services: [KnownFault] = [
     KnownFault(
@@ -129,7 +129,7 @@ extension KnownFaults {
     KnownFault(
       "net-ipv6-off", "IPv6 is disabled, but DC/OS expects it",
       signs: [
-        // Not the dotted key: sysctl prints that when it succeeds.
+        // Match the /proc path and not the dotted key, which sysctl also prints on success.
         .init(.journal(.dnsForwarder), "cannot stat /proc/sys/net/ipv6/conf/spartan/")
       ],
       cause: "the kernel was booted with ipv6.disable=1 and enable_ipv6 is true",

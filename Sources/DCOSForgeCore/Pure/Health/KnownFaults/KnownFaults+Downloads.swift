@@ -1,6 +1,7 @@
-/// Proxies and certificates, as yum, dnf, curl and Docker report them.
+/// These known faults concern proxies and certificates, as yum, dnf, curl and Docker report them.
 ///
-/// These precede the faults of packages: yum ends each of them with "No more mirrors to try".
+/// They must precede the package faults, because yum ends each of these errors with "No more
+/// mirrors to try".
 extension KnownFaults {
   static let downloads: [KnownFault] = [
     KnownFault(
@@ -85,7 +86,8 @@ extension KnownFaults {
     KnownFault(
       "proxy-refuses", "the proxy does not open a tunnel to the server",
       signs: [
-        // Of a proxy's response Go reports only the reason phrase; a registry's has its number.
+        // Go reports a proxy's response by its reason phrase alone, whereas a registry's response
+        // includes the status code.
         .init(
           .error, "from proxy after CONNECT", "CONNECT tunnel failed", "Proxy CONNECT aborted",
           "Tunnel connection failed", "from daemon…https://…: Forbidden",

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// The hypervisor's host: daemons, networks, permissions, QEMU.
+/// These known faults concern the hypervisor host's daemons, networks, permissions and QEMU.
 extension KnownFaults {
   static let hosts: [KnownFault] = [
     KnownFault(

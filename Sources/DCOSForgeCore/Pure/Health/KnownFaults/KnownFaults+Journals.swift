@@ -1,7 +1,8 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Fatal lines in journals that a restart does not fix.
+/// These known faults appear as fatal errors in a journal, and restarting the unit does not fix
+/// them.
 extension KnownFaults {
   static let journals: [KnownFault] = [
     KnownFault(
@@ -38,7 +39,7 @@ extension KnownFaults {
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [
         .init(.journal(.exhibitor), "Unable to load database on disk"),
-        // A standalone server.
+        // A standalone ZooKeeper server logs this message instead.
         .init(.journal(.exhibitor), "exiting abnormally…ZKDatabase.loadDataBase"),
       ],
       cause:
@@ -64,7 +65,8 @@ extension KnownFaults {
       source: "systemd 252 (libsystemd-core); mesosphere/mesos-dns issue 540"),
     KnownFault(
       "unit-cannot-execute", "systemd cannot execute a unit's program (203/EXEC)",
-      // systemd 219 seldom files "Failed at step" under the unit (`src/core/execute.c`).
+      // Match the exit status too, because systemd 219 rarely attributes "Failed at step" to the
+      // unit (`src/core/execute.c`).
       signs: KnownFault.Sign.anyJournal(
         "Failed at step EXEC spawning", "process exited, code=exited…status=203"),
       cause:

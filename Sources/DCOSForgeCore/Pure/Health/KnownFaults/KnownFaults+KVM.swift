@@ -1,6 +1,7 @@
-/// What keeps QEMU from using KVM.
+/// These known faults keep QEMU from using KVM.
 ///
-/// These follow the host's other faults: QEMU reports a lack of memory as a failure of KVM, too.
+/// They must follow the other host faults, because QEMU also reports a lack of memory as a KVM
+/// failure.
 extension KnownFaults {
   static let kvm: [KnownFault] = [
     KnownFault(
@@ -66,7 +67,8 @@ extension KnownFaults {
     KnownFault(
       "cpu-features", "the host's CPU lacks features that the VM requires",
       signs: [
-        // Not "host doesn't support requested feature": QEMU starts despite that warning.
+        // Do not match "host doesn't support requested feature", because QEMU starts despite that
+        // warning.
         .init(
           .error, "CPU is incompatible with host CPU", "guest and host CPU are not compatible",
           "Host CPU does not provide required features", "guest CPU doesn't match specification",

@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Machines, the way in, and nodes under DC/OS.
+/// These known faults concern VMs, SSH access and the nodes' operating system.
 extension KnownFaults {
   private static let silentNode: [Remedy] = [
     .fix("node-silent", "wait if the node is booting; otherwise check its console and network"),

@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Mesos masters and agents.
+/// These known faults concern Mesos masters and agents.
 extension KnownFaults {
   static let mesos: [KnownFault] = [
     KnownFault(
@@ -114,7 +114,8 @@ extension KnownFaults {
     KnownFault(
       "agent-incompatible", "the agent refuses to start because its resources changed",
       signs: [
-        // DC/OS sets --reconfiguration_policy=additive; the last text is that of `equal`.
+        // DC/OS sets --reconfiguration_policy=additive. The last text is the message under the
+        // policy `equal`.
         .init(
           .journal(.mesosAgent), "Configuration change not permitted under",
           "Failed to perform recovery: Previous value of", "with different IP / hostname",

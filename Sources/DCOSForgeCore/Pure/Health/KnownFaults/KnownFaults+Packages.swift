@@ -1,4 +1,4 @@
-/// What yum installs, and what Docker pulls.
+/// These known faults concern yum installations and Docker image pulls.
 extension KnownFaults {
   static let packages: [KnownFault] = [
     KnownFault(

@@ -1,9 +1,10 @@
 import ForgeDCOS
 import ForgeModel
 
-/// What an upgrade or a rolling change leaves behind when it goes wrong.
+/// These known faults result from a failed upgrade or rolling configuration change.
 extension KnownFaults {
-  /// What a restarted master's services say while they wait, as `exhibitor.py` writes it.
+  /// A restarted master's services log this message from `exhibitor.py` while they wait for the
+  /// other masters.
   private static let waitsForAll = "Expected…servers and 1 leader, got"
 
   static let upgrades: [KnownFault] = [

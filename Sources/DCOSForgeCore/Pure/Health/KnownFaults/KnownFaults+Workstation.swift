@@ -1,4 +1,4 @@
-/// Faults of the machine on which dcosforge runs.
+/// These known faults concern the workstation on which dcosforge runs.
 extension KnownFaults {
   static let workstation: [KnownFault] = [
     KnownFault(

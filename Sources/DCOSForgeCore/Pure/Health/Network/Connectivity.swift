@@ -3,8 +3,10 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Judges each node's TCP probes by what their targets say of themselves: a node that is off, or a
-/// service that is down, is no fault of the network.
+/// Evaluates each node's TCP probes against the state that their targets report.
+///
+/// A probe that fails because the target node or service is down does not count as a network
+/// failure.
 struct Connectivity {
   private struct Peer {
     var spec: NodeSpec
@@ -20,23 +22,27 @@ struct Connectivity {
     var target: Peer
     var number: Int
     var reason: String
-    /// Nil for the bootstrap node's web server.
+    /// This is nil for the web server on the bootstrap node.
     var port: ClusterPort? { target.spec.role == .bootstrap ? nil : ClusterPort(rawValue: number) }
   }
 
-  /// What connect(2) says of a route or a filter; a blackhole route gives EINVAL (ip-route(8)).
+  /// Maps the connect(2) errors that a route or packet filter causes to short reasons.
+  ///
+  /// A blackhole route yields EINVAL (ip-route(8)).
   private static let routingErrors = [
     "No route to host": "no route", "Network is unreachable": "no route",
     "Invalid argument": "blackhole route", "Permission denied": "prohibited",
     "Operation not permitted": "prohibited",
   ]
-  /// A younger service may not have bound its port yet.
+  /// A service that started less than this many seconds ago may not have bound its port yet.
   private static let settledSeconds: Int64 = 45
 
   private var peers: [String: Peer] = [:]
   private var counts: [NodeRole: Int] = [:]
 
-  /// `specs` are in the order of `nodes`.
+  /// Adds the connectivity results to each node's health.
+  ///
+  /// `specs` and `reports` must be in the same order as `nodes`.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
     guard reports.contains(where: { $0?.knocks.isEmpty == false }) else { return }
@@ -54,6 +60,8 @@ struct Connectivity {
     cluster.markDeadListeners(&nodes)
   }
 
+  /// Warns about ZooKeeper servers that do not listen on the election port.
+  ///
   /// ZooKeeper keeps serving after its election listener has exited (`QuorumCnxManager.java`).
   private func markDeadListeners(_ nodes: inout [NodeHealth]) {
     let port = ClusterPort.zooKeeperElection.rawValue
@@ -61,7 +69,7 @@ struct Connectivity {
       !$0.report.listeners.isEmpty && $0.health[.exhibitor]?.state == .ok
     }
     let dead = serving.filter { $0.listener(port) == nil }.map(\.spec.name)
-    // If none listens there, the ensemble has one server or another port.
+    // If no server listens on this port, the ensemble has a single server or uses a different port.
     guard dead.count < serving.count else { return }
     let seen = "ZooKeeper does not listen on TCP \(port), and cannot vote until it is restarted"
     for index in nodes.indices where dead.contains(nodes[index].node) {
@@ -108,13 +116,16 @@ struct Connectivity {
     markLargePacketLoss(&node, source)
   }
 
-  /// Mesos's pings still pass, so agents stay registered while larger messages never arrive.
+  /// Reports paths that drop large packets because of a small MTU.
+  ///
+  /// Mesos's pings still pass on such a path, so agents stay registered while larger messages never
+  /// arrive.
   private func markLargePacketLoss(_ node: inout NodeHealth, _ source: Peer) {
     let knocks = source.report.knocks.filter { $0.lostPacketSize != nil }
     let targets = knocks.compactMap { peers[$0.server] }
     guard let mtu = knocks.first?.lostPacketSize, !targets.isEmpty else { return }
     let masters = targets.filter { $0.spec.role == .master }
-    // The loss is not one of a port, so it stops every store.
+    // The loss affects all ports, so it blocks every replicated store.
     for master in masters {
       node.replicas?.blocked[master.spec.name, default: []] += ReplicatedStore.allCases.flatMap(
         \.ports)
@@ -123,7 +134,7 @@ struct Connectivity {
       $0.report.masterMetrics?.isElected == true
     }
     let state: HealthState = involvesLeader ? .fail : .warn
-    guard state > node[.connectivity]?.state ?? .ok else { return }
+    guard state > (node[.connectivity]?.state ?? .ok) else { return }
     let isBetweenMasters = source.spec.role == .master && !masters.isEmpty
     node.isCutOffFromMaster = involvesLeader && isBetweenMasters
     let cost = isBetweenMasters ? "the masters cannot replicate" : "large tasks cannot start"
@@ -133,33 +144,38 @@ struct Connectivity {
     node.add(Observation(state, seen, [.pathMTU]), to: .connectivity)
   }
 
-  /// Whether a refusal must have come from a filter.
+  /// Returns true if the target was certainly listening on the port, which means that a refused
+  /// connection came from a packet filter.
   private func wasListening(_ path: BlockedPath, for source: Peer) -> Bool {
     let target = path.target
     let component = path.port?.component ?? .installer
     guard target.listener(path.number) != nil else { return false }
-    // These are bound after an election, which may have ended since the probe.
+    // These ports are bound only after a leader election, which may have finished after the probe.
     if [.zooKeeperQuorum, .marathonDriver, .metronomeDriver].contains(path.port) { return false }
-    // A busy target is read later than it was probed.
+    // A busy target reports later than it was probed, so subtract that delay from its service's
+    // age.
     let delay = max(0, (target.report.time?.ended ?? 0) - (source.report.time?.began ?? 0)) / 1000
     let age = target.report.age(of: component, on: target.spec.role).map { $0 - delay }
-    return target.health[component]?.state.isGood == true
-      ? age ?? .max > Self.settledSeconds : age ?? 0 > Startup.seconds
+    let isServiceHealthy = target.health[component]?.state.isGood == true
+    return isServiceHealthy ? (age ?? .max) > Self.settledSeconds : (age ?? 0) > Startup.seconds
   }
 
-  /// Whether the target was up, and would have accepted or refused the connection.
+  /// Returns true if the target was up, and so would have accepted or refused a connection that
+  /// reached it.
   private func wouldAnswer(_ path: BlockedPath) -> Bool {
     let target = path.target
     guard let port = path.port else { return target.health[.installer]?.state == .ok }
     if let unit = port.optionalUnit, target.report.units[unit] == nil { return false }
     if let listener = target.listener(path.number) {
-      // A hung service is its own finding.
+      // A full listen queue indicates a hung service, which the service's own check reports.
       return !listener.isFull || target.health[port.component]?.state == .ok
     }
     return target.health.runsZooKeeper || target.report.probes[.mesosAgent]?.isGood == true
   }
 
-  /// Paths to the same nodes share a clause; failures come first.
+  /// Summarizes the blocked paths in one observation.
+  ///
+  /// Paths to the same nodes share a clause, and failures precede warnings.
   private func finding(_ blocked: [BlockedPath], from source: Peer) -> Observation {
     let ordered = (ClusterPort.allCases.map(Optional.some) + [nil]).flatMap { port in
       blocked.filter { $0.port == port }
@@ -183,13 +199,16 @@ struct Connectivity {
       worst.codes.isEmpty ? [.pathBlocked] : worst.codes)
   }
 
-  /// How many nodes of its own role a node probes.
+  /// Returns the number of nodes with the same role that a node probes.
   private func peerCount(of source: Peer) -> Int {
     let others = counts[source.spec.role, default: 1] - 1
     return source.spec.role == .master ? others : min(others, PathPlan.peerLimit)
   }
 
-  /// The same words for every node that is cut off from its peers, so that their findings fold.
+  /// Names the targets of a blocked path.
+  ///
+  /// If they are all of the node's peers, the wording is the same for every node, so that the
+  /// report can merge identical findings.
   private func names(_ targets: [Peer], from source: Peer) -> String {
     let role = source.spec.role
     guard targets.count > 1, targets.count == peerCount(of: source),
@@ -198,7 +217,10 @@ struct Connectivity {
     return role == .master ? "the other masters" : "the other agents"
   }
 
-  /// A failure if it stops work now, a warning if it would later.
+  /// Describes the effect of a blocked path.
+  ///
+  /// It is a failure if it stops work now, and a warning if it would do so later, such as after a
+  /// failover.
   private func impact(
     of path: BlockedPath, from source: Peer, among blocked: [BlockedPath]
   ) -> Observation {

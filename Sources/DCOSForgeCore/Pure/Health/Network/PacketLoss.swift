@@ -2,14 +2,18 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// What the masters' pings of each other show.
+/// Detects packet loss from the pings that masters send to each other.
 enum PacketLoss {
-  /// So many of about fifty packets are a fault; a good network loses one now and then.
+  /// Losing this many of about fifty pings counts as a failure.
+  ///
+  /// Even a good network loses an occasional packet.
   private static let tooMany = 5
 
-  /// Fails the `firewall` check of the master that loses packets with the most peers.
+  /// Fails the `firewall` check of the master that loses packets to the most peers, because both
+  /// ends of a lossy link see the loss.
   ///
-  /// Both ends see a loss. A rule that was found on one of them says more, and stays the cause.
+  /// If a master's firewall check has already failed, that more specific result is kept as the
+  /// cause.
   static func annotate(_ nodes: inout [NodeHealth], _ observations: [NodeName: NodeObservation]) {
     let masters = nodes.indices.prefix { nodes[$0].role == .master }
     let seen = masters.map { (index: $0, losses: losses(observations[nodes[$0].node])) }
@@ -22,7 +26,9 @@ enum PacketLoss {
     nodes[index].components[part] = ComponentHealth(.firewall, .fail(evidence, .lossyLink))
   }
 
-  /// Such a rule drops pings and nothing of DC/OS.
+  /// Returns true if the node has an iptables rule that rate-limits ICMP.
+  ///
+  /// Such a rule drops pings without affecting DC/OS.
   private static func limitsPings(_ seen: NodeObservation?) -> Bool {
     guard let filter = try? seen?.reading.get().filter else { return false }
     return ReportText.lines(filter.text).contains {
@@ -30,7 +36,9 @@ enum PacketLoss {
     }
   }
 
-  /// Only the gaps between replies count: the replies of a slow peer may still be on their way.
+  /// Describes the ping loss to each peer that exceeds the threshold.
+  ///
+  /// Only gaps between replies count, because a slow peer's last replies may still be in transit.
   private static func losses(_ seen: NodeObservation?) -> [String] {
     guard case .success(let reading)? = seen?.reading else { return [] }
     let replies = Dictionary(grouping: Set(reading.echoes), by: \.peer)

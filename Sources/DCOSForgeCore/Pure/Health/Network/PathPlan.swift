@@ -2,18 +2,26 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Which node probes which, so that no node makes or gets more probes as the cluster grows.
+/// Assigns the node-to-node connectivity probes, so that the number that any node sends or receives
+/// stays bounded as the cluster grows.
 package struct PathPlan: Sendable {
-  /// How many agents probe the masters, and are probed by them.
+  /// At most this many agents probe the masters and are probed by them.
   static let agentLimit = 32
-  /// How many agents of its own role each agent probes; public ones may be in a DMZ.
+  /// Each agent probes at most this many other agents.
+  ///
+  /// It probes only agents of its own role, because public agents may be in a DMZ.
   static let peerLimit = 3
 
   package private(set) var targets: [NodeName: [HealthRequest.Target]] = [:]
-  /// What is left out, in words; nil if nothing is.
+  /// Describes how the probes were limited to a sample.
+  ///
+  /// It is nil if every path is probed.
   package private(set) var sampling: String?
 
-  /// The sample moves on every hour, which is long enough for an alert to fire.
+  /// Plans the probes for the given hour.
+  ///
+  /// The sample of agents changes once an hour, which leaves enough time for a monitoring alert to
+  /// fire.
   package init(_ spec: ClusterSpec, hour: Int) {
     let masters = spec.nodes(.master)
     let agents = spec.nodes.filter(\.role.isAgent)

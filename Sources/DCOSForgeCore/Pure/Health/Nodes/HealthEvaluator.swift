@@ -3,14 +3,14 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The working of ``NodeHealth`` for DC/OS's parts.
+/// Evaluates the DC/OS components of one node for ``NodeHealth``.
 struct HealthEvaluator {
   let reading: HealthReport
   let node: NodeSpec
-  /// What the cluster file wants.
+  /// This is the version that the cluster file specifies.
   let version: DCOSVersion
 
-  /// Evaluates one component: its units and its answers together, the worst counts.
+  /// Evaluates a component's systemd units and probe responses, and returns the worst result.
   func health(_ component: HealthComponent) -> ComponentHealth {
     guard reading.installation.state != "absent" else {
       return ComponentHealth(component, .fail("DC/OS is not installed", .notInstalled))
@@ -21,7 +21,8 @@ struct HealthEvaluator {
     return ComponentHealth(component, .worst(of: units(component) + answers(component)))
   }
 
-  /// The fault of a component whose unit does not run, or whose port does not answer.
+  /// Maps each component to the fault code to report if its unit is not running or its port does
+  /// not respond.
   private static let outages: [HealthComponent: FaultCode] = [
     .exhibitor: .exhibitorDown, .mesosMaster: .mesosMasterDown, .mesosDNS: .mesosDNSDown,
     .dnsForwarder: .dnsForwarderDown, .marathon: .marathonNoLeader, .jobs: .jobsDown,
@@ -46,7 +47,7 @@ struct HealthEvaluator {
     }
   }
 
-  /// Evaluates a unit by its duty.
+  /// Evaluates a unit's systemd state against when the unit is expected to run.
   static func observation(of unit: DCOSUnit, _ state: UnitState) -> Observation {
     if state.load == "loaded", state.active == "active" { return .ok() }
     let status = state.mainStatus.map { $0 == 0 ? "" : ", last exit status \($0)" } ?? ""
@@ -91,7 +92,7 @@ struct HealthEvaluator {
   }
 }
 
-/// What a good answer of each component says.
+/// This extension interprets each component's response to its probe.
 extension HealthEvaluator {
   private var zooKeeper: Observation {
     if let failure = reading.zooKeeperFailure {
@@ -108,7 +109,9 @@ extension HealthEvaluator {
     }
   }
 
-  /// Exhibitor asks every peer during the request, and waits up to 10 s for one that is away
+  /// Returns a warning if Exhibitor timed out although ZooKeeper is serving.
+  ///
+  /// Exhibitor queries every peer during the request, and waits up to 10 s for an unreachable one
   /// (`ClusterStatusTask.java` of dcos/exhibitor).
   private var slowExhibitor: Observation? {
     guard reading.probes[.exhibitor]?.isTimedOut == true, reading.zooKeeper?.mode != nil else {
@@ -118,17 +121,17 @@ extension HealthEvaluator {
       "ZooKeeper is serving; Exhibitor timed out, which is expected while a peer is unreachable")
   }
 
-  /// What shows that Exhibitor is starting; nil if it is not.
+  /// Describes the evidence that Exhibitor is still starting, or returns nil if it is not.
   ///
-  /// It is "latent" for 30 s, then starts ZooKeeper, and notices every change only at its next poll
-  /// (`MonitorRunningInstance.java` of dcos/exhibitor).
+  /// Exhibitor is "latent" for 30 s before it starts ZooKeeper, and notices each state change only
+  /// at its next poll (`MonitorRunningInstance.java` of dcos/exhibitor).
   private var exhibitorStart: String? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
       case .servers(let servers) = ExhibitorAnswer(answer),
       let own = servers.first(where: { $0.hostname == node.address.description })
     else { return nil }
     guard reading.zooKeeper?.mode != nil else {
-      let isNew = reading.age(of: .exhibitor, on: node.role) ?? 0 < Startup.seconds
+      let isNew = (reading.age(of: .exhibitor, on: node.role) ?? 0) < Startup.seconds
       return own.code == 0 && isNew ? "Exhibitor is latent, and starts ZooKeeper after 30 s" : nil
     }
     if own.code != 3 { return "ZooKeeper is serving; Exhibitor still reports \(own.description)" }
@@ -181,12 +184,13 @@ extension HealthEvaluator {
     let groups = [("dcos-net on", own), ("DNS server", others)].filter { !$0.1.isEmpty }
     let seen = groups.map { "no response from \($0) \($1.joined(separator: ", "))" }
     let code: FaultCode = others.isEmpty ? .dnsForwarderDown : .nameServerSilent
-    // A slow node may not have said yet which name servers are silent.
+    // A slow node's incomplete report may not yet show which DNS servers failed to respond.
     guard let answer = reading.dns, reading.isWhole || !reading.nameServers.isEmpty else {
       return seen.isEmpty
         ? reading.timedOut("getent") : .fail(seen.joined(separator: "; "), code)
     }
-    // A usage error, or it could not start, or was killed; an unknown name gives 2.
+    // These statuses mean that getent had a usage error, could not start or was killed. An unknown
+    // name gives status 2.
     if answer.status == 1 || answer.status > 125 { return answer.failure(of: "getent") }
     let text = ReportText.trimmed(answer.text)
     guard answer.status == 0, !text.isEmpty else {
@@ -194,13 +198,13 @@ extension HealthEvaluator {
       return .fail(([failure] + seen).joined(separator: "; "), code)
     }
     guard !silent.isEmpty else { return .ok("ready.spartan resolves") }
-    // One of several that is silent costs time only.
+    // An unresponsive DNS server only causes delays as long as another upstream server responds.
     let answers = reading.nameServers.contains { $0.status == 0 && !Self.isOfDCOSNet($0.server) }
     return Observation(
       others.isEmpty || answers ? .warn : .fail, seen.joined(separator: "; "), [code])
   }
 
-  /// Whether a name server is one of the addresses on which dcos-net answers.
+  /// Returns true if the DNS server's address is one on which dcos-net listens.
   private static func isOfDCOSNet(_ server: String) -> Bool { server.hasPrefix("198.51.100.") }
 
   private func marathon(_ answer: HTTPReading) -> Observation {
@@ -228,10 +232,11 @@ extension HealthEvaluator {
 }
 
 extension HealthReport {
-  /// How etcd answers; nil unless its unit is active.
+  /// Evaluates etcd's health probe, or returns nil if its unit is not active.
   ///
-  /// The unit stays active when etcd hangs or loses its quorum. It decides, not the version: that
-  /// differs between masters during an upgrade.
+  /// The probe is needed because the unit stays active when etcd hangs or loses its quorum. The
+  /// unit, not the DC/OS version, decides whether etcd is expected, because masters run different
+  /// versions during an upgrade.
   var etcd: Observation? {
     guard units["dcos-etcd.service"]?.active == "active" else { return nil }
     if let unknown = inconclusive(.etcd) { return unknown }

@@ -2,21 +2,24 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Tells a probe that learned nothing from a service that failed.
+/// This extension distinguishes an inconclusive probe from a failed service.
 extension HealthReport {
-  /// Whether the node waited so long that a service without a response is hung, not busy.
+  /// This is true if the probes waited so long that a service that did not respond is hung and not
+  /// merely busy.
   var timeoutsAreHangs: Bool {
     time.map { $0.ended - $0.began >= HealthProbe.hangSeconds * 1000 } ?? false
   }
 
-  /// The check of something that has not responded yet.
+  /// Returns an unknown result for a probe that timed out, with advice to allow more time if that
+  /// could help.
   func timedOut(_ what: String) -> Observation {
     guard isWhole, !timeoutsAreHangs else { return .unknown("\(what) timed out") }
     return .unknown(
       "\(what) timed out; allow more time with --node-timeout 60s or limits.answer", .probeTimeout)
   }
 
-  /// Why a probe says nothing about its service; nil if it does.
+  /// Returns an unknown result if the probe timed out early or could not run, or nil if its result
+  /// is conclusive.
   func inconclusive(_ kind: HealthProbe.Kind) -> Observation? {
     guard let answer = probes[kind], !answer.isTimedOut || timeoutsAreHangs else {
       return timedOut(kind.rawValue)
@@ -25,19 +28,20 @@ extension HealthReport {
       ? OutcomeRecord(status: answer.status, error: answer.error).failure(of: "curl") : nil
   }
 
-  /// ZooKeeper's answer; nil if it could not be queried, or may just be busy.
+  /// Returns ZooKeeper's response, or nil if ZooKeeper could not be queried or may merely be busy.
   var conclusiveZooKeeper: ZooKeeperAnswer? {
     zooKeeper == .hanging && !timeoutsAreHangs ? nil : zooKeeper
   }
 
-  /// Why the units' states are unknown; nil if they are known.
+  /// Returns an unknown result that explains why the report has no unit states, or nil if it has
+  /// them.
   var unknownUnits: Observation? {
     units.isEmpty ? failures[.units]?.failure(of: "systemctl") ?? timedOut("systemctl") : nil
   }
 }
 
 extension HealthReport.OutcomeRecord {
-  /// The check whose own program failed.
+  /// Returns an unknown result for a check whose helper program failed.
   func failure(of program: String) -> Observation {
     let reason = ReportText.tail(error, lines: 2).split(separator: "\n").joined(separator: " ")
     return .unknown(

@@ -3,15 +3,16 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The working of ``NodeHealth`` for the node under DC/OS.
+/// Evaluates a node's VM, network and operating system for ``NodeHealth``.
 struct HostEvaluator {
   let seen: NodeObservation
   let node: NodeSpec
-  /// The release on the node; that of the cluster file where it has none.
+  /// This is the DC/OS version installed on the node, or the cluster file's version if none is
+  /// installed.
   let release: DCOSVersion
   let clocks: ClockComparison
 
-  /// Evaluates one of the parts that are not DC/OS's.
+  /// Evaluates a component that is not a DC/OS service.
   func health(_ component: HealthComponent) -> ComponentHealth {
     let observation: Observation =
       switch component {
@@ -33,7 +34,7 @@ struct HostEvaluator {
     case .absent: .fail("the VM does not exist", .machineGone)
     case .foreign: .fail("a VM with this name is not managed by this cluster", .machineForeign)
     case .existing: .ok("existing machine")
-    // Neither its host answers nor the machine itself.
+    // An unreachable hypervisor is a failure only if the node does not respond either.
     case .unknown(let why): Observation(seen.isSilent ? .fail : .unknown, why, [.libvirtOutOfReach])
     }
   }
@@ -48,13 +49,14 @@ struct HostEvaluator {
 
   // MARK: address
 
-  /// Compares plan, the hypervisor's knowledge, the guest, and what DC/OS knows.
+  /// Compares the planned address with the addresses that the hypervisor, the guest and DC/OS
+  /// report.
   private var address: Observation {
     let planned = node.address
     guard case .success(let reading) = seen.reading else {
       if let conflict = seen.addressConflict { return .fail(conflict, .addressTwice) }
-      // Tables keep old entries: a machine that is also known where it should be may just be
-      // closed.
+      // Lease and neighbor tables keep stale entries, so another address is a failure only if the
+      // planned one is not listed too.
       guard !seen.knownAddresses.isEmpty, !seen.knownAddresses.contains(planned), !isOff else {
         return Observation(seen.knownAddresses.isEmpty ? .unknown : .ok, "planned \(planned)")
       }
@@ -93,8 +95,7 @@ struct HostEvaluator {
     return .fail("no interface has \(node.address)", .detectIPWrong)
   }
 
-  /// A list without this master, though not an empty one: Exhibitor has another address in its
-  /// list.
+  /// Reports a failure if Exhibitor's server list is not empty but lacks this master's address.
   private func exhibitor(_ reading: HealthReport) -> Observation? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
       case .servers(let servers) = ExhibitorAnswer(answer), !servers.isEmpty,
@@ -104,7 +105,7 @@ struct HostEvaluator {
     return .fail("Exhibitor lists \(listed), not \(node.address)", .exhibitorOtherAddress)
   }
 
-  // MARK: the way in
+  // MARK: SSH
 
   private var ssh: Observation {
     guard case .failure(let error) = seen.reading else { return .ok() }
@@ -114,7 +115,7 @@ struct HostEvaluator {
       .coded(error.code)
   }
 
-  // MARK: inside
+  // MARK: guest checks
 
   private func inside(_ component: HealthComponent) -> Observation {
     guard case .success(let reading) = seen.reading else { return .unknown("was not queried") }
@@ -126,14 +127,16 @@ struct HostEvaluator {
       Firewall(reading: reading, node: node, release: release, cluster: seen.clusterAddresses)
         .observation
     case .installer: installer(reading)
-    // The findings of these take the reports of several nodes.
+    // These checks need the reports of several nodes, so their findings are added later.
     case .connectivity: reading.failures[.paths] == nil ? .ok() : reading.timedOut("a TCP probe")
     case .frameworks, .taskLaunch: .ok()
     default: .unknown("was not queried")
     }
   }
 
-  /// Never a failure: a running cluster does not need it.
+  /// Checks that the bootstrap node serves the installation files.
+  ///
+  /// A problem is only a warning, because a running cluster does not need them.
   private func installer(_ reading: HealthReport) -> Observation {
     let answer = reading.probes[.installer]
     guard answer?.isGood != true else { return .ok() }
@@ -142,8 +145,9 @@ struct HostEvaluator {
         + "installed or upgraded", .installationNotServed)
   }
 
-  /// Below this share of blocks or inodes a file system counts as full, in per cent; and as nearly
-  /// so.
+  /// A file system counts as full if at most this percentage of its blocks or inodes is free.
+  ///
+  /// The next constant is the threshold for a warning.
   private static let full: Int64 = 1
   private static let nearlyFull: Int64 = 5
 
@@ -196,12 +200,12 @@ struct HostEvaluator {
   }
 }
 
-/// What may keep packets between nodes.
+/// Checks a node for firewalld and for iptables rules that block traffic between nodes.
 struct Firewall {
   let reading: HealthReport
   let node: NodeSpec
   let release: DCOSVersion
-  /// The nodes' addresses, sorted.
+  /// These are the addresses of all nodes, in ascending order.
   let cluster: [IPv4Address]
 
   var observation: Observation { .worst(of: [firewalld, rules]) }
@@ -214,11 +218,12 @@ struct Firewall {
 
   private var rules: Observation {
     guard let filter = reading.filter else {
-      // A slow node may not have come so far.
+      // A slow node may have run out of time before it reached iptables.
       return Observation(reading.isWhole ? .warn : .unknown, "iptables timed out")
     }
     guard filter.status == 0 else {
-      // Must not close a gate: a blocked port also fails the check of its service.
+      // This is only a warning, so that it cannot fail a gate. A blocked port also fails the check
+      // of its service.
       return .warn(filter.failure(of: "iptables").seen)
     }
     let lines = ReportText.lines(filter.text)
@@ -226,7 +231,8 @@ struct Firewall {
     let barring = FilterRule.barring(lines, ports: ports, for: node.address, among: cluster)
     if !barring.rules.isEmpty {
       let seen = barring.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
-      // What a chain of somebody's own lets through before is not known.
+      // A match is uncertain if a custom chain comes first, because that chain may already have
+      // accepted the packet.
       let isLossy = barring.rules.contains { $0.contains("-m statistic") }
       return Observation(
         barring.isCertain ? .fail : .warn, seen, [isLossy ? .packetLoss : .filterRule])
@@ -241,15 +247,15 @@ struct Firewall {
   }
 }
 
-/// A rule of `iptables -S` in one of the chains that nodes' traffic with each other passes.
+/// Represents one rule from `iptables -S` that may affect traffic between nodes.
 ///
-/// Only rules whose every condition is understood count; what depends on anything else (a limit, a
-/// connection's state, an interface) is passed over. One that drops a share of the packets counts.
+/// A rule is considered only if all its conditions are understood, so rules that depend on a rate
+/// limit, a connection state or an interface are skipped. A rule that drops a fraction of the
+/// packets is considered.
 struct FilterRule {
-  /// What becomes of a packet.
   private enum Target {
     case accept, drop
-    /// A chain of somebody's own decides.
+    /// The rule jumps to a custom chain, whose effect is unknown.
     case chain
   }
 
@@ -259,8 +265,10 @@ struct FilterRule {
   private var destination: IPv4Network?
   private let ports: [ClosedRange<Int>]
 
-  /// The rules that keep away what comes to any of the ports from the sorted `nodes`, and
-  /// whether that is certain.
+  /// Returns the rules that block traffic between nodes on any of the ports, and whether they
+  /// certainly do so.
+  ///
+  /// `nodes` must be sorted.
   static func barring(
     _ lines: [Substring], ports: [Int], for address: IPv4Address, among nodes: [IPv4Address]
   ) -> (rules: [String], isCertain: Bool) {
@@ -275,7 +283,8 @@ struct FilterRule {
         switch rule.target {
         case .chain: isCertain = isCertain && !rules.isEmpty
         case .accept:
-          // One that is for other machines lets no node through.
+          // An ACCEPT rule for other source addresses does not open the port for the cluster's
+          // nodes.
           guard rule.source?.contains(address) ?? true else { continue }
           open.removeAll { rule.concerns($0) }
         case .drop:
@@ -286,7 +295,9 @@ struct FilterRule {
     return (rules, rules.isEmpty || isCertain)
   }
 
-  /// A binary search, as each node may have a long block list.
+  /// Returns true if the network is nil or contains one of the addresses.
+  ///
+  /// It uses binary search, because each node may have a long block list.
   private static func covers(_ network: IPv4Network?, anyOf sorted: [IPv4Address]) -> Bool {
     guard let network else { return true }
     var rest = sorted[...]
@@ -298,7 +309,9 @@ struct FilterRule {
     return false
   }
 
-  /// Reads `-A INPUT -s 10.1.1.49/32 -p tcp -m tcp --dport 2888:3888 -j DROP`; nil for other rules.
+  /// Parses a rule such as `-A INPUT -s 10.1.1.49/32 -p tcp -m tcp --dport 2888:3888 -j DROP`.
+  ///
+  /// Returns nil for a rule with unsupported conditions.
   private init?(_ line: Substring) {
     guard line.hasPrefix("-A ") else { return nil }
     var words = line.split(separator: " ").map(String.init)[...]
@@ -345,7 +358,7 @@ struct FilterRule {
 
   private func concerns(_ port: Int) -> Bool { ports.contains { $0.contains(port) } }
 
-  /// `2888:3888` or `80,443`.
+  /// Parses a port specification such as `2888:3888` or `80,443`.
   private static func ranges(_ text: String) -> [ClosedRange<Int>]? {
     var ranges: [ClosedRange<Int>] = []
     for part in text.split(separator: ",") {

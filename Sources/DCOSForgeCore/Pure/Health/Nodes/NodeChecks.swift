@@ -2,13 +2,14 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The result of DC/OS's own checks of a node.
+/// Evaluates the result of DC/OS's own node checks.
 ///
-/// Source: `runner/runner.go` and `cmd/check.go` of dcos/dcos-check-runner, and of dcos-diagnostics
-/// for 1.11. The exit status is the worst of the checks: 0 passed, 1 warning, 2 failed, 3 unknown.
-/// It is 1 as well when the runner cannot start, and 0 when a check cannot be executed.
+/// The runner's exit status is that of the worst check: 0 for passed, 1 for a warning, 2 for failed
+/// and 3 for unknown. It is also 1 if the runner cannot start, and 0 if a check cannot be executed.
+/// The sources are `runner/runner.go` and `cmd/check.go` of dcos/dcos-check-runner, and of
+/// dcos-diagnostics for 1.11.
 struct NodeChecks {
-  /// The unit that runs them every minute.
+  /// This systemd unit runs DC/OS's node checks every minute.
   static let unit = "dcos-checks-poststart.service"
 
   let reading: HealthReport
@@ -45,7 +46,7 @@ struct NodeChecks {
     )
   }
 
-  /// Why one check has not passed; nil if it has, or was not among those that ran.
+  /// Returns the reason why the named check did not pass, or nil if it passed or was not run.
   func failure(of name: String) -> String? {
     guard let run = reading.checks else { return nil }
     guard run.status != 124, run.status != 137 else { return "\(name): \(observation.seen)" }
@@ -55,7 +56,7 @@ struct NodeChecks {
 
   private static func observation(_ name: String, _ check: Results.Check) -> Observation {
     let output = ReportText.tail(check.output ?? "", lines: 1)
-    // dcos-checks has a limit of its own (`cmd/checks/ip/ip_check.go`).
+    // dcos-checks kills detect_ip after its own timeout (`cmd/checks/ip/ip_check.go`).
     if name == "ip_detect_script", check.status == 3, output.hasSuffix("signal: killed") {
       return .warn("\(name): detect_ip took longer than the 1 s that DC/OS's check allows")
     }
@@ -63,8 +64,8 @@ struct NodeChecks {
       switch check.status {
       case 1: .warn
       case 2: .fail
-      // Up to 1.11.3, 1.12.4 and 1.13.2 most checks have one second (`gen/calc.py`), which a busy
-      // node misses. Later releases allow three or more.
+      // Up to 1.11.3, 1.12.4 and 1.13.2, most checks time out after one second (`gen/calc.py`),
+      // which is too short for a busy node. Later versions allow three seconds or more.
       case 3 where output.contains("exceeded timeout 1s "): .warn
       default: .unknown
       }
@@ -72,12 +73,13 @@ struct NodeChecks {
       .coded(name == "clock_sync" ? .clockUnsynchronised : nil)
   }
 
-  /// The outcome of their last run by timer.
+  /// Evaluates the most recent run of the checks that DC/OS's timer started.
   private var lastRun: Observation {
     guard let state = reading.units[Self.unit] else {
       return reading.unknownUnits ?? .unknown("\(Self.unit) was not listed")
     }
-    // The unit is a simple service, so it is active and has no exit status while it runs.
+    // The unit is a simple service, so it has no exit status while it is running. Use the previous
+    // run's status in that case.
     let status = state.active == "active" ? reading.previousChecks ?? 0 : state.mainStatus
     let journal = "journalctl -u \(Self.unit)"
     return switch status {

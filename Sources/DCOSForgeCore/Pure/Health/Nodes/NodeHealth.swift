@@ -3,20 +3,17 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// How well something is.
+/// Represents the result of a health check, ordered from best to worst.
 package enum HealthState: String, Comparable, CaseIterable, Sendable {
-  /// As it should be.
   case ok = "OK"
-  /// The cluster file says to ignore the check, whatever it found.
+  /// The cluster file lists the check in `health.ignore`, so its result does not count.
   case ignored = "IGNORED"
-  /// Worth a look; the cluster is not hurt.
+  /// The result deserves attention, but the cluster still counts as healthy.
   case warn = "WARN"
-  /// It could not be asked.
+  /// The check could not be completed.
   case unknown = "UNKNOWN"
-  /// It is not as it should be.
   case fail = "FAIL"
 
-  /// Orders from well to ill.
   package static func < (one: HealthState, other: HealthState) -> Bool {
     one.ordinal < other.ordinal
   }
@@ -24,24 +21,27 @@ package enum HealthState: String, Comparable, CaseIterable, Sendable {
   private static let order = allCases
   private var ordinal: Int { Self.order.firstIndex(of: self) ?? 0 }
 
-  /// Whether it counts as well.
+  /// This is true for the states that count as healthy, which are OK, ignored and warning.
   package var isGood: Bool { self <= .warn }
 }
 
-/// How one component of a node is.
+/// Contains the result of checking one component of a node.
 package struct ComponentHealth: Hashable, Sendable {
   package var component: HealthComponent
-  /// How it counts.
+  /// This state counts toward the cluster's verdict.
   package private(set) var state: HealthState
-  /// What the check found; the same as ``state`` unless it is ignored.
+  /// This is the state that the check found.
+  ///
+  /// It differs from ``state`` only if the check is ignored.
   package let found: HealthState
-  /// What was seen.
+  /// This text tells the operator what the check observed.
   package var evidence: String
-  /// The faults that were seen.
   package private(set) var codes: [FaultCode] = []
-  /// The units that are at fault, as far as the check can tell.
+  /// Lists the systemd units responsible for the problem, as far as the check can tell.
   package private(set) var units: [String] = []
-  /// The first cause that this failure probably follows from; nil when it stands for itself.
+  /// This is the root cause from which this failure probably results.
+  ///
+  /// It is nil for an independent failure.
   package var waitsOn: HealthCause?
 
   package init(
@@ -61,10 +61,11 @@ package struct ComponentHealth: Hashable, Sendable {
     units = observation.units
   }
 
-  /// Whether it is an Exhibitor in its first minute.
+  /// This is true if the component is an Exhibitor that is still starting, which takes about a
+  /// minute.
   package var isStarting: Bool { codes.contains(.exhibitorStarting) }
 
-  /// Takes the check out of the verdict; the evidence keeps what it found.
+  /// Excludes the check from the verdict, and prefixes the evidence with the state that was found.
   mutating func ignore() {
     evidence = found.rawValue.lowercased() + (evidence.isEmpty ? "" : ": \(evidence)")
     state = .ignored
@@ -72,7 +73,7 @@ package struct ComponentHealth: Hashable, Sendable {
   }
 }
 
-/// A component on a node, as the cause of other failures.
+/// Identifies a component on a node as the cause of other failures.
 package struct HealthCause: Hashable, Sendable, CustomStringConvertible {
   package var node: NodeName
   package var component: HealthComponent
@@ -82,71 +83,83 @@ package struct HealthCause: Hashable, Sendable, CustomStringConvertible {
     self.component = component
   }
 
-  /// `exhibitor on lxzk02`.
+  /// Returns a text such as `exhibitor on lxzk02`.
   package var description: String { "\(component.rawValue) on \(node)" }
 }
 
-/// How one node's components are, in the order to look at them.
+/// Contains the health of one node and its components.
 package struct NodeHealth: Hashable, Sendable {
   package var node: NodeName
   package var role: NodeRole
   package var machine: NodeObservation.Machine
-  /// The name of its hypervisor; empty with only one, and where there is no machine.
+  /// This is the name of the node's hypervisor.
+  ///
+  /// It is empty if the cluster has only one hypervisor, or if the node has no VM.
   package var hypervisor: String
-  /// What the hypervisor host shows that concerns it.
+  /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
-  /// The part that its ZooKeeper plays; nil on agents and where it does not serve.
+  /// This is the ZooKeeper server's mode.
+  ///
+  /// It is nil on agents, and if the server is not serving.
   package var zooKeeper: ZooKeeperAnswer.Mode?
-  /// Whether the node has reported on its ZooKeeper.
+  /// This is true if the node gave a conclusive report on its ZooKeeper, even if ZooKeeper is down.
   var hasZooKeeperReport = false
-  /// Whether its ZooKeeper is the leader, or the only server.
+  /// This is true if the node's ZooKeeper is the leader or a standalone server.
   package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
-  /// Its components that run and only wait for a quorum of the other masters.
+  /// These components are running, but are waiting for a quorum of masters.
   var waitsForQuorum: Set<HealthComponent> = []
-  /// Whether its ZooKeeper has loaded its data, with or without a quorum.
+  /// This is true if the node's ZooKeeper has loaded its data, with or without a quorum.
   package var runsZooKeeper: Bool { zooKeeper != nil || waitsForQuorum.contains(.exhibitor) }
-  /// Whether its `connectivity` fails because of a path to a master.
+  /// This is true if the `connectivity` check fails because of a blocked path to a master.
   var isCutOffFromMaster = false
-  /// Nil unless it is a master.
+  /// This is nil unless the node is a master.
   var replicas: Replicas?
-  /// Whether its replica of Mesos's log is empty; nil unless it is a master that answered.
+  /// This is true if the node's replica of the Mesos log is empty.
+  ///
+  /// It is nil unless the node is a master that responded.
   package var hasEmptyReplica: Bool? { replicas?.isLogEmpty }
-  /// The units that are not active, by name.
+  /// Maps the name of each unit that is not active to its state.
   package var inactiveUnits: [String: UnitState] = [:]
-  /// By unit: seconds since it started.
+  /// Maps each unit's name to the number of seconds since it started.
   var ages: [String: Int64] = [:]
-  /// How long connecting and answering took; nil when it did not answer.
+  /// This is the time from connecting to receiving the report.
+  ///
+  /// It is nil if the node did not respond.
   package var took: Duration?
-  /// Its components in order.
+  /// The components are in troubleshooting order.
   package var components: [ComponentHealth]
 
-  /// DC/OS on it, such as `1.11.2 (dcos-config--setup_1f…)`; nil where none is, or it did not
-  /// answer.
+  /// Describes the installed DC/OS version and configuration, such as `1.11.2
+  /// (dcos-config--setup_1f…)`.
+  ///
+  /// It is nil if DC/OS is not installed or the node did not respond.
   package var release: String?
 
-  /// What is active, where that may not be what dcosforge has recorded.
+  /// This is the DC/OS configuration that is active on the node.
+  ///
+  /// It is set only if it may differ from the one that dcosforge has recorded.
   package var active: ActiveConfiguration?
-  /// How many agents Mesos lists; nil unless the node is the leader, and says so.
+  /// This is the number of agents that Mesos lists.
+  ///
+  /// It is nil unless the node is the Mesos leader and reported that number.
   package var listedAgents: Int?
-  /// Whether it is the leading Mesos master.
   package var leadsMesos = false
 
-  /// Whether its hypervisor could not be asked.
+  /// This is true if the node's hypervisor could not be queried.
   var hasSilentHost: Bool { if case .unknown = machine { true } else { false } }
 
-  /// The worst state of its components that are not ignored.
+  /// Returns the worst state among the components that are not ignored.
   package var state: HealthState {
     components.lazy.map { $0.state == .ignored ? .ok : $0.state }.max() ?? .unknown
   }
 
-  /// Its component of that kind.
   package subscript(component: HealthComponent) -> ComponentHealth? {
     components.first { $0.component == component }
   }
 
-  /// Evaluates what was seen of the node.
+  /// Evaluates the observation of a node.
   ///
-  /// `version` is what the cluster file wants.
+  /// `version` is the DC/OS version that the cluster file specifies.
   init(
     _ seen: NodeObservation, of node: NodeSpec, version: DCOSVersion, _ clocks: ClockComparison
   ) {
@@ -184,7 +197,8 @@ package struct NodeHealth: Hashable, Sendable {
         }
       }
       let wanted = Wanted(role: node.role, address: node.address, version: version)
-      // What a rule with an address means depends on the other nodes.
+      // Bypass the cache if an iptables rule names an address, because its effect depends on the
+      // other nodes' addresses.
       let cache =
         reading.filter?.text.utf8.contains(UInt8(ascii: "/")) == true ? nil : reading.cache
       self.components =
@@ -200,7 +214,8 @@ package struct NodeHealth: Hashable, Sendable {
     markUnread()
   }
 
-  /// Records what other nodes show of a component, unless its own check found worse.
+  /// Records a result derived from other nodes' reports, unless the component's own check found
+  /// something worse.
   mutating func add(_ observation: Observation, to component: HealthComponent) {
     guard let index = components.firstIndex(where: { $0.component == component }),
       components[index].state <= observation.state
@@ -208,14 +223,17 @@ package struct NodeHealth: Hashable, Sendable {
     components[index] = ComponentHealth(component, observation)
   }
 
-  /// What the components after the clock follow from, beside the node's report.
+  /// Serves as the cache key for the components after `clock`.
+  ///
+  /// It contains their inputs other than the node's report.
   private struct Wanted: Hashable {
     var role: NodeRole
     var address: IPv4Address
     var version: DCOSVersion
   }
 
-  /// Says of each part that a slow node did not answer in time how many it did.
+  /// Replaces the evidence of each check that a slow node did not finish with a count of the checks
+  /// that it completed.
   private mutating func markSlow() {
     let parts = components.indices.filter { ![.machine, .ssh].contains(components[$0].component) }
     let missing = parts.filter {
@@ -228,7 +246,8 @@ package struct NodeHealth: Hashable, Sendable {
     }
   }
 
-  /// What could not be asked waits on what kept us out.
+  /// Attributes the unknown checks to the VM, address or SSH failure that made the node
+  /// unreachable.
   private mutating func markUnread() {
     guard let barrier = components.first(where: { $0.component <= .ssh && $0.state == .fail })
     else {
@@ -242,7 +261,9 @@ package struct NodeHealth: Hashable, Sendable {
 }
 
 extension ClusterHealth {
-  /// How many masters' ZooKeeper is serving; one that may run and could not be asked is unknown.
+  /// Summarizes how many masters have a serving ZooKeeper, and which one is the leader.
+  ///
+  /// A master that may be running but could not be queried counts as unknown.
   package var zooKeeperSummary: String {
     let masters = nodes.filter { $0.role == .master }
     let serving = masters.count { $0.zooKeeper != nil }

@@ -2,21 +2,22 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// What was seen of one node from outside and from inside, at one time.
+/// Combines the hypervisor's view of one node with the node's own health report, taken at the same
+/// time.
 package struct NodeObservation: Sendable {
-  /// What stands where the node's domain belongs.
+  /// Describes what the hypervisor has under the name of the node's domain.
   package enum Machine: Hashable, Sendable {
-    /// Our domain, in that state.
+    /// The domain belongs to this cluster, and is in the given state.
     case domain(DomainRecord.State)
     case absent
-    /// Something without our mark.
+    /// A domain with this name exists, but lacks this cluster's metadata.
     case foreign
-    /// The node is on a machine that dcosforge did not make.
+    /// The node runs on an existing machine that dcosforge did not create.
     case existing
-    /// The hypervisor could not be asked; why.
+    /// The hypervisor could not be queried, for the given reason.
     case unknown(String)
 
-    /// `running`, `paused`, `shutoff`, `crashed`, `absent`, `foreign`, `existing` or
+    /// Returns `running`, `paused`, `shutoff`, `crashed`, `absent`, `foreign`, `existing` or
     /// `unknown`.
     package var word: String {
       switch self {
@@ -29,14 +30,14 @@ package struct NodeObservation: Sendable {
     }
   }
 
-  /// When the reading was asked for and when it was there, by our own clock, in milliseconds since
+  /// Records the timing of one health request by the workstation's clock, in milliseconds since
   /// 1970.
   package struct Exchange: Hashable, Sendable {
-    /// When connecting began.
+    /// This is when the SSH connection attempt started.
     package var began: Int64
-    /// When the script was sent, the connection being open.
+    /// This is when the script was sent over the open connection.
     package var sent: Int64
-    /// When all of its output was there.
+    /// This is when the script's complete output had arrived.
     package var received: Int64
 
     package init(began: Int64, sent: Int64, received: Int64) {
@@ -47,33 +48,39 @@ package struct NodeObservation: Sendable {
   }
 
   package var machine: Machine
-  /// The name of its hypervisor in the cluster file; empty with only one, and where there is no
-  /// machine.
+  /// This is the hypervisor's name in the cluster file.
+  ///
+  /// It is empty if the cluster has only one hypervisor, or if the node has no VM.
   package var hypervisor = ""
-  /// Whether libvirt has its network interface disconnected.
+  /// This is true if the link of the VM's network interface is set to down in libvirt.
   package var isLinkDown = false
-  /// What the hypervisor host shows that concerns this node.
+  /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
-  /// What the node reported, or why it did not.
+  /// Contains the node's health report, or the error that prevented it.
   package var reading: Result<HealthReport, ForgeError>
-  /// When it was reported; nil when it was not.
+  /// This is nil if the node sent no report.
   package var exchange: Exchange?
-  /// The addresses under which others know the machine: the hypervisor's host, asked only when SSH
-  /// does not reach it, and the nodes that have met it.
+  /// Lists the IP addresses that the other nodes and the hypervisor associate with this machine.
+  ///
+  /// The hypervisor is queried only if SSH cannot reach the node.
   package var knownAddresses: [IPv4Address]
-  /// What speaks for two machines with one address, this node's or one that it has taken; nil when
-  /// nothing does.
+  /// Describes an address conflict that involves this node, or is nil if there is none.
+  ///
+  /// Either another machine uses this node's address, or this node uses another node's.
   var addressConflict: String?
-  /// The addresses of the nodes that are evaluated together, sorted.
+  /// These are the addresses of all nodes in the same evaluation, in ascending order.
   var clusterAddresses: [IPv4Address] = []
 
-  /// Whether nobody answers there: a refused login or another host key is an answer.
+  /// This is true if nothing responds at the node's address.
+  ///
+  /// A refused login, a throttled connection or a changed host key counts as a response.
   package var isSilent: Bool {
     guard case .failure(let error) = reading, error.category == .unreachable else { return false }
     return ![.loginRefused, .sshThrottled, .hostKeyChanged].contains(error.code)
   }
 
-  /// The release of DC/OS on the node; nil where none is, or none that is supported.
+  /// Returns the DC/OS version on the node, or nil if none is installed or the version is
+  /// unsupported.
   var release: DCOSVersion? {
     guard case .success(let reading) = reading,
       let release = DCOSVersion(reading.installation.release ?? ""), release.isSupported
@@ -91,9 +98,11 @@ package struct NodeObservation: Sendable {
     self.knownAddresses = knownAddresses
   }
 
-  /// Between which bounds the node's clock is ahead of ours, in milliseconds.
+  /// Returns the bounds, in milliseconds, on how far the node's clock is ahead of the
+  /// workstation's.
   ///
-  /// The script's beginning is later than our sending, its end earlier than our receiving.
+  /// The bounds hold because the script starts after the workstation sends it, and finishes before
+  /// the workstation receives its output.
   var clockOffset: ClosedRange<Int64>? {
     guard case .success(let reading) = reading, let time = reading.time, let exchange else {
       return nil

@@ -1,11 +1,12 @@
 import ForgeModel
 
-/// One look at something: how it is, what was seen, and which faults that is.
+/// Represents the result of one health probe, with its state, its evidence and any known fault
+/// codes.
 struct Observation {
   var state: HealthState
   var seen: String
   var codes: [FaultCode]
-  /// The systemd units that it is about.
+  /// Lists the systemd units responsible for the problem.
   var units: [String] = []
 
   init(_ state: HealthState, _ seen: String, _ codes: [FaultCode] = []) {
@@ -28,7 +29,7 @@ struct Observation {
     Observation(.fail, seen, codes)
   }
 
-  /// Those in the worst state, as one.
+  /// Merges the observations that have the worst state into one, and discards the rest.
   static func worst(of observations: [Observation]) -> Observation {
     let state = observations.map(\.state).max() ?? .unknown
     let worst = observations.filter { $0.state == state }
@@ -44,7 +45,7 @@ struct Observation {
     return observation
   }
 
-  /// The observation with a further code, unless it is OK.
+  /// Returns the observation with a fault code added, unless its state is OK.
   func coded(_ code: FaultCode?) -> Observation {
     Observation(state, seen, state == .ok ? codes : codes + [code].compactMap(\.self))
       .about(units)

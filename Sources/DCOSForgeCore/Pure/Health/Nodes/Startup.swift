@@ -2,17 +2,22 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Why a check that fails may only need time.
+/// Explains why a failing check may only need more time.
 package enum Startup: Sendable {
-  /// Its own unit has just started, as it also has in a crash loop.
+  /// The component's own unit has just started.
+  ///
+  /// This is also the case in a crash loop.
   case own
-  /// The node has just booted, or a service that it waits for has just started.
+  /// The node has just booted, or a service that the component depends on has just started.
   case dependency
 
-  /// Exhibitor alone takes a minute; Mesos, Mesos-DNS and Marathon follow in turn.
+  /// A service counts as starting for this long.
+  ///
+  /// Exhibitor alone takes a minute, and Mesos, Mesos-DNS and Marathon then start one after
+  /// another.
   static let seconds: Int64 = 240
 
-  /// The faults that every start passes through.
+  /// These faults appear temporarily during any normal startup.
   package static let faults: Set<FaultCode> = [
     .nodeSilent, .sshdStopped, .clockUnsynchronised, .clockInaccurate, .dockerFails, .dockerStuck,
     .exhibitorStarting, .exhibitorDown, .zooKeeperHangs, .noZooKeeperLeader, .mesosMasterDown,
@@ -27,31 +32,35 @@ extension Remedy {
 }
 
 extension HealthReport {
-  /// Seconds since the component's newest unit started; nil if none has a process.
+  /// Returns the seconds since the component's most recently started unit started, or nil if none
+  /// of its units has a process.
   func age(of component: HealthComponent, on role: NodeRole) -> Int64? {
     component.units(for: role).compactMap { ages[$0] }.min()
   }
 }
 
 extension NodeHealth {
-  /// Whether a unit of the component is stopped for good: systemd will not start it.
+  /// Returns true if one of the component's units is inactive or failed, so that systemd will not
+  /// start it by itself.
   func isStopped(_ component: HealthComponent) -> Bool {
     self[component]?.units.contains { ["inactive", "failed"].contains(inactiveUnits[$0]?.active) }
       == true
   }
 
-  /// Whether one of these components has started within so many seconds.
+  /// Returns true if a unit of one of the selected components started within the given number of
+  /// seconds.
   fileprivate func hasStarted(within seconds: Int64, _ isChosen: (HealthComponent) -> Bool) -> Bool
   {
     components.contains { check in
       check.state != .ignored && isChosen(check.component)
-        && check.component.units(for: role).contains { ages[$0] ?? .max < seconds }
+        && check.component.units(for: role).contains { (ages[$0] ?? .max) < seconds }
     }
   }
 }
 
 extension ClusterHealth {
-  /// Nil if nothing suggests that the check is starting.
+  /// Returns the reason why a failing check may still be starting up, or nil if nothing suggests
+  /// that.
   package func startup(of component: HealthComponent, on name: NodeName) -> Startup? {
     guard let node = nodes.first(where: { $0.node == name }), let check = node[component],
       component > .ssh, check.codes.allSatisfy(Startup.faults.contains), !node.isStopped(component)

@@ -1,31 +1,40 @@
 package import ForgeNodeProtocol
 
-/// The journal of units that fail: what matters in it, and whether systemd restarts them.
+/// Extracts the relevant lines from the journal of failing units, and detects whether systemd keeps
+/// restarting them.
 package struct UnitJournal: Sendable {
-  /// What a program says when it gives up: glog, Mesos, Go, Erlang and others.
+  /// These words appear in the fatal error messages of glog, Mesos, Go, Erlang and other programs.
   private static let fatalWords = ["EXIT with status", "panic:", "FATAL", "fatal", "Kernel pid"]
   private static let errorWords = ["error", "exception", "fail", "cannot", "emerg", "refused"]
-  /// Exhibitor logs all that `zkServer.sh` writes to standard error as an error, a single server
-  /// always complains of being alone, and the unit polls for ZooKeeper with curl.
+  /// These messages look like errors but are harmless.
+  ///
+  /// Exhibitor logs everything that `zkServer.sh` writes to standard error as an error, a single
+  /// ZooKeeper server always complains about being alone, and the unit polls ZooKeeper with curl.
   private static let routine = [
     "Using config: ", "JMX enabled by default", "only one server specified", "] INFO ",
     "Failed to connect to localhost port 2181",
   ]
-  /// systemd prints one of these for each process that outlives its unit, as Mesos's executors do.
+  /// systemd logs one of these messages for each process that outlives its unit, as Mesos's
+  /// executors do.
   private static let noise = ["remains running", "left-over process", "unclean termination"]
-  /// Since systemd 236, and before.
+  /// systemd announces a restart with the first message since version 236, and with the second in
+  /// earlier versions.
   private static let restarts = ["Scheduled restart job", "scheduling restart"]
+  /// A restart within this many seconds indicates a crash loop.
+  ///
   /// DC/OS's longest `RestartSec` is 15 s, and a Mesos master aborts after 60 s.
   static let loopSeconds: Int64 = 120
 
-  /// Without what a unit wrote before systemd last said that it had started: that is over.
+  /// Contains each unit's entries since its last successful start, because older errors are
+  /// obsolete.
   ///
-  /// A start of the last minute does not count, as the unit may fail again as it did before.
+  /// A start within the last minute does not count, because the unit may still fail again in the
+  /// same way.
   package let entries: [LogEntry]
-  /// The units that systemd has restarted lately.
+  /// systemd restarted these units within the last ``loopSeconds`` seconds.
   package let restarted: Set<String>
 
-  /// `now` is the node's clock in seconds.
+  /// `now` is the node's clock, in seconds since 1970.
   package init(_ all: [LogEntry], now: Int64) {
     var starts: [String: Int64] = [:]
     var restarted: Set<String> = []
@@ -34,11 +43,12 @@ package struct UnitJournal: Sendable {
       if age >= 60, entry.message.hasPrefix("Started ") { starts[entry.unit] = entry.microseconds }
       if age <= Self.loopSeconds, entry.says(Self.restarts) { restarted.insert(entry.unit) }
     }
-    entries = all.filter { $0.microseconds >= starts[$0.unit] ?? .min }
+    entries = all.filter { $0.microseconds >= (starts[$0.unit] ?? .min) }
     self.restarted = restarted
   }
 
-  /// Whether the line's unit has since been started by an operator or a boot.
+  /// Returns true if an operator or a reboot, and not an automatic restart, has started the line's
+  /// unit since the line was logged.
   package func predatesStart(_ line: LogEntry) -> Bool {
     !restarted.contains(line.unit)
       && entries.contains {
@@ -47,11 +57,13 @@ package struct UnitJournal: Sendable {
       }
   }
 
-  /// At most `limit` lines: the program's own last error with what follows it, then systemd's last
-  /// remarks.
+  /// Returns at most `limit` lines that best explain the failure.
+  ///
+  /// These are the program's last error and the lines after it, followed by systemd's last message.
   package func excerpt(limit: Int) -> [LogEntry] {
     let remarks = entries.filter { $0.isFromSystemd && !$0.says(Self.noise) }
-    // A run that has ended says more than one that has just begun.
+    // Prefer the output of a process that has exited, because it is more informative than that of
+    // one that has just started.
     let exit = entries.lastIndex { $0.isFromSystemd && $0.message.contains("process exited") }
     let ended = entries[..<(exit ?? 0)].filter { !$0.isFromSystemd }
     let own = (ended.isEmpty ? entries.filter { !$0.isFromSystemd } : ended).suffix(100)

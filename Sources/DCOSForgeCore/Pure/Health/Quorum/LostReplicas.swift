@@ -1,14 +1,15 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// Mesos's replicated log is empty on so many masters that the others cannot form a quorum.
+/// Describes a cluster in which so many masters have an empty Mesos replicated log that the rest
+/// cannot form a quorum.
 ///
-/// An empty replica catches up only from a quorum, and a new log begins only if all are empty
-/// (`src/log/recover.cpp` of Apache Mesos), so this never ends by itself.
+/// Mesos never recovers from this by itself. An empty replica catches up only from a quorum, and a
+/// new log starts only if all replicas are empty (`src/log/recover.cpp` of Apache Mesos).
 package struct LostReplicas: Hashable, Sendable {
   package var lost: [NodeName]
   package var survivors: [NodeName]
-  /// How many masters have not answered.
+  /// This is the number of masters whose replica's state is unknown.
   package var unknown: Int
   private var quorum: Int
 
@@ -21,10 +22,10 @@ package struct LostReplicas: Hashable, Sendable {
     guard masters.count - lost.count < quorum, !survivors.isEmpty else { return nil }
   }
 
-  /// The masters that need a copy.
+  /// Returns the masters that must receive a copy of a surviving replica.
   ///
-  /// Just enough for a quorum, which then includes every survivor, so that Mesos itself recovers
-  /// the latest entry among them. The others catch up from it.
+  /// It selects just enough for a quorum, which then has to include every survivor, so Mesos
+  /// recovers the latest entry among them. The remaining masters catch up from that quorum.
   package var recipients: [NodeName] { Array(lost.prefix(quorum - survivors.count)) }
 
   package var description: String {
@@ -32,7 +33,8 @@ package struct LostReplicas: Hashable, Sendable {
     return "the replicated log is lost on \(list(lost)), and survives only on \(list(survivors))"
   }
 
-  /// Makes the masters that lost it the cause; the survivors wait for them.
+  /// Marks the masters that lost their log as the cause of the outage, and the other masters as
+  /// waiting for a quorum.
   func annotate(_ nodes: inout [NodeHealth]) {
     for index in nodes.indices where nodes[index].role == .master {
       guard lost.contains(nodes[index].node) else {

@@ -2,45 +2,49 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// What was read from the masters within one polling round.
+/// Contains the ZooKeeper and Exhibitor reports from all masters in one polling round.
 package struct QuorumRound: Hashable, Sendable {
-  /// What each master saw, or why it could not be asked.
+  /// Maps each master to its report, or to the error that prevented it.
   package var readings: [NodeName: Result<QuorumReport, ForgeError>]
 
   package init(_ readings: [NodeName: Result<QuorumReport, ForgeError>]) {
     self.readings = readings
   }
 
-  /// Why masters could not be asked, in the order of their names.
+  /// Returns the errors of the masters that could not be queried, sorted by master name.
   package var failures: [ForgeError] {
     readings.sorted { $0.key < $1.key }.compactMap {
       if case .failure(let error) = $0.value { error } else { nil }
     }
   }
 
-  /// The error of a master on which the script failed, if no master has reported.
+  /// Returns the error of a master on which the probe script failed, but only if no master has
+  /// reported.
   package var scriptFailure: ForgeError? {
     failures.count == readings.count ? failures.first { $0.category == .step } : nil
   }
 }
 
-/// Whether one polling round proves the ZooKeeper quorum.
+/// States whether one polling round verifies the ZooKeeper quorum.
 ///
-/// Proved means: every master was read; every master got the same answer from every server, namely
-/// exactly one leader and all others followers (a single master is standalone); and Exhibitor on
-/// every master lists exactly the planned servers, all serving, exactly one of them leading, the
-/// same one.
+/// The quorum is verified if all of these conditions are met:
 ///
-/// Less would do for ZooKeeper itself, but not for DC/OS: see ``rule(for:)``.
+/// - Every master has reported.
+/// - All masters see the same single leader and all other servers as followers, or the only master
+///   is standalone.
+/// - Exhibitor on every master lists exactly the planned servers, all serving, with that same
+///   leader.
+///
+/// ZooKeeper itself would need less, but DC/OS does not. See ``rule(for:)``.
 package enum QuorumEvaluation: Hashable, Sendable {
-  /// One thing that is not yet so.
+  /// Describes one condition for the quorum that is not yet met.
   package struct Reason: Hashable, Sendable, CustomStringConvertible {
-    /// The master it is about; nil when it is about the ensemble.
+    /// This is nil if the reason concerns the ensemble as a whole.
     package var master: NodeName?
-    /// What was seen last.
+    /// This text describes the most recent observation.
     package var seen: String
 
-    /// Which fault it is, where that is known.
+    /// This is nil unless the observation corresponds to a known fault.
     package var code: FaultCode?
 
     package init(_ master: NodeName?, _ seen: String, code: FaultCode? = nil) {
@@ -49,16 +53,18 @@ package enum QuorumEvaluation: Hashable, Sendable {
       self.seen = seen
     }
 
-    /// The master and what was seen.
     package var description: String { master.map { "\($0): \(seen)" } ?? seen }
   }
 
-  /// It is proved; who leads, and what was seen, a line for each master.
+  /// The quorum is verified.
+  ///
+  /// The evidence contains one line for each master.
   case proved(leader: NodeName, evidence: [String])
-  /// It is not proved; never empty, the master that most is wrong with first.
+  /// The quorum is not verified.
+  ///
+  /// The reasons are never empty, and the most likely cause comes first.
   case notYet([Reason])
 
-  /// Evaluates a round against the planned masters.
   package init(_ round: QuorumRound, masters: [NodeSpec]) {
     var evaluate = QuorumEvaluator(masters: masters)
     let reasons = evaluate.reasons(round)
@@ -70,9 +76,10 @@ package enum QuorumEvaluation: Hashable, Sendable {
     }
   }
 
-  /// Why the whole ensemble is demanded before an agent is installed, in one sentence.
+  /// Returns one sentence that explains why all masters must be serving before an agent is
+  /// installed.
   ///
-  /// Source: `dcos_internal_utils/exhibitor.py` of the releases 1.11.2 to 2.2.1.
+  /// The source is `dcos_internal_utils/exhibitor.py` of DC/OS 1.11.2 to 2.2.1.
   package static func rule(for version: DCOSVersion) -> String {
     switch version.masterStart {
     case .allMasters:
@@ -89,7 +96,10 @@ package enum QuorumEvaluation: Hashable, Sendable {
 }
 
 extension QuorumRound {
-  /// The leader under which every master sees every ZooKeeper serve, whatever Exhibitor says.
+  /// Returns the ZooKeeper leader if every master sees all servers serving under that leader, and
+  /// nil otherwise.
+  ///
+  /// Exhibitor's view is ignored.
   fileprivate func zooKeeperLeader(of masters: [NodeSpec]) -> NodeName? {
     var leaders = Set<NodeName>()
     for observer in masters {
@@ -103,15 +113,15 @@ extension QuorumRound {
   }
 }
 
-/// The working of ``QuorumEvaluation``.
+/// Computes the reasons and the evidence for a ``QuorumEvaluation``.
 struct QuorumEvaluator {
   let masters: [NodeSpec]
-  /// The one leader that all agree on; set by ``reasons(_:)``.
+  /// ``reasons(_:)`` sets this to the single leader that the masters agree on.
   private(set) var leader: NodeSpec?
 
   init(masters: [NodeSpec]) { self.masters = masters }
 
-  /// What speaks against the proof; empty when nothing does.
+  /// Returns the reasons why the round does not verify the quorum, or an empty list if it does.
   mutating func reasons(_ round: QuorumRound) -> [QuorumEvaluation.Reason] {
     var reasons: [QuorumEvaluation.Reason] = []
     var readings: [(observer: NodeSpec, reading: QuorumReport)] = []
@@ -132,7 +142,7 @@ struct QuorumEvaluator {
     var complaints: [(weight: Int, reason: QuorumEvaluation.Reason)] = []
     for server in masters { complaints += zooKeeper(server, readings) }
     for (observer, reading) in readings { complaints += exhibitor(on: observer, reading) }
-    // What several masters complain of is nearer to the cause than what one does.
+    // Sort by weight, because a problem that several masters report is more likely to be the cause.
     let order = complaints.indices.sorted {
       (complaints[$1].weight, $0) < (complaints[$0].weight, $1)
     }
@@ -140,7 +150,8 @@ struct QuorumEvaluator {
     return reasons + leaders(readings)
   }
 
-  /// What the observers see of one server that is not good, grouped by what they see.
+  /// Returns the problems that the masters observe with one ZooKeeper server, with one entry for
+  /// each distinct response.
   private func zooKeeper(
     _ server: NodeSpec, _ readings: [(observer: NodeSpec, reading: QuorumReport)]
   ) -> [(weight: Int, reason: QuorumEvaluation.Reason)] {
@@ -164,10 +175,11 @@ struct QuorumEvaluator {
     return observations.map { answer, observers in
       let seen = answer?.observation ?? "was not queried"
       let names = observers.joined(separator: ", ")
-      // One that runs without a quorum waits for the others, and one that nobody listens on may
-      // still begin: what answers nothing at all is nearer to the cause.
-      let kind = answer == .notServing ? 0 : answer == .refused ? 1 : 2
-      let weight = observers.count + kind * masters.count
+      // A server that does not respond at all is the most likely cause. One that refuses
+      // connections may still be starting, and one that runs without a quorum is only waiting for
+      // the others.
+      let severity = if answer == .notServing { 0 } else if answer == .refused { 1 } else { 2 }
+      let weight = observers.count + severity * masters.count
       let code: FaultCode? =
         switch answer {
         case .refused?: .exhibitorDown
@@ -204,7 +216,9 @@ struct QuorumEvaluator {
     }
   }
 
-  /// Whether all agree on one leader.
+  /// Returns the reasons why ZooKeeper and Exhibitor do not agree on a single leader.
+  ///
+  /// It also sets `leader`.
   private mutating func leaders(
     _ readings: [(observer: NodeSpec, reading: QuorumReport)]
   ) -> [QuorumEvaluation.Reason] {
@@ -246,7 +260,7 @@ struct QuorumEvaluator {
     }
   }
 
-  /// A line for each master, for the journal.
+  /// Returns one line of evidence for each master, to be recorded in the run's journal.
   func evidence(_ round: QuorumRound, leader: NodeSpec) -> [String] {
     let count = masters.count
     let by = count == 1 ? "by itself" : "by all \(count) masters"
@@ -261,39 +275,45 @@ struct QuorumEvaluator {
   }
 }
 
-/// Opens after enough good rounds in a row, once ZooKeeper has kept its leader for long enough.
+/// Opens once the quorum was verified in enough consecutive rounds and ZooKeeper has kept its
+/// leader for long enough.
 ///
-/// One round can catch an ensemble in the moment before it falls apart. Exhibitor learns only up to
-/// 30 s later that ZooKeeper serves, so the time counts from when ZooKeeper itself says so. An
-/// ensemble whose servers all joined long ago need not be watched for that time.
+/// A single round is not enough, because it can catch an ensemble just before it falls apart. The
+/// stability period starts when ZooKeeper itself reports serving, because Exhibitor notices that up
+/// to 30 s later. The period is waived if all servers joined the ensemble long ago.
 package struct QuorumGate: Hashable, Sendable {
-  /// Where the gate stands after a round.
   package enum State: Hashable, Sendable {
-    /// Still shut: how many good rounds in a row there were, and what was seen last.
+    /// The gate is still closed.
+    ///
+    /// The associated values are the number of consecutive good rounds, and the problems in the
+    /// last round.
     case awaiting(good: Int, seen: [QuorumEvaluation.Reason])
-    /// Open: the leader, and the evidence of the last round.
+    /// The gate is open.
+    ///
+    /// The evidence comes from the last round.
     case open(leader: NodeName, evidence: [String])
   }
 
-  /// The planned masters.
   package let masters: [NodeSpec]
-  /// How many good rounds in a row open the gate.
+  /// The gate requires this many consecutive good rounds.
   package let needed: Int
-  /// How many there were.
+  /// This is the number of consecutive good rounds so far.
   package private(set) var good = 0
-  /// For how long all servers must have served under the leader, in every round.
+  /// All servers must have been serving under the same leader, in every round, for at least this
+  /// long.
   private let stability: Duration
   private var leader: NodeName?
   private var stableSince = Duration.zero
 
-  /// Makes a shut gate.
   package init(masters: [NodeSpec], needed: Int = 3, stability: Duration = .seconds(10)) {
     self.masters = masters
     self.needed = needed
     self.stability = stability
   }
 
-  /// Takes in the round that was read during this time.
+  /// Processes one polling round and returns the gate's new state.
+  ///
+  /// `time` is the interval during which the round was read.
   package mutating func feed(_ round: QuorumRound, readDuring time: ClosedRange<Duration>) -> State
   {
     let current = round.zooKeeperLeader(of: masters)

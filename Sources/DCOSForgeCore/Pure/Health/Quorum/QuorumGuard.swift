@@ -2,32 +2,36 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Decides for every command whether the replicated stores can spare a master, and in which order
-/// masters can go.
+/// Decides whether a command may take down a master without costing a replicated store its quorum.
+///
+/// It also determines the order in which to take masters down.
 package struct QuorumGuard: Sendable {
-  /// What a master is to the ensemble.
+  /// Describes a master's status in the ZooKeeper ensemble.
   package enum Standing: Hashable, Sendable {
-    /// Set-up never finished on it: there is nothing to lose.
+    /// DC/OS setup never finished on the master, so it has no data to lose.
     case neverInstalled
-    /// It is, or was, a member, and is not proved to serve; what was seen.
+    /// The master is or was a member, but is not verified to be serving.
+    ///
+    /// The associated value gives the reason.
     case unproved(String)
-    /// It serves under the one leader.
+    /// The master is serving as a follower of the single leader.
     case follows
-    /// It is the one leader.
+    /// The master is the single leader.
     case leads
 
-    /// Whether it is proved to serve.
     package var isServing: Bool { self == .follows || self == .leads }
   }
 
-  /// The planned masters with their standing, in file order.
+  /// The masters are in the order of the cluster file.
   package let masters: [(name: NodeName, standing: Standing)]
-  /// Whether the masters are, or may once have been, an ensemble.
+  /// This is true if the masters form an ensemble, or may have formed one in the past.
   private let isEnsemble: Bool
-  /// A master without an entry is judged by its standing alone.
+  /// A master without an entry here is judged only by its ZooKeeper status.
   private let replicas: [NodeName: Replicas]
 
-  /// Makes a guard; masters without a standing are not proved.
+  /// Creates a guard.
+  ///
+  /// A master that is missing from `standings` counts as not verified to be serving.
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
     replicas: [NodeName: Replicas] = [:]
@@ -37,7 +41,8 @@ package struct QuorumGuard: Sendable {
     self.replicas = replicas
   }
 
-  /// A guard for rolling changes, in which a master serves only once `components` are healthy.
+  /// Creates a guard for rolling changes, in which a master counts as serving only if the given
+  /// components are healthy.
   package init(
     _ masters: [NodeSpec], health: ClusterHealth,
     requiring components: [HealthComponent] = HealthComponent.quorum
@@ -51,7 +56,10 @@ package struct QuorumGuard: Sendable {
     self.init(masters, standings, replicas: health.replicas)
   }
 
-  /// Whether any master sees one that serves, which takes a quorum, or a failed script hides it.
+  /// Returns true if the ensemble may have a quorum.
+  ///
+  /// This is the case if any master sees a serving ZooKeeper, or if a failed probe script leaves
+  /// that unknown.
   package static func mayBeServing(_ round: QuorumRound) -> Bool {
     if round.scriptFailure != nil { return true }
     return round.readings.values.contains { reading in
@@ -60,11 +68,12 @@ package struct QuorumGuard: Sendable {
     }
   }
 
-  /// What each master is proved to be: it serves when every master that answered sees it serve, and
-  /// all that answered see one leader only.
+  /// Determines each master's status from one polling round.
   ///
-  /// What those that are to go see does not count, unless they are all: a sick one would veto its
-  /// own leave.
+  /// A master is serving if every reporting master sees it serve, and they all see a single leader.
+  ///
+  /// The reports of the masters to be wiped are ignored, unless all masters are to be wiped.
+  /// Otherwise a broken master could block its own replacement.
   package static func standings(
     _ masters: [NodeSpec], wiping going: [NodeName], _ round: QuorumRound
   ) -> [NodeName: Standing] {
@@ -100,10 +109,11 @@ package struct QuorumGuard: Sendable {
     return standings
   }
 
-  /// Why these nodes must not go together; nil when every store survives, or there is none.
+  /// Returns the refusal to wipe these nodes together, or nil if every replicated store would
+  /// survive or no ensemble exists.
   package func refusal(wiping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
     let nodes = Set(nodes)
-    // One whose set-up never finished takes nothing away.
+    // A master whose setup never finished contributes nothing to a quorum, so it is not counted.
     let going = masters.filter {
       nodes.contains($0.name) && $0.standing != .neverInstalled
     }
@@ -134,29 +144,32 @@ package struct QuorumGuard: Sendable {
       ?? replicationRefusal(master, spec)
   }
 
-  /// Why these masters must not be shut down; nil if a majority keeps serving without them.
+  /// Returns the refusal to stop these masters, or nil if a majority keeps serving without them.
   package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
-    // Stopping a replica that does not vote costs its store nothing.
+    // Skip a store if none of these masters is voting in it, because stopping them cannot affect
+    // its quorum.
     let stores = ReplicatedStore.allCases.filter { store in
       store == .zooKeeper || nodes.contains { replicas[$0]?.problems[store] == nil }
     }
     return majorityRefusal(without: nodes, in: stores, spec)
   }
 
-  /// Why this master must not restart now; nil if it may.
+  /// Returns the refusal to restart this master now, or nil if restarting it is safe.
   package func refusal(restarting master: NodeName, of spec: ClusterSpec) -> ForgeError? {
     majorityRefusal(without: [master], in: ReplicatedStore.allCases, spec)
       ?? secondMasterRefusal(master, spec) ?? rejoinRefusal(master, spec)
   }
 
-  /// Why the cluster would not survive the loss of any one master; nil if it would.
+  /// Explains why losing a single master could break the cluster, or returns nil if the cluster
+  /// would survive the loss of any one.
   package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
     guard masters.count > 1 else { return "there is only one master" }
     let refusals = masters.compactMap { name, _ in
       majorityRefusal(without: [name], in: ReplicatedStore.allCases, spec).map { (name, $0) }
     }
     guard let (name, refusal) = refusals.first else {
-      // Losing a master now can destroy the database, although a majority would remain.
+      // While CockroachDB is under-replicated, losing a master can destroy the database even though
+      // a majority remains.
       return masters.lazy.compactMap { replicas[$0.name]?.underReplication }.first.map {
         "CockroachDB is not verified as fully replicated (\($0))"
       }
@@ -168,19 +181,22 @@ package struct QuorumGuard: Sendable {
       + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)")
   }
 
-  /// What this master's upgrade waits for: all others must serve, even if it does not.
+  /// Returns the problem that blocks upgrading this master, or nil if there is none.
   ///
-  /// The required components say whether the databases count: an upgrade may be introducing them.
+  /// All other masters must be serving, even if this one is not. CockroachDB and etcd count only
+  /// through the guard's required components, because the upgrade may be introducing them.
   package func blocker(upgrading master: NodeName) -> String? {
     problems(in: [.zooKeeper, .mesosLog]) { $0 != master }.first ?? blockedPaths.first
   }
 
-  /// A line for each master and another whose replicas it cannot reach.
+  /// Returns one line for each pair of masters in which the first cannot reach the second's
+  /// replicated stores.
   package var blockedPaths: [String] {
     blockedPaths(among: masters.map(\.name), in: ReplicatedStore.allCases)
   }
 
-  /// A line for each of the chosen masters that does not count toward all of these quorums.
+  /// Returns one line for each selected master that does not count toward the quorum of every given
+  /// store.
   private func problems(
     in stores: [ReplicatedStore] = ReplicatedStore.allCases, on isChosen: (NodeName) -> Bool
   ) -> [String] {
@@ -219,7 +235,8 @@ package struct QuorumGuard: Sendable {
     return nil
   }
 
-  /// A line for each of these masters and another that it cannot reach on the stores' ports.
+  /// Returns one line for each pair of these masters in which the first cannot reach the second on
+  /// the stores' ports.
   private func blockedPaths(among names: [NodeName], in stores: [ReplicatedStore]) -> [String] {
     names.flatMap { source in
       names.compactMap { target -> String? in
@@ -231,7 +248,10 @@ package struct QuorumGuard: Sendable {
     }
   }
 
-  /// An election takes a majority in which all reach each other; a running quorum hides the lack.
+  /// Returns a refusal if the remaining masters include no majority whose members all reach each
+  /// other.
+  ///
+  /// An election needs such a majority, but a quorum that is already running can hide its absence.
   private func partitionRefusal(
     without going: [NodeName], in store: ReplicatedStore, _ spec: ClusterSpec
   ) -> ForgeError? {
@@ -250,7 +270,9 @@ package struct QuorumGuard: Sendable {
       next: Self.openPorts)
   }
 
-  /// A healthy master keeps its connections, but needs new ones to return.
+  /// Returns a refusal if blocked ports could keep a healthy master from rejoining.
+  ///
+  /// A running master keeps its established connections, but needs new ones after a restart.
   private func rejoinRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
     let paths = masters.flatMap {
       blockedPaths(among: [master, $0.name], in: ReplicatedStore.allCases)
@@ -265,7 +287,9 @@ package struct QuorumGuard: Sendable {
     Remedy.fix(FaultCode.portsSilent.rawValue, "open these ports between the masters")
   ]
 
-  /// On many DC/OS versions the services of a master that returns wait for all the others.
+  /// Returns a refusal to take down a healthy master while another one is not serving.
+  ///
+  /// In many DC/OS versions, the services of a restarted master wait for all other masters.
   private func secondMasterRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
     let doubts = problems { $0 != master }
     guard isHealthy(master), !doubts.isEmpty else { return nil }
@@ -274,10 +298,10 @@ package struct QuorumGuard: Sendable {
       seen: doubts.joined(separator: "\n"), next: recovery)
   }
 
-  /// CockroachDB can lose an under-replicated range with the next master
-  /// (`test-e2e/test_master_node_replacement.py` of dcos/dcos).
+  /// Returns a refusal to wipe a healthy master while CockroachDB is under-replicated, which could
+  /// lose a range (`test-e2e/test_master_node_replacement.py` of dcos/dcos).
   ///
-  /// A broken master is exempt: its ranges stay under-replicated until it is replaced.
+  /// A broken master is exempt, because its ranges stay under-replicated until it is replaced.
   private func replicationRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
     let failures = masters.filter { $0.name != master }.compactMap { name, _ in
       replicas[name]?.underReplication.map { "\(name): \($0)" }
@@ -291,7 +315,8 @@ package struct QuorumGuard: Sendable {
 
   private func isHealthy(_ master: NodeName) -> Bool { problems { $0 == master }.isEmpty }
 
-  /// Whether this master is one of several that lost Mesos's log, while another still has it.
+  /// Returns true if this master and at least one other have lost the Mesos log, while another
+  /// master still has it.
   private func awaitsLogCopy(_ master: NodeName) -> Bool {
     let others = replicas.filter { $0.key != master }.map(\.value.isLogEmpty)
     return replicas[master]?.isLogEmpty == true && others.contains(true) && others.contains(false)
@@ -303,16 +328,19 @@ package struct QuorumGuard: Sendable {
     ]
   }
 
-  /// The masters in the order that costs the fewest elections: those that do not serve first, then
-  /// followers, the Mesos leader and ZooKeeper's leader.
+  /// Returns the masters in the order that causes the fewest elections when they are taken down one
+  /// by one.
+  ///
+  /// Masters that are not serving come first, then followers, then the Mesos leader, and the
+  /// ZooKeeper leader last.
   package func order(mesosLeader: NodeName?) -> [NodeName] {
     masters.enumerated().map { index, master in
       (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)
     }.sorted { $0.rank < $1.rank }.map(\.name)
   }
 
-  /// The commands that take masters one after the other: those that do not serve first, the leader
-  /// last.
+  /// Returns a command line that wipes the masters one at a time, starting with those that are not
+  /// serving and ending with the leader.
   private static func order(_ going: [(name: NodeName, standing: Standing)]) -> String {
     going.enumerated().sorted {
       ($0.element.standing.rank, $0.offset) < ($1.element.standing.rank, $1.offset)
@@ -330,7 +358,7 @@ package struct QuorumGuard: Sendable {
 }
 
 extension QuorumGuard.Standing {
-  /// The place in the order of going.
+  /// Masters with a lower rank are taken down first.
   fileprivate var rank: Int {
     switch self {
     case .neverInstalled, .unproved: 0
@@ -341,7 +369,8 @@ extension QuorumGuard.Standing {
 }
 
 extension ClusterHealth {
-  /// The quorum guard's reason why some master cannot be spared; nil if each can.
+  /// Explains why losing a single master could break the cluster, or returns nil if the cluster
+  /// would survive the loss of any one.
   package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
     QuorumGuard(spec.nodes(.master), health: self).singlePointOfFailure(of: spec)
   }

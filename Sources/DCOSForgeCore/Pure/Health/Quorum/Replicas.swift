@@ -2,14 +2,16 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// What the masters replicate among themselves; each store has a quorum of its own.
+/// Lists the data stores that the masters replicate among themselves.
+///
+/// Each store has its own quorum.
 enum ReplicatedStore: String, CaseIterable, Sendable {
   case zooKeeper = "the ZooKeeper ensemble"
   case mesosLog = "Mesos's replicated log"
   case cockroachDB = "CockroachDB"
   case etcd
 
-  /// The ports that it needs between masters.
+  /// Returns the ports that the store needs between masters.
   var ports: [ClusterPort] {
     switch self {
     case .zooKeeper: [.zooKeeperElection, .zooKeeperQuorum, .zooKeeperClient]
@@ -20,25 +22,34 @@ enum ReplicatedStore: String, CaseIterable, Sendable {
   }
 }
 
-/// A master's replicas of the stores other than ZooKeeper, whatever checks are ignored.
+/// Describes the state of one master's replicas of the Mesos log, CockroachDB and etcd, regardless
+/// of ignored checks.
 ///
-/// Its units say which stores it has: versions differ between masters during an upgrade.
+/// The master's systemd units determine which stores it has, because masters run different DC/OS
+/// versions during an upgrade.
 package struct Replicas: Hashable, Sendable {
-  /// Why a replica does not count toward its quorum.
+  /// Maps each store whose replica does not count toward its quorum to the reason.
   var problems: [ReplicatedStore: String] = [:]
-  /// Nil if the master did not answer, or has no DC/OS.
+  /// This is true if the master's replica of the Mesos log is empty.
+  ///
+  /// It is nil if the master did not respond or DC/OS is not installed.
   var isLogEmpty: Bool?
-  /// Why CockroachDB's ranges are not verified to be fully replicated.
+  /// Explains why CockroachDB's ranges are not verified to be fully replicated.
+  ///
+  /// It is nil if no problem was found.
   var underReplication: String?
-  /// The ports that this master cannot reach on other nodes.
+  /// Maps each other node to the ports on it that this master cannot reach.
   var blocked: [NodeName: [ClusterPort]] = [:]
 
-  /// Without the problems that time may cure.
+  /// Returns a copy with only the blocked ports, omitting the problems that may resolve by
+  /// themselves.
   package var pathsOnly: Replicas { Replicas(blocked: blocked) }
 
-  /// Those of a master whose wipe is committed, which cannot be asked: its host key is replaced.
+  /// This value stands in for a master whose wipe is committed, and which cannot be queried because
+  /// its host key was replaced.
   ///
-  /// Its log may have been empty at the commit point, and must not block the wipe halfway.
+  /// Its log is assumed to be empty, as it may have been at the commit point, so that the guard
+  /// does not block the wipe halfway.
   package static let wiped = Replicas(isLogEmpty: true)
 
   static let unverifiedPaths = "its paths to the other masters are not verified"
@@ -78,7 +89,9 @@ extension Replicas {
 }
 
 extension HealthReport {
-  /// A running master goes on voting after its files were deleted.
+  /// This is true if the Mesos log is empty on disk and the master is not voting.
+  ///
+  /// Both are checked because a running master keeps voting after its files were deleted.
   fileprivate var isLogEmpty: Bool? {
     guard installation.state == "installed" else { return nil }
     return hasEmptyReplica && masterMetrics?.isLogRecovered != true
@@ -86,8 +99,9 @@ extension HealthReport {
 }
 
 extension HealthComponent {
-  /// The components that make a master part of a quorum; an upgrade checks them even if the cluster
-  /// file ignores them.
+  /// A master needs these components to be part of a quorum.
+  ///
+  /// An upgrade checks them even if the cluster file ignores them.
   package static let quorum: [HealthComponent] = [.exhibitor, .mesosMaster]
 }
 
@@ -96,7 +110,8 @@ extension ClusterHealth {
     nodes.reduce(into: [:]) { $0[$1.node] = $1.replicas }
   }
 
-  /// The first problem of these components on a master, or of its ZooKeeper; nil if there is none.
+  /// Describes the first problem with these components or with ZooKeeper on a master, or returns
+  /// nil if there is none.
   package func problem(on master: NodeSpec, in components: [HealthComponent]) -> String? {
     let node = nodes.first { $0.node == master.name }
     guard let node else { return "\(master.name): was not queried" }
@@ -109,7 +124,8 @@ extension NodeHealth {
     let unhealthy = components.compactMap { self[$0] }.first {
       !(HealthComponent.quorum.contains($0.component) ? $0.found : $0.state).isGood
     }
-    // CockroachDB and etcd have quorums too, which cannot be ignored either.
+    // CockroachDB and etcd have quorums too, so their problems count even if `other-units` is
+    // ignored.
     let database = components.contains(.otherUnits) ? replicas?.databaseProblem : nil
     return unhealthy?.evidence ?? database ?? (zooKeeper == nil ? "ZooKeeper is not serving" : nil)
   }
