@@ -1,10 +1,12 @@
 import Foundation
 import PackagePlugin
 
-/// Compiles the files below a target's `Scripts/` in: `a-b.sh` as `PackageResources.a_b_sh`.
+/// Embeds the scripts in a target's `Scripts/` directory in the executable.
 ///
-/// SwiftPM's `embedInCode` writes an integer literal for each byte, which takes half a minute to
-/// compile.
+/// For example, `a-b.sh` becomes `PackageResources.a_b_sh`.
+///
+/// SwiftPM's `embedInCode` is not used because it writes an integer literal for each byte, which
+/// takes half a minute to compile.
 @main struct EmbedScripts: BuildToolPlugin {
   private static let generator = #"""
     exec >"$0"

@@ -7,7 +7,6 @@ import ForgeSupport
 import FoundationEssentials
 import Glibc
 
-/// The command line.
 @main
 struct DCOSForge: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -68,16 +67,17 @@ struct DCOSForge: AsyncParsableCommand {
         ]),
     ])
 
-  /// Parses, runs, and ends with the exit code that belongs to the outcome.
+  /// Runs the command and exits with its exit code.
   ///
-  /// A result that could not be written counts more than what the result is.
+  /// A failure to write the output takes precedence over the command's own exit code.
   static func main() async {
     checkProcess(files: ct_prepare())
     let status = await parseAndRun()
-    // What ran out of time or was interrupted does not wait for a reader without end.
+    // After a timeout or an interrupt, do not wait indefinitely for a slow reader of the output.
     let isCutShort = status == .timeout || status == .interrupted
     let fault = OutputQueue.standard.finish(within: isCutShort ? 2 : nil)
-    if fault == 0 || fault == EPIPE || isCutShort && fault == ETIMEDOUT {
+    let gaveUpOnReader = isCutShort && fault == ETIMEDOUT
+    if fault == 0 || fault == EPIPE || gaveUpOnReader {
       Glibc.exit(status.rawValue)
     }
     Console.standard.printError(
@@ -88,13 +88,13 @@ struct DCOSForge: AsyncParsableCommand {
     Glibc.exit(ExitStatus.internalFault.rawValue)
   }
 
-  /// Open files that a command needs besides its connections to nodes.
+  /// A command needs this many file descriptors in addition to those for its connections to nodes.
   private static let neededFiles = 64
 
-  /// Exits unless the process can run.
+  /// Exits if the open file limit is too low or /proc is not mounted.
   ///
-  /// libdispatch traps when it cannot open the /proc entry of a worker thread, so this must come
-  /// before the first suspension and cannot use the output queue.
+  /// libdispatch traps when it cannot open the /proc entry of a worker thread. This check must
+  /// therefore run before the first suspension point, and it cannot use the output queue.
   private static func checkProcess(files: UInt) {
     func fail(_ status: ExitStatus, _ message: String) -> Never {
       let line = "error: \(message)\n"
@@ -144,7 +144,7 @@ struct DCOSForge: AsyncParsableCommand {
     }
   }
 
-  /// Prints an error where it belongs and returns the exit code.
+  /// Prints the error and returns the exit status that corresponds to it.
   static func report(_ error: any Error) -> ExitStatus {
     let console = Console.standard
     switch error {
@@ -178,7 +178,7 @@ struct DCOSForge: AsyncParsableCommand {
   }
 }
 
-/// The cluster file has errors.
+/// This error is thrown when the cluster file or the DC/OS configuration fails validation.
 struct InvalidConfiguration: Error {
   var findings: [Finding]
 }

@@ -4,9 +4,9 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Local programs that replace this process.
+/// Finds programs on the workstation, such as `ssh`, and runs them in place of this process.
 enum ExternalProgram {
-  /// The program's path, by PATH.
+  /// Returns the path of the first executable with this name in `PATH`.
   static func find(_ name: String) -> String? {
     (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
       .map { "\($0)/\(name)" }.first(where: isProgram)
@@ -18,7 +18,9 @@ enum ExternalProgram {
       && FileManager.default.isExecutableFile(atPath: path)
   }
 
-  /// Replaces this process, as execv(3) does; returns if the program is not in PATH.
+  /// Replaces this process with the program `words[0]`, as execv(3) does.
+  ///
+  /// Returns only if the program is not in `PATH`.
   static func exec(_ words: [String]) throws {
     guard let path = find(words[0]) else { return }
     _ = OutputQueue.standard.finish()

@@ -2,15 +2,17 @@ import ForgeModel
 import ForgeSSH
 import ForgeSupport
 
-/// The question that `ssh` asks about an unknown host key, once for many hosts.
+/// Asks the operator to confirm unknown host keys, as `ssh` does, but with a single prompt for many
+/// hosts.
 enum HostKeyPrompt {
-  /// Scans at once: a jump host's sshd drops connections beyond ten (`MaxStartups`).
+  /// At most this many hosts are scanned concurrently, because a jump host's sshd drops connections
+  /// beyond ten (`MaxStartups`).
   private static let width = 8
 
-  /// Shows the keys and adds them to known_hosts; throws category `refused` unless the operator
-  /// agrees.
+  /// Shows the hosts' keys and adds them to known_hosts.
   ///
-  /// A host that offers no key stays unknown.
+  /// Throws a `refused` error unless `accepting` is true or the operator types yes. A host that
+  /// offers no key is skipped and remains unknown.
   static func verify(_ hosts: [OperatorLogin], accepting: Bool) async throws(ForgeError) {
     let keys = await withTaskGroup(of: OpenSSH.OfferedKey?.self) { group in
       var keys: [OpenSSH.OfferedKey] = []

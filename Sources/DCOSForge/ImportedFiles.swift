@@ -8,9 +8,11 @@ import ForgeState
 import FoundationEssentials
 import SystemPackage
 
-/// The cluster file and `genconf/` that `import` writes.
+/// Reads and writes the files that `import` produces: the cluster file and the `genconf/`
+/// directory.
 struct ImportedFiles {
-  /// The files of an earlier import, with the operator's edits.
+  /// Contains the files that an earlier import wrote, including any edits that the operator has
+  /// made since.
   struct Earlier {
     var spec: ClusterSpec
     var bytes: [UInt8]
@@ -18,10 +20,12 @@ struct ImportedFiles {
     var configPath: String
   }
 
-  /// The path of the cluster file.
+  /// This is the path of the cluster file.
   let config: String
 
-  /// In `genconf/`: the inputs that the last import found, against which edits show.
+  /// This file in `genconf/` records the inputs that the last import found.
+  ///
+  /// The next import compares against it to detect the operator's edits.
   private static let baseName = ".imported"
 
   private var directory: FilePath { FilePath(config).removingLastComponent() }
@@ -33,7 +37,10 @@ struct ImportedFiles {
       .read(bytes, file: config, baseDirectory: base.lexicallyNormalized().string)
   }
 
-  /// Nil unless both are there, can be read, and are those of an imported cluster.
+  /// Reads the files of an earlier import.
+  ///
+  /// Returns nil unless the cluster file and `genconf/` both exist, are readable, and describe an
+  /// imported cluster.
   func earlier() -> Earlier? {
     guard let bytes = try? Copy.contents(of: config), let spec = read(bytes).cluster,
       spec.imported != nil
@@ -56,17 +63,19 @@ struct ImportedFiles {
       ])
   }
 
-  /// Nil if the earlier files are those of another cluster.
+  /// Merges a new import into the files of an earlier one.
+  ///
+  /// Returns nil if the earlier files describe a different cluster.
   func merging(
     _ cluster: ImportedCluster, into earlier: Earlier, options: OperatorLogin
   ) -> Reimport? {
     let masters = Set(earlier.spec.nodes(.master).map(\.address))
     let ids = [cluster.file.imported.clusterID, earlier.spec.imported?.clusterID ?? ""]
+    let isIDUnknown = ids.contains("") || ids.contains(ImportedSpec.unknownID)
     let isSame =
-      ids.contains("") || ids.contains(ImportedSpec.unknownID)
-      ? cluster.file.nodes.contains { masters.contains($0.address) } : ids[0] == ids[1]
+      isIDUnknown ? cluster.file.nodes.contains { masters.contains($0.address) } : ids[0] == ids[1]
     guard isSame else { return nil }
-    // A user or port that only the first node takes is not for all.
+    // A user or port that works only for the first node must not become the default for all nodes.
     var options = options
     if cluster.file.imported.login.user == nil { options.user = nil }
     if cluster.file.imported.login.port == nil { options.port = nil }
@@ -82,7 +91,10 @@ struct ImportedFiles {
     }
   }
 
-  /// Files of an import that cannot be read may hold edits, which a new one would replace.
+  /// Throws a `refused` error if `genconf/` contains the record of an earlier import.
+  ///
+  /// The caller has failed to read that import's files. They may contain the operator's edits,
+  /// which a new import would replace.
   func refuseUnreadable() throws(ForgeError) {
     let path = "\(genconf)/\(Self.baseName)"
     guard FileManager.default.fileExists(atPath: path) else { return }
@@ -94,10 +106,14 @@ struct ImportedFiles {
       ])
   }
 
-  /// Returns all paths, the configuration's first, and those whose content is new.
+  /// Writes the cluster file and `genconf/`.
   ///
-  /// The cluster file comes last, so that with it the rest is there; then the base, so that an
-  /// interrupted update is repeated.
+  /// Returns the paths of all written files, starting with the DC/OS configuration, and the paths
+  /// of the files whose contents changed.
+  ///
+  /// The cluster file is written after `genconf/`, so that its presence implies that the other
+  /// files exist. The `.imported` record is written last, so that an interrupted update is
+  /// repeated.
   func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> (
     paths: [String], changed: [String]
   ) {

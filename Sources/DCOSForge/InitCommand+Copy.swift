@@ -6,7 +6,7 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// `init --from`: a practice copy of another cluster.
+/// Implements `init --from`, which writes a practice copy of another cluster.
 extension InitCommand {
   private struct Output {
     var path: String
@@ -38,7 +38,8 @@ extension InitCommand {
       }
       try starter.rename(name)
     }
-    // The original's installer, unless the copy has its own.
+    // Use the original's installer if the version is the same and the copy has no installer of its
+    // own.
     let own = FilePath(config).removingLastComponent().appending("dcos_generate_config.sh").string
     if dcosVersion?.version ?? source.dcos.version == source.dcos.version,
       Self.identity(of: source.dcos.installer.location) != nil, Self.identity(of: own) == nil
@@ -55,7 +56,8 @@ extension InitCommand {
     }
     try practice.check(cluster.network.cidr)
     var outputs = try genconfFiles(practice.config(for: cluster), from: genconf)
-    // Last, so that an interrupted run leaves no cluster file next to another configuration.
+    // The cluster file is written last, so that an interrupted run never leaves it next to a
+    // configuration that belongs to another cluster.
     outputs.append(Output(path: config, bytes: bytes, mode: 0o666))
     var originals = [input.name, source.dcos.genconf, genconf.configPath]
     originals += genconf.files.keys.map { "\(source.dcos.genconf)/\($0)" }
@@ -77,7 +79,7 @@ extension InitCommand {
     func output(_ name: String, _ bytes: [UInt8], _ mode: UInt16) -> Output {
       Output(path: genconf.appending(name).string, bytes: bytes, mode: mode)
     }
-    // The directory may have only one of the two names.
+    // genconf/ may contain config.yaml or cluster.yaml, but not both.
     let hasOther = FileManager.default.fileExists(atPath: genconf.appending("config.yaml").string)
     var outputs = [output(hasOther ? "config.yaml" : "cluster.yaml", configuration, 0o600)]
     for file in ShippedGenconf.starter where file.name == "ip-detect" {
@@ -89,7 +91,10 @@ extension InitCommand {
     return outputs
   }
 
-  /// Refuses before it writes anything.
+  /// Writes the output files.
+  ///
+  /// Throws a `refused` error before writing anything if an output would overwrite one of
+  /// `originals`, or if an output already exists and `--force` was not given.
   private func write(_ outputs: [Output], sparing originals: [String]) throws {
     let directories = outputs.map { FilePath($0.path).removingLastComponent().string }
     let spared = Set(originals.compactMap { Self.identity(of: $0) })
@@ -107,12 +112,15 @@ extension InitCommand {
           next: [.retry("replace it, keeping a copy,", with: "--force")])
       }
     }
-    // Parents sort first. If one cannot be made, writing the file says why.
+    // Sorting puts parents first. If a directory cannot be created, writing its file reports the
+    // error.
     for directory in directories.sorted() { _ = unsafe mkdir(directory, 0o777) }
     for output in outputs { try replaceFile(output.path, with: output.bytes, mode: output.mode) }
   }
 
-  /// The device and inode behind any links; nil where there is no file.
+  /// Returns the file's device and inode numbers, following symbolic links.
+  ///
+  /// Returns nil if the file does not exist.
   private static func identity(of path: String) -> [UInt64]? {
     var status = stat()
     guard unsafe stat(path, &status) == 0 else { return nil }

@@ -5,21 +5,26 @@ import ForgeModel
 import ForgeReporting
 import ForgeState
 
-/// All findings about the operator's files.
+/// Collects the errors and warnings that `validate` finds in the cluster file and the DC/OS
+/// configuration.
 struct InputReport {
-  /// The cluster; nil without a cluster file, or with one that has errors.
+  /// This is nil if no cluster file was read, or if the cluster file has errors.
   private(set) var spec: ClusterSpec?
-  /// All findings, those of the cluster file first.
+  /// Findings about the cluster file come first.
   private(set) var findings: [Finding] = []
-  /// The same for programs.
+  /// These records contain the same findings as ``findings``, for machine-readable output.
   private(set) var records: [FindingRecord] = []
-  /// DC/OS's answer; nil when there was nothing to evaluate.
+  /// The verdict says whether the DC/OS installer would accept the configuration.
+  ///
+  /// It is nil if no configuration was evaluated.
   private(set) var verdict: GenconfEvaluation.Verdict?
   private var version = DCOSVersion.default
   private var upgrade: UpgradeFindings?
   private var name = ""
 
-  /// Evaluates a folder alone; `installed` is the release that the nodes have, before an upgrade.
+  /// Validates a genconf directory without a cluster file.
+  ///
+  /// To check an upgrade as well, pass the version that the nodes currently run as `installed`.
   init(
     genconf: String, _ version: DCOSVersion, from installed: DCOSVersion?, _ silenced: Set<String>
   ) throws(ForgeError) {
@@ -28,7 +33,8 @@ struct InputReport {
     addUpgrade(from: installed, silenced)
     let builtIn = ClusterFileReader(environment: [:])
       .read(ClusterFileReader.emptyFile, file: "", baseDirectory: "/").cluster
-    // What `init` leaves to the cluster file is not missing.
+    // Parameters that `init` omits because they are derived from the cluster file must not be
+    // reported as missing.
     if var builtIn, ShippedGenconf.followsClusterFile(contents.config) {
       builtIn.dcos.version = version
       contents = try GenconfDirectory(of: builtIn, path: genconf).contents()
@@ -41,7 +47,9 @@ struct InputReport {
     add(review, contents, silenced)
   }
 
-  /// Evaluates a cluster file and the folder that it names, or `genconf`.
+  /// Validates a cluster file and its genconf directory.
+  ///
+  /// If `genconf` is not nil, it overrides the directory that the cluster file names.
   init(
     _ options: ClusterOptions, genconf: String?, version: DCOSVersion?,
     from installed: DCOSVersion?, _ silenced: Set<String>
@@ -65,7 +73,7 @@ struct InputReport {
       add(review, contents, silenced)
     } catch {
       guard genconf == nil else { throw error }
-      // A cluster file may be checked before there is a configuration.
+      // A cluster file may be validated before genconf/ exists, so its absence is only a warning.
       let isAbsent = GenconfDirectory(of: spec).isAbsent
       let finding = Finding(
         id: "genconf-missing", severity: isAbsent ? .warning : .error,
@@ -110,10 +118,12 @@ struct InputReport {
     records += review.evaluation.findings.map { FindingRecord($0, in: contents.configPath) }
   }
 
-  /// Whether `validate` fails.
+  /// Returns true if `validate` must fail.
+  ///
+  /// In strict mode, warnings count as errors.
   func fails(isStrict: Bool) -> Bool { findings.contains { $0.severity == .error || isStrict } }
 
-  /// The lines that end the text form.
+  /// Returns the summary lines that follow the findings in text output.
   func summary(isVerbose: Bool, isStrict: Bool) -> [String] {
     var lines: [String] = []
     let isValid = !fails(isStrict: isStrict)

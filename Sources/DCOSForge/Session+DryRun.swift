@@ -9,7 +9,6 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// The option of every command that runs a plan.
 struct DryRun: ParsableArguments {
   @Flag(
     name: .customLong("dry-run"), help: "Print the plan, and change nothing in the cluster.")
@@ -17,7 +16,10 @@ struct DryRun: ParsableArguments {
 }
 
 extension Session {
-  /// Plans under the checks of ``locked(_:_:policy:_:)``, but takes no lock and makes no key.
+  /// Prints the plan that `body` returns, for `--dry-run`.
+  ///
+  /// This applies the same safety checks as ``locked(_:_:policy:_:)``, but takes no lock and
+  /// creates no keys.
   func dryRun(_ command: String, as output: OutputFormat, _ body: (Session) async throws -> Plan)
     async throws
   {
@@ -37,7 +39,7 @@ extension Session {
     try show(plan, of: command, as: output)
   }
 
-  /// For a request that needs no input file.
+  /// Prints the plan for a request that needs no input files, such as the image or the installer.
   func dryRun(_ request: Request, as output: OutputFormat) async throws {
     try await dryRun(request.command.rawValue, as: output) { try await $0.plan(request) }
   }
@@ -52,7 +54,9 @@ extension Session {
     return Workflow(request, wanted, context: context)
   }
 
-  /// Those that a run would do without; it needs at least one.
+  /// Returns the unreachable hypervisors that a run would skip, by name.
+  ///
+  /// If no hypervisor is reachable, the result is empty, because a run needs at least one.
   private func unreachableHosts() async throws -> [String: ForgeError] {
     guard spec.hypervisors.count > 1 else { return [:] }
     let answers = try await context().hypervisors.onEach {
@@ -66,7 +70,10 @@ extension Session {
     return errors.count < answers.count ? errors : [:]
   }
 
-  /// Prints the plan; throws the exit code of a plan that changes something or is refused.
+  /// Prints the plan.
+  ///
+  /// Throws a nonzero exit code if the plan is refused, is incomplete because a node or hypervisor
+  /// is unreachable, or has changes.
   func show(_ plan: Plan, of command: String, as output: OutputFormat) throws {
     let estimate = estimate(plan)
     switch output {

@@ -6,12 +6,14 @@ import ForgeRedaction
 import ForgeState
 
 extension Session {
-  /// What takes secrets out of everything that is shown of this cluster.
+  /// Returns a redaction that removes the cluster's private keys from output.
   var redaction: Redaction {
     Redaction(privateKeys: stateDirectory.secrets(user: user, keys))
   }
 
-  /// Collects the evidence; throws only when no SSH can be had at all.
+  /// Collects an evidence bundle from the nodes and the hypervisors.
+  ///
+  /// Throws only if the SSH client cannot be set up at all.
   func evidence(occasion: String) async throws(ForgeError) -> EvidenceBundle {
     let evidence = Evidence(
       spec, keys: keys, context: try context(), redaction: redaction)
@@ -27,10 +29,11 @@ extension Session {
       ])
   }
 
-  /// Runs a command that changes the cluster; keeps evidence and a report when it fails on the
-  /// cluster's side, and a report of an `up` that changed something.
+  /// Runs a command that changes the cluster, and saves records of the result.
   ///
-  /// The outcome stays what it is, whatever becomes of them.
+  /// If the command fails because of a problem in the cluster, this saves an evidence bundle and an
+  /// HTML report. After a successful `up` that changed something, it saves only the report. A
+  /// failure to save either one does not change the command's result.
   func keepingEvidence(
     _ command: String, _ body: () async throws -> (ExitStatus, ClusterHealth?)
   ) async throws -> ExitStatus {
@@ -44,7 +47,8 @@ extension Session {
     }
   }
 
-  /// Both at once: each waits for the nodes that do not answer.
+  /// Saves the report and the evidence bundle concurrently, because each has to wait for
+  /// unresponsive nodes.
   private func keepRecords(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
   {
     async let report = keepReport(of: command, status, health)

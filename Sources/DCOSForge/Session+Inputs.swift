@@ -7,15 +7,17 @@ import ForgeState
 import FoundationEssentials
 
 extension Session {
-  /// Reads the input files; for a new cluster, throws all that are missing at once.
+  /// Reads the input files (image, installer, genconf and site files) and returns the desired state
+  /// of the cluster.
   ///
-  /// An existing cluster needs its image and installer only if a plan reads them. `repair` applies
-  /// no changes, so there the same holds for every file.
+  /// For a new cluster, this throws a single error that lists every missing file. An existing
+  /// cluster needs its image and installer only if the plan uses them. For `repair`, which applies
+  /// no configuration changes, every input file is optional in that way.
   func wanted(for command: Command = .up) async throws -> WantedCluster {
     Console.standard.print(warnings)
     let repairs = command == .repair
     var wanted = WantedCluster(spec: spec, keys: keys)
-    // Before anything is downloaded.
+    // Validate the configuration before anything is downloaded.
     try readConfiguration(into: &wanted, isRequired: !repairs)
     await read([.image, .installer, .nginxArchive], into: &wanted, downloading: false)
     let downloads = !repairs && wanted.missing.values.contains(where: \.isDownloadable)
@@ -27,16 +29,17 @@ extension Session {
     }
     await read(due, into: &wanted, downloading: true)
     let faults = InputFile.allCases.compactMap { wanted.missing[$0]?.error }
-    // A file that is there but invalid may be meant as an upgrade.
+    // A file that exists but is invalid is an error, because it may be intended as an upgrade.
     let isInvalid = wanted.missing.keys.contains { file in
       source(of: file).map { FileManager.default.fileExists(atPath: $0.source.location) } ?? true
     }
     if !faults.isEmpty, isNew || !repairs && isInvalid {
-      // A file that only awaits its download is no fault beside the others.
+      // If there are real errors, do not also report the files that merely await their download.
       let real = InputFile.allCases.compactMap { wanted.missing[$0] }.filter { !$0.isDownloadable }
       throw Faults(errors: real.isEmpty ? faults : real.map(\.error))
     }
-    // VMs from the operator's own file do not change to `image.name` because that file is gone.
+    // VMs that were created from the operator's own image file must not switch to `image.name` just
+    // because that file is missing.
     let named = CloudImage.allCases.compactMap(\.source.sha256?.description)
     if var image = wanted.missing[.image], image.isDownloadable,
       (images ?? []).allSatisfy({ used in named.contains { $0.hasPrefix(used) } })
@@ -50,7 +53,7 @@ extension Session {
     wanted.bootFaults = await BootFiles.faults(of: spec)
     wanted.isFromFile = !file.isBuiltIn
     wanted.workstation = await Workstation.current()
-    // A named socket may lead to a daemon that sees other mounts.
+    // A URI with an explicit socket may lead to a daemon that sees different mounts.
     for hypervisor in spec.hypervisors where !hypervisor.uri.contains("socket=") {
       let directory = DirectoryInfo(path: ClusterIdentity(spec).pool(on: hypervisor).path)
       wanted.workstation?.poolObstacles[hypervisor.name] = directory.obstacleToPool(of: hypervisor)
@@ -94,9 +97,11 @@ extension Session {
     }
   }
 
-  /// The images in the VMs' metadata; nil if no reachable hypervisor has anything of the cluster.
+  /// Returns the images recorded in the VMs' metadata, or nil if no reachable hypervisor has a VM
+  /// or a pool of this cluster.
   ///
-  /// With `needsAllHosts` it throws what the plan would, so that no download is in vain.
+  /// If `needsAllHosts` is true, an unreachable hypervisor throws the error that planning would
+  /// throw later, so that nothing is downloaded in vain.
   private func imagesInUse(needsAllHosts: Bool) async throws(ForgeError) -> [String]? {
     guard spec.imported == nil else { return [] }
     let identity = ClusterIdentity(spec)
@@ -113,7 +118,7 @@ extension Session {
 
   private func readConfiguration(into wanted: inout WantedCluster, isRequired: Bool) throws {
     do {
-      // Without a bootstrap node nothing is generated.
+      // Without a bootstrap node, the installer never runs, so there is nothing to evaluate.
       let evaluated = spec.bootstrap == nil ? nil : try evaluatedConfig()
       let genconf = try GenconfDirectory(of: spec).read()
       wanted.genconf = evaluated.map(genconf.with(config:)) ?? genconf
@@ -132,10 +137,12 @@ extension Session {
     wanted.setMissing(.siteFiles, MissingFile(error))
   }
 
-  /// DC/OS's configuration for the installer, with what follows from the nodes filled in.
+  /// Returns the DC/OS configuration for the installer, with the values derived from the cluster's
+  /// nodes filled in.
   ///
-  /// Nil when the folder cannot be read. Prints warnings; throws ``InvalidConfiguration`` when
-  /// DC/OS would refuse it or nodes would break.
+  /// Returns nil if the genconf directory cannot be read. Prints any warnings, and throws
+  /// ``InvalidConfiguration`` if DC/OS would reject the configuration or the configuration would
+  /// break nodes.
   private func evaluatedConfig() throws -> [UInt8]? {
     guard let contents = try? GenconfDirectory(of: spec).contents() else {
       return nil

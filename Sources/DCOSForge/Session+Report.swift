@@ -9,13 +9,16 @@ import ForgeReporting
 import ForgeState
 
 extension Session {
-  /// How long a plan probably takes; nil where that is not known.
+  /// Estimates the plan's duration from the journal of earlier runs.
+  ///
+  /// Returns nil if no estimate is available.
   func estimate(_ plan: Plan) -> RunEstimate? {
     try? stateDirectory.history().estimate(plan, plan.parallel ?? spec.parallel)
   }
 
-  /// Reads the cluster and writes the page about it, into the state folder unless a file is named;
-  /// gives its path.
+  /// Diagnoses the cluster, writes the HTML report, and returns the report's path.
+  ///
+  /// If `file` is nil, the report goes into the state directory.
   func writeReport(
     to file: String? = nil, nodeTimeout: Duration? = nil, health: ClusterHealth? = nil
   ) async throws(ForgeError) -> String {
@@ -28,14 +31,18 @@ extension Session {
     return try page.write(to: file ?? stateDirectory.reportPath)
   }
 
-  /// Writes the page at the end of a run that is worth it; says what became of it.
+  /// Writes the HTML report after a run that failed because of a problem in the cluster, or after a
+  /// successful `up` that changed something.
+  ///
+  /// Returns a note with the report's path or the error, or nil if the run needs no report.
   func keepReport(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {
     let hasChanged = ((try? stateDirectory.history())?.runs.last?.changes ?? 0) > 0
-    guard status.callsForEvidence || status == .success && command == "up" && hasChanged
-    else { return nil }
-    // A gate does not read what the loss of one of several hosts would do.
+    let isUpWithChanges = status == .success && command == "up" && hasChanged
+    guard status.callsForEvidence || isUpWithChanges else { return nil }
+    // With several hypervisors, read the health again, because the health gate does not assess the
+    // effect of losing one of them.
     let health = status == .success && spec.hypervisors.count == 1 ? health : nil
     if status == .success, health == nil {
       Console.standard.printProgress("Writing the report …")

@@ -5,13 +5,16 @@ import ForgePlanning
 import ForgePorts
 import ForgeState
 
-/// What commands say about an unfinished wipe, and how they reach its old VM.
+/// These methods warn about unfinished wipes, and let commands connect to the old VM that such a
+/// wipe has left running.
 extension Session {
-  /// Warns before a run of the wipes that it meets, and afterward of those that it leaves.
+  /// Runs `body`, with warnings about unfinished wipes.
+  ///
+  /// Wipes that already exist are reported before the run, and any new ones are reported after it.
   func reportingWipes<Value>(
     around command: String, _ body: (Session) async throws -> Value
   ) async throws -> Value {
-    // `wipe` itself is one of the two ways on.
+    // `wipe` needs no warning, because it is one of the two ways to resolve an unfinished wipe.
     let shown = command == "wipe" ? [] : unfinishedWipes
     warn(of: shown)
     func finish() async {
@@ -32,15 +35,17 @@ extension Session {
     }
   }
 
-  /// For a command that only plans.
+  /// Prints a warning for each unfinished wipe.
+  ///
+  /// Commands that only plan call this method.
   func warnOfUnfinishedWipes() async { warn(of: await readKeyFindings()?.wipes ?? []) }
 
-  /// Makes known_hosts accept the old VM of this node, if it has an unfinished wipe.
+  /// If the node has an unfinished wipe, adds the host key of its old VM to known_hosts.
   func prepareKnownHosts(for node: NodeSpec) async {
     guard keys.hosts[node.name]?.generation ?? 1 > 1, let endpoint = keys.endpoint(node, spec.ssh),
       let shell = try? context(identity: user).shell
     else { return }
-    // Only a node that does not show its current key is worth a connection to libvirt.
+    // Query libvirt only if the node cannot be reached with its current host key.
     if let connection = try? await shell.connect(to: endpoint, timeout: .seconds(3)) {
       return await connection.close()
     }
@@ -62,7 +67,9 @@ extension Session {
     keys.hosts.contains { other.hosts[$0.key]?.generation != $0.value.generation }
   }
 
-  /// Nil if libvirt cannot be asked.
+  /// Finds the unfinished wipes and the nodes for which the state directory has no valid key.
+  ///
+  /// Returns nil if libvirt cannot be queried.
   private func readKeyFindings(listsPools: Bool = false) async -> KeyCheckingShell.Findings? {
     guard let keys = try? current.keys, let context = try? context(),
       let domains = try? await context.hypervisors.domains()

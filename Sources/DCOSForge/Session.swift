@@ -13,26 +13,34 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// What every command on a cluster works with.
+/// Bundles the cluster file, the state directory and the keys that a command needs to work on a
+/// cluster.
 struct Session {
   var spec: ClusterSpec
   let file: ClusterFileInput
-  /// Those of the cluster file; a command that plans nothing does not repeat them.
+  /// These are the cluster file's warnings.
+  ///
+  /// Only commands that create a plan print them.
   let warnings: [Finding]
   private(set) var stateDirectory: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
-  /// The hypervisors on which the run has no lease, by name; it stays away even if they return.
+  /// Maps the name of each hypervisor on which the run could not get a lease to the error.
+  ///
+  /// The run avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
-  /// Whether the command makes a plan; it then does not log in to the old VM of a wipe.
+  /// This is true if the command creates a plan.
+  ///
+  /// Such a command never logs in to the old VM of an unfinished wipe.
   var isPlanning = false
-  /// False where the command's own result tells of unfinished wipes.
+  /// A command sets this to false if its own output already reports unfinished wipes.
   var warnsOfWipes = true
-  /// As a run found them when it began.
+  /// These wipes were unfinished when the run started.
   private(set) var unfinishedWipes: [UnfinishedWipe] = []
 
-  /// The session with the keys that the state folder has now: a run may have renewed them.
+  /// Returns a copy of the session with the keys reloaded from the state directory, because a run
+  /// may have replaced them.
   var current: Session {
     get throws(ForgeError) {
       var session = self
@@ -42,14 +50,16 @@ struct Session {
     }
   }
 
-  /// Throws category `refused` if the built-in cluster would work on VMs that came from a file.
+  /// Throws a `refused` error if the built-in default cluster is in use, but the existing VMs were
+  /// created from a cluster file.
   func checkBuiltInCluster() async throws(ForgeError) {
     guard file.isBuiltIn else { return }
     let domains = try await context().hypervisors.domains()
     if let refusal = ClusterIdentity(spec).builtInRefusal(among: domains) { throw refusal }
   }
 
-  /// Throws category `refused` if the VMs of this name are another cluster's.
+  /// Throws a `refused` error if the VMs that carry this cluster's name belong to a different
+  /// cluster.
   @discardableResult
   func checkOwnership(comparingIDs: Bool = true) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await ClusterOwnership.read(spec, keys: keys, context: try context())
@@ -57,7 +67,8 @@ struct Session {
     return ownership
   }
 
-  /// Lets the state directory know which cluster of its name this is.
+  /// Records the cluster's hypervisors in the state directory, to distinguish this cluster from
+  /// others with the same name.
   private func recordHypervisors() async throws(ForgeError) {
     var names: [String: String] = [:]
     let skipped = spec.hypervisors.filter { unreachable[$0.name] != nil }.map(\.uri)
@@ -67,7 +78,9 @@ struct Session {
     try stateDirectory.record(names, of: spec)
   }
 
-  /// Makes the keys of the VMs that do not exist yet, and none in place of a key that a node has.
+  /// Creates keys for the VMs that do not exist yet, and returns a session that includes them.
+  ///
+  /// A key that a node already has is never replaced.
   private func preparingKeys(
     for command: String, _ policy: LeasePolicy
   ) async throws(ForgeError) -> Session {
@@ -83,7 +96,8 @@ struct Session {
       _ = try session.stateDirectory.keys(
         for: spec, sparing: spared, oldHostKeys: wipes.oldHostKeys)
     } catch {
-      // These commands give no key to a node, so none has to be saved.
+      // Commands that free disk space give no key to any node, so they can continue if the disk is
+      // too full to save keys.
       guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
     }
     var session = try current.withMissingKeys(ownership)
@@ -91,13 +105,16 @@ struct Session {
     return session
   }
 
-  /// Also refuses, or warns, if the state directory has none of their keys.
+  /// Checks that the VMs belong to this cluster.
+  ///
+  /// If the state directory has none of the VMs' keys, this also throws a refusal or prints a
+  /// warning, depending on the command.
   func checkOwnership(for command: String) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await checkOwnership(comparingIDs: command != "adopt")
     if ["backup", "restore"].contains(command), let error = ownership.obstacle {
       throw error.asRefusal
     }
-    // The others are refused for it.
+    // `up`, `repair` and `adopt` get no warning, because missing keys cause them to be refused.
     if !["up", "repair", "adopt"].contains(command), let error = ownership.missingKeys {
       Console.standard.printNote(
         "warning: \(spec.name) may be another user's cluster: \(error.summary)\n"
@@ -114,8 +131,11 @@ struct Session {
     return session
   }
 
-  /// Runs the body while no other run works on the cluster, neither on this machine nor on another,
-  /// with a session of which the state folder keeps the keys of all VMs that are yet to be made.
+  /// Runs `body` while holding the cluster's local lock and its leases, so that no other run on any
+  /// workstation can work on the cluster.
+  ///
+  /// Before `body` is called, the keys of all VMs that are yet to be created are saved in the state
+  /// directory.
   func locked<Value: Sendable>(
     _ command: String, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
@@ -136,7 +156,8 @@ struct Session {
       var session = self
       session.unreachable = unreachable
       try await session.checkBuiltInCluster()
-      // A run that held the lock meanwhile may have made keys.
+      // Reload the keys, because another run may have created some while this one waited for the
+      // lock.
       session = try await session.current.preparingKeys(for: command, policy)
       return try await session.reportingWipes(around: command, body)
     }
@@ -148,15 +169,16 @@ struct Session {
     guard spec.imported == nil else {
       return [("", MasterLeaseStore(spec, keys: keys, shell: OpenSSHShell()))]
     }
-    // By URI, so that cluster files that list them otherwise keep the order.
+    // Sort by URI, so that all runs take the leases in the same order, however their cluster files
+    // list the hypervisors.
     return spec.hypervisors.sorted { $0.uri < $1.uri }.map {
       ($0.name, LibvirtHypervisor(uri: $0.uri, connections: 1))
     }
   }
 
-  /// A context on the cluster file's hypervisors.
+  /// Returns a context that is connected to the hypervisors in the cluster file.
   ///
-  /// The `identity` logs in on the nodes; without one the cluster's own user key.
+  /// SSH logins to the nodes use `identity`, or the cluster's own user key if `identity` is nil.
   func context(
     identity: KeyPair? = nil, sink: @escaping @Sendable (Event) -> Void = { _ in }
   ) throws(ForgeError) -> ForgeContext {
@@ -182,8 +204,8 @@ struct Session {
   }
 }
 
-/// Several errors that were found together.
+/// Reports several errors that were found together.
 struct Faults: Error {
-  /// The errors; the first decides the exit code.
+  /// The first error determines the exit code.
   var errors: [ForgeError]
 }

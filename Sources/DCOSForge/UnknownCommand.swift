@@ -2,9 +2,11 @@ import ArgumentParser
 import ForgeModel
 import ForgeSupport
 
-/// Suggestions for a mistyped command; ArgumentParser has them only for options.
+/// Suggests corrections for a mistyped command, because ArgumentParser makes suggestions only for
+/// options.
 enum UnknownCommand {
-  /// What Terraform, Vagrant, kubectl and Compose call our commands.
+  /// Maps command names from Terraform, Vagrant, kubectl and Docker Compose to their dcosforge
+  /// equivalents.
   private static let synonyms = [
     "upgrade": ["up"], "update": ["up"], "create": ["up"], "install": ["up"], "deploy": ["up"],
     "down": ["stop", "destroy"], "halt": ["stop"], "shutdown": ["stop"], "reboot": ["restart"],
@@ -13,7 +15,9 @@ enum UnknownCommand {
     "revert": ["restore"],
   ]
 
-  /// Nil if the arguments begin with a command, or with an option.
+  /// Returns an "unknown command" error with suggestions.
+  ///
+  /// Returns nil if the arguments begin with a known command or with an option.
   static func error(
     in arguments: ArraySlice<String>, of parent: any ParsableCommand.Type = DCOSForge.self,
     named path: String = "dcosforge"

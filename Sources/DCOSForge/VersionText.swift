@@ -5,11 +5,12 @@ import ForgeModel
 import ForgeSSH
 import ForgeSupport
 
-/// What `--version` prints.
 enum VersionText {
-  /// The number alone on the first line, then the commit when it is known, then the libraries.
+  /// Returns the output of `--version`: the version number on a line of its own, then the commit if
+  /// it is known, then the library versions.
   ///
-  /// The parser wants the text for every command; only this one waits for libvirt to be loaded.
+  /// ArgumentParser evaluates this property for every command. The details are computed only for
+  /// `--version`, so that other commands do not wait for libvirt to load.
   static var text: String {
     guard CommandLine.arguments.contains("--version") else { return ToolVersion.number }
     let commit = unsafe String(cString: ct_commit())

@@ -15,15 +15,16 @@ extension NodeRole: ExpressibleByArgument {
 extension Wait.Goal: ExpressibleByArgument {}
 
 extension String {
-  /// The argument as a path on this machine.
+  /// Converts a command-line argument to a local path by expanding a leading `~`.
   var asPath: String { expandingHome(ProcessInfo.processInfo.environment) }
 }
 
-/// A DC/OS release on the command line.
+/// Parses a DC/OS version from the command line, and rejects versions that dcosforge does not
+/// support.
 struct Release: ExpressibleByArgument {
   var version: DCOSVersion
 
-  /// The newest of each branch.
+  /// Shell completion offers the newest version of each release branch.
   static var defaultCompletionKind: CompletionKind { .list(DCOSVersion.newest.map(\.description)) }
 
   init?(argument: String) {
@@ -32,7 +33,7 @@ struct Release: ExpressibleByArgument {
   }
 }
 
-/// Seeds on the command line: `first..last`.
+/// Parses a range of simulation seeds from the command line, in the form `first..last`.
 struct SeedRange: ExpressibleByArgument {
   let range: ClosedRange<UInt64>
 
@@ -45,7 +46,7 @@ struct SeedRange: ExpressibleByArgument {
   }
 }
 
-/// A duration on the command line: `90s`, `10m`, `1h30m`.
+/// Parses a duration from the command line, such as `90s`, `10m` or `1h30m`.
 struct TimeLimit: ExpressibleByArgument {
   var duration: Duration
 

@@ -8,19 +8,19 @@ import ForgeSimulation
 import ForgeState
 import FoundationEssentials
 
-/// What a shell offers for a value.
+/// Provides shell completions for option and argument values.
 ///
-/// The cluster file at hand is read, and for runs the journal: no hypervisor, no node. What cannot
-/// be read offers nothing and says nothing.
+/// Completions read only the cluster file and the journal, and never contact a hypervisor or a
+/// node. If a file cannot be read, they offer nothing and print no error.
 enum Candidates {
-  /// Nodes of the cluster, also as further members of a node set such as `lxzk01,`.
+  /// Completes node names, including the next name in a comma-separated node set such as `lxzk01,`.
   static let nodes = CompletionKind.custom { words, _, typed in
     guard let cluster = cluster(words) else { return [] }
     let set = typed.lastIndex(of: ",").map { String(typed[...$0]) } ?? ""
     return cluster.nodes.map { set + $0.name.description }
   }
 
-  /// Nodes, or what `rehearse` can do to one, by the cluster's own names.
+  /// Completes the faults that `rehearse --fault` can inject, using the cluster's own node names.
   static let faults = CompletionKind.custom { words, _, _ in
     let names = cluster(words)?.nodes.map(\.name.description) ?? []
     return FaultSyntax.patterns.flatMap { pattern in
@@ -28,7 +28,7 @@ enum Candidates {
     }
   }
 
-  /// The numbers of the runs that the cluster's journal has.
+  /// Completes the run numbers that appear in the cluster's journal.
   static let runs = CompletionKind.custom { words, _, _ in
     guard let name = cluster(words)?.name,
       let root = try? StateDirectory.defaultRoot(environment: ProcessInfo.processInfo.environment),
@@ -37,28 +37,32 @@ enum Candidates {
     return history.runs.map { String($0.number) }
   }
 
-  /// Parameters of DC/OS and the IDs that commands print.
+  /// Completes the names that `explain` accepts: DC/OS parameters and the IDs that commands print.
   static let subjects = CompletionKind.custom { _, _, _ in
     GenconfParameters.all.map(\.name) + Glossary.ids
   }
 
   static let clusterFile = CompletionKind.file(extensions: ["yaml", "yml"])
 
-  /// The cluster that the words of a command line name.
+  /// Reads the cluster file that the command line being completed refers to.
   private static func cluster(_ words: [String]) -> ClusterSpec? {
     let environment = ProcessInfo.processInfo.environment
     let path = file(in: words) ?? environment[ClusterFileInput.variable]
-    // Standard input is the terminal on which somebody types.
+    // Do not read the cluster file from standard input, which is the terminal that the user is
+    // typing in.
     guard path != "-",
       let input = try? ClusterFileInput.load(path: file(in: words), environment: environment)
     else { return nil }
     return input.reading(environment: environment).cluster
   }
 
-  /// The value of `-c`; shells hand words over as they were typed, with quotes.
+  /// Returns the value of `-c` or `--config` in the command line being completed.
+  ///
+  /// Quotes are removed and `~/` is expanded, because shells pass the words exactly as they were
+  /// typed.
   private static func file(in line: [String]) -> String? {
     let words = Array(line.prefix { $0 != "--" })
-    // There the long option is another.
+    // For `dcosforge ssh`, `--config` is an unrelated flag.
     let options = words.dropFirst().first == "ssh" ? ["-c"] : ["-c", "--config"]
     let text: String
     if let joined = words.last(where: { $0.hasPrefix("--config=") }) {

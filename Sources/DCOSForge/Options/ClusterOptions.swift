@@ -5,33 +5,31 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// The options of commands that work on a cluster and report in both forms.
+/// These options are shared by the commands that work on a cluster and print either text or JSON.
 ///
-/// Its groups hold no further groups, because each level of nesting makes ArgumentParser's checks
-/// in a debug build take four times as long.
+/// The option groups here must not contain further groups, because each level of nesting makes
+/// ArgumentParser's checks take four times as long in a debug build.
 struct SessionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var stateDirectory: DirectoryOptions
   @OptionGroup var format: FormatOption
   @OptionGroup var color: ColorOptions
 
-  /// How results are printed.
   var output: OutputFormat { format.output }
 
-  /// Reads the cluster file and opens the cluster's state folder.
+  /// Reads the cluster file and opens the cluster's state directory.
   func open() throws -> Session { try stateDirectory.open(cluster) }
 }
 
-/// The options that say which cluster it is, and where its state folder is.
+/// These options locate the cluster file and the cluster's state directory.
 struct ClusterLocationOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var stateDirectory: DirectoryOptions
 
-  /// Reads the cluster file and opens the cluster's state folder.
+  /// Reads the cluster file and opens the cluster's state directory.
   func open() throws -> Session { try stateDirectory.open(cluster) }
 }
 
-/// The option that names the cluster file.
 struct ClusterOptions: ParsableArguments {
   @Option(
     name: [.customShort("c"), .customLong("config")],
@@ -44,7 +42,10 @@ struct ClusterOptions: ParsableArguments {
 
   func validate() { GivenOptions.parsed.withLock { $0.config = config } }
 
-  /// Reads the cluster file; says so if there is none, since the directory may be the wrong one.
+  /// Reads the cluster file.
+  ///
+  /// If there is no cluster file and the built-in cluster is used, prints a note, because the
+  /// operator may be in the wrong directory.
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: config, environment: environment)
@@ -58,9 +59,12 @@ struct ClusterOptions: ParsableArguments {
     return (input, reading)
   }
 
-  /// The cluster, its file and the file's warnings; throws ``InvalidConfiguration`` on errors.
+  /// Returns the cluster, its file and the file's warnings.
   ///
-  /// Those about sizes are left to the plan that creates or resizes such a VM.
+  /// Throws ``InvalidConfiguration`` if the file has errors.
+  ///
+  /// Warnings about VM sizes are omitted unless `checkingSizes` is true, because the plan that
+  /// creates or resizes such a VM reports them.
   func cluster(checkingSizes: Bool = false) throws -> (
     spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]
   ) {
@@ -72,7 +76,7 @@ struct ClusterOptions: ParsableArguments {
     return (cluster, input, reading.findings.filter { !omitted.contains($0.id) })
   }
 
-  /// The cluster; prints the file's warnings.
+  /// Reads the cluster file, prints its warnings, and returns the cluster.
   func specWithWarnings(checkingSizes: Bool = false) throws -> ClusterSpec {
     let (spec, _, warnings) = try cluster(checkingSizes: checkingSizes)
     Console.standard.print(warnings)
@@ -80,7 +84,6 @@ struct ClusterOptions: ParsableArguments {
   }
 }
 
-/// The option that names the folder of all clusters' state folders.
 struct DirectoryOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -93,7 +96,7 @@ struct DirectoryOptions: ParsableArguments {
 
   func validate() { GivenOptions.parsed.withLock { $0.stateDir = stateDir } }
 
-  /// Reads the cluster file and what the cluster's state folder holds.
+  /// Reads the cluster file, and loads the cluster's keys from its state directory.
   func open(_ cluster: ClusterOptions) throws -> Session {
     let (spec, file, warnings) = try cluster.cluster()
     let stateDirectory = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
@@ -103,7 +106,7 @@ struct DirectoryOptions: ParsableArguments {
       keys: keys)
   }
 
-  /// The folder.
+  /// Returns the parent directory of all clusters' state directories.
   var root: String {
     get throws(ForgeError) {
       if let stateDir { return stateDir.asPath }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ForgeModel
 
-/// The question before something is removed.
+/// Provides the `--yes` flag and the prompt that precedes a destructive change.
 struct Confirmation: ParsableArguments {
   @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
   var yes = false
@@ -10,8 +10,11 @@ struct Confirmation: ParsableArguments {
 
   init(yes: Bool) { self.yes = yes }
 
-  /// Asks for the cluster's name; throws category `refused` when it is not given, or nobody can be
-  /// asked.
+  /// Prompts the operator to type the cluster's name, unless `--yes` was given.
+  ///
+  /// With `acceptingYes`, the word "yes" also confirms.
+  ///
+  /// Throws a `refused` error if the response is wrong or standard input is not a terminal.
   func confirm(_ what: String, _ spec: ClusterSpec, acceptingYes: Bool = false)
     async throws(ForgeError)
   {
@@ -20,7 +23,8 @@ struct Confirmation: ParsableArguments {
     Console.standard.printNote(what)
     Console.standard.printNote("Type \(wanted) to continue:")
     let answer = Console.standard.isInteractive ? await Console.standard.readAnswer() : nil
-    guard answer == spec.name || acceptingYes && answer == "yes" else {
+    let isConfirmedByYes = acceptingYes && answer == "yes"
+    guard answer == spec.name || isConfirmedByYes else {
       throw ForgeError(
         .refused, "not confirmed, nothing was changed", on: spec.name,
         next: [

@@ -4,24 +4,29 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The `-c` and `--state-dir` of the command line, which advised commands repeat.
+/// Records the `-c` and `--state-dir` options of the current command line, so that the commands
+/// suggested in advice can repeat them.
 struct GivenOptions {
   var config: String?
   var stateDir: String?
-  /// Set when the cluster file is read.
+  /// This is nil until the cluster file has been read.
   var cluster: ClusterSpec?
 
-  /// What the parser has found; the declarations of the options record it when they are validated.
+  /// Each option group stores its parsed value here from its `validate()` method.
   static let parsed = Locked(GivenOptions())
 
   private static let withoutCluster = ["explain", "config schema"]
   private static let withoutState = [
     "validate", "rehearse", "config show", "render config", "endpoints", "dcos-cli",
   ]
-  /// They write the cluster file: they do not read `$DCOSFORGE_CONFIG`, and `-` is not their input.
+  /// These commands write the cluster file.
+  ///
+  /// They ignore `$DCOSFORGE_CONFIG`, and for them `-c -` does not mean standard input.
   private static let writers = ["init", "import"]
 
-  /// The options for each command that takes some; `variable` is `$DCOSFORGE_CONFIG`.
+  /// Returns the options to add to each command that advice may suggest.
+  ///
+  /// `variable` is the value of `$DCOSFORGE_CONFIG`.
   func advised(variable: String?, cluster: (@Sendable () -> ClusterSpec?)? = nil) -> AdvisedOptions
   {
     var commands: [String: [String]] = [:]
@@ -37,7 +42,7 @@ struct GivenOptions {
     return AdvisedOptions(commands.filter { !$0.value.isEmpty }, cluster: cluster)
   }
 
-  /// The commands that run, such as `snapshot list`.
+  /// Returns the full names of all runnable subcommands of `parent`, such as `snapshot list`.
   private static func names(below parent: any ParsableCommand.Type) -> [String] {
     parent.configuration.subcommands.flatMap { command -> [String] in
       let name = command._commandName
@@ -49,7 +54,7 @@ struct GivenOptions {
 
   private static func option(_ name: String, _ path: String?) -> [String] {
     guard var path else { return [] }
-    // The parser would take it for an option.
+    // The argument parser would mistake a path with a leading hyphen for an option.
     if path.hasPrefix("-"), path != "-" { path = "./" + path }
     let isPlain =
       !path.isEmpty && path.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }

@@ -3,7 +3,7 @@ import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The options that choose nodes, the same on every command that works on some.
+/// These options select nodes, and are shared by every command that works on a subset of the nodes.
 struct NodeSelection: ParsableArguments {
   @Option(
     name: .customLong("node"),
@@ -20,7 +20,9 @@ struct NodeSelection: ParsableArguments {
   @Flag(help: "Select all nodes.")
   var all = false
 
-  /// The cluster without the agents that are not chosen; all of it when nothing is.
+  /// Returns the cluster without the agents that are not selected.
+  ///
+  /// If the selection is empty, returns the whole cluster.
   func narrowed(_ session: Session) async throws(ForgeError) -> ClusterSpec {
     var spec = session.spec
     guard !isEmpty else { return spec }
@@ -29,11 +31,13 @@ struct NodeSelection: ParsableArguments {
     return spec
   }
 
-  /// Whether no option chooses any.
   var isEmpty: Bool { names.isEmpty && roles.isEmpty && !all }
 
-  /// The nodes in file order that the options choose, or that are named without one; throws
-  /// category `configuration` for names that are not in the file.
+  /// Returns the nodes that the options select or that `others` names, in the order of the cluster
+  /// file.
+  ///
+  /// Throws a `configuration` error if a name is not in the cluster file, or if no node is
+  /// selected.
   func nodes(named others: [String] = [], of session: Session, erasing: Bool = false)
     async throws(ForgeError) -> [NodeSpec]
   {
@@ -48,7 +52,9 @@ struct NodeSelection: ParsableArguments {
     return chosen
   }
 
-  /// The only chosen node; throws category `configuration` when there are several.
+  /// Returns the single selected node.
+  ///
+  /// Throws a `configuration` error unless exactly one node is selected.
   func node(
     named other: String?, of session: Session, for command: String
   ) async throws(ForgeError) -> NodeSpec {
@@ -63,7 +69,9 @@ struct NodeSelection: ParsableArguments {
   }
 }
 
-/// The selection of commands that are about the whole cluster without one.
+/// These arguments limit a command to some of the agents.
+///
+/// Without them, the command applies to the whole cluster.
 struct AgentSelection: ParsableArguments {
   @Argument(
     help: ArgumentHelp("Nodes or node sets, as for --node.", valueName: "node"),

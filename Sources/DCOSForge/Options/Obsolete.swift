@@ -1,7 +1,9 @@
 import ArgumentParser
 import ForgeSupport
 
-/// Options that a release accepted on commands where they do nothing: parsed, ignored, not shown.
+/// Earlier releases accepted these options on commands where they have no effect.
+///
+/// For compatibility, they are still parsed, but they are ignored and hidden from the help.
 enum Obsolete {
   struct Verbose: ParsableArguments {
     @Flag(name: .shortAndLong, help: .private) var verbose = false

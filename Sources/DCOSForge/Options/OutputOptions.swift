@@ -1,12 +1,10 @@
 import ArgumentParser
 
-/// How results are printed.
 enum OutputFormat: String, CaseIterable, ExpressibleByArgument {
   case text
   case json
 }
 
-/// The options that say how a command prints.
 struct OutputOptions: ParsableArguments {
   @OptionGroup var format: FormatOption
   @OptionGroup var color: ColorOptions
@@ -14,7 +12,6 @@ struct OutputOptions: ParsableArguments {
   var output: OutputFormat { format.output }
 }
 
-/// The option that chooses between text and JSON.
 struct FormatOption: ParsableArguments {
   @Option(
     name: [.customShort("o"), .long],
@@ -22,16 +19,15 @@ struct FormatOption: ParsableArguments {
   var output = OutputFormat.text
 }
 
-/// The option against colours.
+/// Declares `--no-color` so that the parser accepts it and the help lists it.
 ///
-/// It is declared here for the help; ``Console/standard`` reads it, because errors of the command
-/// line itself obey it too.
+/// ``Console/standard`` reads the flag directly from the process's arguments, because it must also
+/// apply to errors in the command line itself.
 struct ColorOptions: ParsableArguments {
   @Flag(name: .customLong("no-color"), help: "Disable colored output.")
   var noColor = false
 }
 
-/// The option for more output.
 struct VerboseOptions: ParsableArguments {
   @Flag(name: .shortAndLong, help: "Print every event of the run on its own line.")
   var verbose = false

@@ -3,14 +3,16 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
-/// The options that say how far a run goes.
+/// These options limit a run to certain stages or to certain agents.
 struct ExtentOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Stop after this stage.", valueName: "stage"))
   var until = Stage.health
 
   @OptionGroup var agents: AgentSelection
 
-  /// The extent; throws category `configuration` for names that are not in the file.
+  /// Returns the stages and nodes that the run covers.
+  ///
+  /// Throws a `configuration` error if a node name is not in the cluster file.
   func extent(of session: Session) async throws(ForgeError) -> RunExtent {
     let selection = agents.selection
     guard !selection.isEmpty, !selection.all else { return .cluster(until: until) }
@@ -18,7 +20,6 @@ struct ExtentOptions: ParsableArguments {
   }
 }
 
-/// The option against prepared layers.
 struct LayerOptions: ParsableArguments {
   @Flag(
     name: .customLong("no-prepared-layer"),
@@ -26,7 +27,6 @@ struct LayerOptions: ParsableArguments {
   var noLayer = false
 }
 
-/// The option of commands that hold the cluster's lock.
 struct LockOptions: ParsableArguments {
   @Option(
     name: .customLong("lock-timeout"),
@@ -35,7 +35,8 @@ struct LockOptions: ParsableArguments {
   var timeout = TimeLimit(.zero)
 }
 
-/// What the operator answers for when DC/OS changes in place.
+/// These options control how much risk the operator accepts when DC/OS is upgraded or reconfigured
+/// on running nodes.
 struct RiskOptions: ParsableArguments {
   @Flag(
     help: """
@@ -56,7 +57,6 @@ struct RiskOptions: ParsableArguments {
   }
 }
 
-/// The option of commands that read the cluster's health.
 struct HealthOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -65,7 +65,7 @@ struct HealthOptions: ParsableArguments {
   var nodeTimeout: TimeLimit?
 }
 
-/// The option that names a run of the journal.
+/// Provides the `--run` option, which selects a past run from the journal.
 struct RunOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(

@@ -7,38 +7,36 @@ import ForgeReporting
 import ForgeSupport
 import Glibc
 
-/// Where results and messages go: results to standard output, everything else to standard error.
+/// Prints results to standard output, and all other messages to standard error.
 ///
-/// All that is printed goes through here, and a terminal obeys nothing in it that is not ours.
+/// All output goes through this type. It neutralizes control sequences in untrusted text, so that a
+/// terminal interprets only those that dcosforge itself generates.
 struct Console {
-  /// Whether messages are coloured.
   var usesColor: Bool
 
-  /// Standard error as it is: coloured on a terminal, unless `NO_COLOR` or the terminal forbids it.
+  /// The standard console uses color if standard error is a terminal and color is not disabled.
   static var standard: Console {
     Console(usesColor: isatty(STDERR_FILENO) == 1 && allowsColor)
   }
 
-  /// Whether a terminal may be given colours.
+  /// Color is allowed unless `TERM` is `dumb`, `NO_COLOR` is set, or `--no-color` was given.
   static var allowsColor: Bool {
     !isDumb && variable("NO_COLOR")?.isEmpty != false
       && !CommandLine.arguments.contains("--no-color")
   }
 
-  /// Whether the terminal understands no escape sequences.
+  /// A dumb terminal supports no escape sequences.
   static var isDumb: Bool { variable("TERM") == "dumb" }
 
-  /// A variable of the environment.
   private static func variable(_ name: String) -> String? {
     unsafe getenv(name).map { unsafe String(cString: $0) }
   }
 
-  /// Whether somebody can be asked.
   var isInteractive: Bool { isatty(STDIN_FILENO) == 1 }
 
-  /// A line from standard input, waited for on a thread of its own: what runs beside goes on.
+  /// Reads a line from standard input on a separate thread, so that other tasks keep running.
   ///
-  /// Nil at its end, and at once when the task is cancelled.
+  /// Returns nil at the end of the input, or immediately if the task is canceled.
   func readAnswer() async -> String? {
     let (answers, continuation) = AsyncStream<String>.makeStream()
     DispatchQueue.global().async {
@@ -48,34 +46,44 @@ struct Console {
     return await answers.first { _ in true }
   }
 
-  /// Prints a result for people.
+  /// Prints a human-readable result to standard output.
   func printResult(_ text: String) { printResult(TerminalText(text)) }
 
-  /// Prints a result for people.
+  /// Prints a human-readable result to standard output.
   func printResult(_ text: TerminalText) { write(text.content, to: STDOUT_FILENO) }
 
-  /// Prints a result for programs: as it is, and on a terminal with escapes as JSON has them.
+  /// Prints machine-readable output unchanged to standard output.
+  ///
+  /// On a terminal, control characters are replaced with JSON-style escapes.
   func printData(_ text: String) {
     write(isatty(STDOUT_FILENO) == 1 ? text.escaped : text, to: STDOUT_FILENO)
   }
 
-  /// Empties the terminal's screen; does nothing where there is none.
+  /// Clears the screen.
+  ///
+  /// This does nothing if standard output is not a terminal.
   func clearScreen() {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.clearScreen, to: STDOUT_FILENO) }
   }
 
-  /// Takes back what a machine's console did to the terminal; does nothing where there is none.
+  /// Undoes any terminal modes that a VM's serial console has set.
+  ///
+  /// This does nothing if standard output is not a terminal.
   func resetTerminal() {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.softReset, to: STDOUT_FILENO) }
   }
 
-  /// Prints a message of our own; the commands in it get the options that select the cluster.
+  /// Prints a message written by dcosforge to standard error.
+  ///
+  /// Any `dcosforge` command in the message gets the current `-c` and `--state-dir` options added.
   func printNote(_ text: String) { printNote(TerminalText(text.advised)) }
 
-  /// Prints a message as it is: one that quotes a node or a file.
+  /// Prints a message to standard error without adding options to the commands in it.
+  ///
+  /// Use this overload for text that quotes a node or a file.
   func printNote(_ text: TerminalText) { write(text.content, to: STDERR_FILENO) }
 
-  /// Says what takes its time, to somebody who watches.
+  /// Announces a slow operation, but only if standard error is a terminal.
   func printProgress(_ text: String) {
     if isatty(STDERR_FILENO) == 1 { printNote(text) }
   }
@@ -84,20 +92,21 @@ struct Console {
     printNote(FindingText(usesColor: usesColor).render(findings))
   }
 
-  /// Prints an error: what failed, what was seen, what to do.
+  /// Prints an error's summary, followed by what was observed and the advice.
   func printError(_ error: ForgeError) {
     let error = error.redacted
     let head = error.subject.isEmpty ? error.summary : "\(error.subject): \(error.summary)"
     printError(head, details: error.detailLines)
   }
 
-  /// Prints an error that does not end the command.
   func printWarning(_ error: ForgeError) {
     let lines = ["warning: \(error.subject): \(error.summary)"] + error.detailLines
     printNote(TerminalText(lines.joined(separator: "\n  ")))
   }
 
-  /// Prints warnings about nodes; what several have in common, once.
+  /// Prints warnings about nodes.
+  ///
+  /// A warning that several nodes share is printed once.
   func printWarnings(_ errors: [ForgeError], in spec: ClusterSpec) {
     for warning in SharedFailure.all(errors, in: spec) {
       let lines = ["warning: \(warning.headline)"] + warning.detailLines
@@ -105,7 +114,9 @@ struct Console {
     }
   }
 
-  /// Prints the errors of nodes; what several have in common, once.
+  /// Prints errors from nodes.
+  ///
+  /// An error that several nodes share is printed once.
   func printErrors(_ errors: [ForgeError], in spec: ClusterSpec) {
     for failure in SharedFailure.all(errors.map(\.redacted), in: spec) {
       printError(failure.headline, details: failure.detailLines)
@@ -118,9 +129,11 @@ struct Console {
     printNote(TerminalText(lines: [label + TerminalText(" " + head)] + details))
   }
 
-  /// Prints a node's line where it belongs, in one piece, and waits for a reader that is behind.
+  /// Prints one line of a remote command's output to standard output or standard error, prefixed
+  /// with the node's name.
   ///
-  /// Its bytes are what was asked for: only for a terminal they become text.
+  /// The line is written in one piece, after waiting for a slow reader to catch up. Its bytes are
+  /// passed through unchanged, except on a terminal, where they are sanitized.
   func print(_ line: Execute.Line) async {
     await OutputQueue.standard.room()
     let descriptor = line.isError ? STDERR_FILENO : STDOUT_FILENO
@@ -131,13 +144,14 @@ struct Console {
       Array("\(line.node): ".utf8) + bytes + [0x0A], to: descriptor)
   }
 
-  /// Prints what a machine's console says as it is, and waits for a reader that is behind.
+  /// Writes the output of a VM's serial console unchanged to standard output, after waiting for a
+  /// slow reader to catch up.
   func printRaw(_ bytes: [UInt8]) async {
     await OutputQueue.standard.room()
     OutputQueue.standard.write(bytes, to: STDOUT_FILENO)
   }
 
-  /// Writes a part of a picture.
+  /// Writes part of a live display to standard error, without adding a newline.
   func draw(_ text: TerminalText) { put(text, to: STDERR_FILENO) }
 
   private func put(_ text: TerminalText, to descriptor: Int32) {

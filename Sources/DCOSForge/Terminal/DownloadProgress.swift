@@ -4,18 +4,21 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows how far a transfer is: one line on a terminal, a line now and then in a log.
+/// Shows the progress of a transfer.
+///
+/// On a terminal, a single line is updated in place. Otherwise, a new line is printed periodically.
 final class DownloadProgress: Sendable {
   private let shown = Locked<Moment?>(nil)
   private let clock: any ForgeClock
 
-  /// The shortest times between two lines.
+  /// These are the minimum intervals between two updates.
   private static let intervals = (terminal: Duration.milliseconds(100), log: Duration.seconds(10))
 
   init(clock: any ForgeClock) { self.clock = clock }
 
-  /// Takes in how many bytes are there; `total` is 0 while it is not known, and both are where
-  /// bytes do not count.
+  /// Shows that `done` of `total` bytes have been transferred.
+  ///
+  /// `total` is 0 if the size is unknown. Both are 0 for an activity that is not measured in bytes.
   @Sendable func show(_ what: String, _ done: Int64, _ total: Int64) {
     shown.withLock { shown in
       let columns = Int(ct_columns(2))
@@ -32,7 +35,7 @@ final class DownloadProgress: Sendable {
     }
   }
 
-  /// Removes the terminal's line.
+  /// Erases the progress line from the terminal.
   func end() {
     shown.withLock { shown in
       if shown != nil, ct_columns(2) > 0 { Console.standard.draw(.clearLine) }

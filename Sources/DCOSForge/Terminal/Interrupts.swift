@@ -4,13 +4,13 @@ import ForgeEngine
 import ForgeEvents
 import Glibc
 
-/// The operator ended what ran.
+/// This error is thrown when the operator cancels a command with Ctrl-C or a termination signal.
 struct Interrupted: Error {}
 
-/// Runs the body until it ends, or until Ctrl-C cancels it: then ``Interrupted`` is thrown.
+/// Runs `body`, and throws ``Interrupted`` if Ctrl-C cancels it.
 ///
-/// The first Ctrl-C cancels. With the context of a `run`, the first one lets the running steps end
-/// and the second one cancels.
+/// If `run` is nil, the first Ctrl-C cancels `body`. Otherwise, the first Ctrl-C lets the running
+/// steps finish, and the second one cancels them.
 func withInterrupts<Value: Sendable>(
   to run: ForgeContext? = nil, _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
@@ -36,7 +36,7 @@ func withInterrupts<Value: Sendable>(
   }
 }
 
-/// SIGINT, SIGTERM and SIGHUP as a stream.
+/// Delivers SIGINT, SIGTERM and SIGHUP as an asynchronous stream.
 private struct Interrupts {
   let stream: AsyncStream<Void>
   private let numbers: [Int32]
@@ -46,7 +46,7 @@ private struct Interrupts {
   init() {
     let (stream, continuation) = AsyncStream<Void>.makeStream()
     let queue = DispatchQueue(label: "dcosforge.signals")
-    // nohup lets the process ignore SIGHUP.
+    // Leave SIGHUP alone if it is already ignored, as it is under nohup.
     numbers = [SIGINT, SIGTERM, SIGHUP].filter { $0 != SIGHUP || ct_ignores($0) == 0 }
     sources = numbers.map { number in
       signal(number, SIG_IGN)
@@ -59,7 +59,7 @@ private struct Interrupts {
     self.continuation = continuation
   }
 
-  /// Ends the stream and gives the signals back.
+  /// Finishes the stream and restores the default signal handlers.
   func end() {
     for source in sources { source.cancel() }
     continuation.finish()

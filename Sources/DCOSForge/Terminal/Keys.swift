@@ -1,9 +1,10 @@
 import Dispatch
 import Glibc
 
-/// What comes on standard input, as it comes.
 enum Keys {
-  /// Reads on a thread of its own until the end of standard input.
+  /// Returns a stream of the bytes that arrive on standard input.
+  ///
+  /// A separate thread reads them until the end of the input.
   static func typed() -> AsyncStream<[UInt8]> {
     let (keys, continuation) = AsyncStream<[UInt8]>.makeStream()
     DispatchQueue.global().async {

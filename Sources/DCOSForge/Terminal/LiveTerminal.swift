@@ -6,12 +6,14 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows a run on a terminal: a board redrawn in place, with failures and evidence above it as
-/// lines that stay; elsewhere as plain lines.
+/// Shows the progress of a run.
+///
+/// On a terminal, it redraws the live board in place, and prints failures and gate evidence above
+/// the board as permanent lines. Otherwise, it prints events as plain lines.
 final class LiveTerminal: Sendable {
   private struct State {
     var board: LiveBoard?
-    /// Nil where all events are shown.
+    /// If this is nil, all events are shown.
     var filter: PlainFilter?
     var drawn = 0
     var latest = Duration.zero
@@ -23,10 +25,11 @@ final class LiveTerminal: Sendable {
   private let style: TextStyle
   private let clock: any ForgeClock
   private let expected: Duration?
-  /// Whether progress is drawn in place.
+  /// This is true if the live board is redrawn in place, and false if events are printed as plain
+  /// lines.
   let isLive: Bool
 
-  /// How often the board is redrawn while nothing happens.
+  /// The live board is redrawn at this interval, even if no event arrives.
   static let interval = Duration.milliseconds(250)
 
   init(
@@ -41,14 +44,16 @@ final class LiveTerminal: Sendable {
     state = Locked(State(filter: isVerbose ? nil : PlainFilter(spec), latestAt: clock.now))
   }
 
-  /// Begins the board of a plan, which takes so long unless the operator said otherwise.
+  /// Starts showing the live board for a plan.
+  ///
+  /// `expected` is the plan's estimated duration, and is used only if the operator did not specify
+  /// one.
   func begin(_ spec: ClusterSpec, _ plan: Plan, expected: Duration? = nil) {
     guard isLive else { return }
     let expected = self.expected ?? expected
     state.withLock { $0.board = LiveBoard(spec, plan: plan, expected: expected) }
   }
 
-  /// Takes an event in and shows it.
   func receive(_ event: Event) {
     state.withLock { state in
       state.latest = event.elapsed
@@ -60,7 +65,8 @@ final class LiveTerminal: Sendable {
         return
       }
       state.board?.apply(event)
-      // All else waits for the next tick: many events come at once.
+      // Events arrive in bursts, so only permanent lines are drawn immediately. Everything else
+      // waits for the next tick.
       var lines = Self.stays(event) && sameAs == nil ? plain(event) : []
       if case .runFinished = event.kind {
         state.board = nil
@@ -70,9 +76,11 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Redraws the board so that its times go on; to be called every ``interval``.
+  /// Redraws the live board, so that its elapsed times advance.
   ///
-  /// Does nothing while the terminal has not taken the last picture.
+  /// Call this method once per ``interval``.
+  ///
+  /// It does nothing while the previous frame is still waiting to be written.
   func tick() {
     guard OutputQueue.standard.isEmpty else { return }
     state.withLock { state in
@@ -81,7 +89,7 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Whether an event is worth a line that stays above the board.
+  /// Returns true if the event is printed as a permanent line above the live board.
   private static func stays(_ event: Event) -> Bool {
     switch event.kind {
     case .gateOpened, .interrupted, .stepRetrying: true
@@ -90,8 +98,9 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Puts lines that stay in the place of the last picture, and the next one below them; all in one
-  /// piece, so that nothing flickers.
+  /// Erases the previous frame, prints `lines` permanently, and draws the new frame below them.
+  ///
+  /// Everything is sent in a single write to avoid flicker.
   private func draw(_ state: inout State, below lines: [TerminalText]) {
     let erased = state.drawn > 0 ? TerminalText.clear(lines: state.drawn) : ""
     var picture: [TerminalText] = []

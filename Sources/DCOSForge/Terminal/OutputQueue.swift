@@ -2,20 +2,24 @@ import Dispatch
 import ForgeSupport
 import Glibc
 
-/// What the command prints, in order, written by a thread of its own: a reader that stops holds up
-/// no task, and so no lease, time limit or signal.
+/// Writes the command's output in order on a dedicated thread.
+///
+/// A reader that stalls therefore blocks no task, and cannot delay lease renewals, timeouts or
+/// signal handling.
 final class OutputQueue: Sendable {
-  /// Standard output and standard error of this process.
+  /// This queue serves both standard output and standard error.
   static let standard = OutputQueue()
 
-  /// Bytes that may wait before ``room()`` lets its caller wait.
+  /// ``room()`` suspends its caller while more than this many bytes are queued.
   static let roomy = 1 << 20
-  /// Bytes that may wait before what comes next is lost.
+  /// If more than this many bytes are queued, further output is dropped.
   private static let limit = 64 << 20
 
   private struct State {
     var waiting = 0
-    /// The first error of each descriptor; nothing more is written to it.
+    /// Maps each file descriptor to the errno of its first failed write.
+    ///
+    /// Nothing more is written to such a descriptor.
     var faults: [Int32: Int32] = [:]
     var callers: [Int: CheckedContinuation<Void, Never>] = [:]
     var nextCaller = 0
@@ -24,7 +28,7 @@ final class OutputQueue: Sendable {
   private let state = Locked(State())
   private let thread = DispatchQueue(label: "dcosforge.output")
 
-  /// Hands bytes over, to be written in one piece; returns at once.
+  /// Queues the bytes to be written in one piece, and returns immediately.
   func write(_ bytes: [UInt8], to descriptor: Int32) {
     let isTaken = state.withLock { state in
       guard state.faults[descriptor] == nil else { return false }
@@ -42,10 +46,12 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// Whether nothing waits: who draws again and again skips a picture that nobody would see.
+  /// This is true if no output is queued.
+  ///
+  /// Progress displays skip a frame while it is false, because nobody would see that frame.
   var isEmpty: Bool { state.withLock { $0.waiting == 0 } }
 
-  /// Waits until the reader has caught up, or the task is cancelled.
+  /// Waits until the reader of the output has caught up, or until the task is canceled.
   func room() async {
     let id = state.withLock { state in
       state.nextCaller += 1
@@ -65,9 +71,10 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// Waits until all is written, at most so long; returns the error of standard output, 0 for none.
+  /// Blocks until all queued output is written, or for at most `seconds`.
   ///
-  /// Signals end the process meanwhile.
+  /// Returns 0 on success, `ETIMEDOUT` on a timeout, or the errno of a failed write to standard
+  /// output. A signal that arrives during the wait terminates the process.
   func finish(within seconds: Int? = nil) -> Int32 {
     let end = DispatchWorkItem {}
     thread.async(execute: end)
@@ -76,7 +83,9 @@ final class OutputQueue: Sendable {
     return state.withLock { $0.faults[STDOUT_FILENO] ?? 0 }
   }
 
-  /// Whether nothing more is written to a descriptor.
+  /// Returns true if a write to the descriptor has failed.
+  ///
+  /// All further output to that descriptor is discarded.
   func hasFault(_ descriptor: Int32) -> Bool {
     state.withLock { $0.faults[descriptor] != nil }
   }
@@ -92,7 +101,9 @@ final class OutputQueue: Sendable {
     for caller in callers { caller.resume() }
   }
 
-  /// Writes all of it, also to a descriptor that does not block; returns the error.
+  /// Writes all of the bytes, even if the descriptor is nonblocking.
+  ///
+  /// Returns errno on failure, and nil on success.
   private static func put(_ bytes: [UInt8], to descriptor: Int32) -> Int32? {
     var rest = bytes[...]
     while !rest.isEmpty {

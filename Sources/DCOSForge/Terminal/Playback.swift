@@ -4,7 +4,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// A clock on which a minute takes a second.
+/// This clock runs 60 times as fast as real time.
 private struct HastyClock: ForgeClock {
   private static let speed = 60
   private let clock = SystemClock()
@@ -18,7 +18,7 @@ private struct HastyClock: ForgeClock {
 }
 
 extension LiveTerminal {
-  /// Shows a run that is over as if it worked now, a minute in a second.
+  /// Replays the events of a finished run on the live board, at 60 times the original speed.
   static func play(_ events: [Event], of spec: ClusterSpec, _ plan: Plan) async throws {
     let clock = HastyClock()
     let terminal = LiveTerminal(
@@ -32,7 +32,7 @@ extension LiveTerminal {
     }
   }
 
-  /// Redraws the board until the task is cancelled.
+  /// Redraws the live board periodically until the task is canceled.
   func tickOn() async {
     let clock = SystemClock()
     while (try? await clock.sleep(for: Self.interval)) != nil { tick() }

@@ -4,7 +4,9 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// One line on a terminal that shows how far a copy is; nothing elsewhere.
+/// Shows the progress of `cp` on a single terminal line.
+///
+/// It prints nothing if standard error is not a terminal.
 final class ProgressLine: Sendable {
   private struct State {
     var copies: [NodeName: (done: Int64, total: Int64)] = [:]
@@ -14,12 +16,12 @@ final class ProgressLine: Sendable {
   private let state = Locked(State())
   private let clock: any ForgeClock
 
-  /// The shortest time between two drawings.
+  /// This is the minimum interval between two redraws.
   private static let interval = Duration.milliseconds(100)
 
   init(clock: any ForgeClock) { self.clock = clock }
 
-  /// Takes in how far the copy of a node is.
+  /// Records the number of bytes copied for one node, and redraws the total for all nodes.
   func show(_ node: NodeName, _ done: Int64, of total: Int64) {
     let columns = Int(ct_columns(2))
     guard columns > 0, OutputQueue.standard.isEmpty else { return }
@@ -35,7 +37,6 @@ final class ProgressLine: Sendable {
     }
   }
 
-  /// Removes the line.
   func clear() {
     state.withLock { state in
       if state.drawn != nil { Console.standard.draw(.clearLine) }

@@ -8,8 +8,10 @@ import ForgePorts
 import ForgeReporting
 import ForgeState
 
-/// Shows a run: events go to the journal and to the terminal (or out as JSON lines), Ctrl-C to the
-/// run, and the summary to standard output.
+/// Connects a run to the terminal and the journal.
+///
+/// Events are appended to the journal, and are shown on the terminal or printed as JSON lines.
+/// Ctrl-C is forwarded to the run, and the final summary goes to standard output.
 struct RunView {
   private let session: Session
   let isJSON: Bool
@@ -18,7 +20,7 @@ struct RunView {
   private let terminal: LiveTerminal
   let context: ForgeContext
 
-  /// Opens the journal and connects the run's events with it and with the view.
+  /// Opens the journal, and creates a context whose events go to both the journal and the terminal.
   init(
     _ session: Session, identity: KeyPair? = nil, output: OutputFormat, isVerbose: Bool,
     expected: Duration? = nil, printsResult: Bool = true
@@ -43,7 +45,7 @@ struct RunView {
     self.terminal = terminal
   }
 
-  /// Runs to the end and prints the summary.
+  /// Runs the operation to completion and prints its summary.
   func run(_ operation: @escaping RunDelegate.Run) async throws -> RunReport {
     async let _ = terminal.tickOn()
     let report = try await withInterrupts(to: context) {

@@ -5,7 +5,6 @@ import ForgeEngine
 import ForgeModel
 import Glibc
 
-/// Connects the terminal with a node's serial console.
 struct ConsoleCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "console",
@@ -34,7 +33,7 @@ struct ConsoleCommand: AsyncParsableCommand {
     do throws(ForgeError) {
       try await session.checkOwnership()
     } catch {
-      // Another hypervisor may be down.
+      // Other errors are ignored, because an unrelated hypervisor may be down.
       if error.code == .otherCluster { throw error }
     }
     let attach = Attach(session.spec, on: try session.context().hypervisors)
@@ -42,7 +41,7 @@ struct ConsoleCommand: AsyncParsableCommand {
     let isTerminal = isatty(STDIN_FILENO) == 1
     Console.standard.printNote(
       "\(node.name): connected" + (isTerminal ? "; press Ctrl-] to disconnect" : ""))
-    // What was printed before must not meet the raw terminal.
+    // Flush queued output before the terminal enters raw mode.
     _ = OutputQueue.standard.finish()
     if isTerminal { ct_raw() }
     defer { ct_cook() }

@@ -5,7 +5,6 @@ import ForgeModel
 import ForgeReporting
 import ForgeSupport
 
-/// Copies files and folders to or from nodes.
 struct CpCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "cp",

@@ -4,7 +4,6 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Sets the `dcos` command line up for the cluster.
 struct DCOSCLICommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "dcos-cli",
@@ -37,7 +36,7 @@ struct DCOSCLICommand: AsyncParsableCommand {
     guard let answering = zip(dashboards, readings).first(where: { $1.isAnswer })?.0 else {
       throw EndpointsCommand.noDashboard(dashboards, readings)
     }
-    // Cosmos stands behind the login when there is one.
+    // If the cluster requires a login, Cosmos responds to this request with status 401.
     let asked = try await WebCheck().ask([answering.url + "capabilities"])
     let setup = DCOSCLISetup(
       dashboard: answering.url, wantsLogin: asked.contains { $0.http == 401 }, options: options)

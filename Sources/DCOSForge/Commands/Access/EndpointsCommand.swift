@@ -9,7 +9,6 @@ import ForgeSupport
 import FoundationEssentials
 import Glibc
 
-/// Lists the cluster's web pages.
 struct EndpointsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "endpoints",
@@ -58,7 +57,9 @@ struct EndpointsCommand: AsyncParsableCommand {
     if answering == nil, !noCheck { throw ExitCode(ExitStatus.unreachable.rawValue) }
   }
 
-  /// Asks the pages, through the hypervisor's host where only that reaches them.
+  /// Probes each endpoint over HTTP.
+  ///
+  /// If `host` is not nil, the requests are tunneled through that hypervisor.
   private static func ask(
     _ endpoints: [Endpoint], behind host: HypervisorHost?
   ) async throws -> [HTTPReading] {
@@ -72,13 +73,12 @@ struct EndpointsCommand: AsyncParsableCommand {
     return try await WebCheck().ask(endpoints.map(\.url), through: sockets)
   }
 
-  /// How a dashboard gets to this machine.
+  /// Returns instructions for forwarding the dashboard to the workstation over SSH.
   private static func forward(_ dashboard: Endpoint) -> String {
     "dcosforge ssh --config >nodes.ssh; ssh -F nodes.ssh -N -L 8000:localhost:80 "
       + "\(dashboard.node); then open http://localhost:8000/"
   }
 
-  /// The error when no dashboard answers.
   static func noDashboard(_ endpoints: [Endpoint], _ readings: [HTTPReading]) -> ForgeError {
     let seen = zip(endpoints, readings).filter { $0.0.service == .dashboard }
       .map { "\($0.node) \($0.url): \($1.observation)" }

@@ -8,7 +8,6 @@ import ForgeState
 import ForgeSupport
 import SystemPackage
 
-/// Runs a command on nodes.
 struct ExecCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "exec",
@@ -92,7 +91,10 @@ struct ExecCommand: AsyncParsableCommand {
     if worst != .success { throw ExitCode(worst.rawValue) }
   }
 
-  /// The line for the nodes' shells, and what it reads there: a script, then standard input.
+  /// Returns the command line to run on each node, and the input to send to that command.
+  ///
+  /// The input consists of the `--script` file followed by the local standard input. It is nil if
+  /// neither `--script` nor `--stdin` was given.
   private func prepared() throws(ForgeError) -> (line: String, input: Spool?) {
     guard script != nil || stdin else { return (try ShellCommand.commandLine(command), nil) }
     let input = try Spool()
@@ -108,7 +110,7 @@ struct ExecCommand: AsyncParsableCommand {
     return (line, input)
   }
 
-  /// Prints where it did not succeed.
+  /// Prints the exit status, signal or error of each node on which the command failed.
   private func report(
     _ nodes: [NodeSpec], _ results: [Result<CommandResult.Status, ForgeError>], in spec: ClusterSpec
   ) {

@@ -5,7 +5,6 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
 
-/// Writes the definitions of Marathon and Metronome to files.
 struct ExportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "export",

@@ -8,7 +8,6 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// Opens a shell on a node.
 struct SSHCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "ssh",
@@ -76,7 +75,8 @@ struct SSHCommand: AsyncParsableCommand {
     let faults = nodes.compactMap { session.keys.faults[$0.name] }
     if !config, let fault = faults.first { throw fault }
     Console.standard.printErrors(faults, in: session.spec)
-    // The exit code stays that of ssh, and an ssh_config may be printed before the first `up`.
+    // A missing key is only a warning: the exit code must stay that of ssh, and an ssh_config may
+    // be printed before the first `up`.
     for error in nodes.compactMap({ session.keys.missing[$0.name] }).prefix(1) {
       Console.standard.printWarning(error)
     }
@@ -98,7 +98,8 @@ struct SSHCommand: AsyncParsableCommand {
       .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
   }
 
-  /// The path from the root: programs may read the configuration in another folder.
+  /// Makes the path absolute, because programs may read the ssh_config from another working
+  /// directory.
   private static func absolute(_ path: String) -> String {
     path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
   }

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// What is known about the cluster file.
 struct ConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "config",

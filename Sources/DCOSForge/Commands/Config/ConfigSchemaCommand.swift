@@ -2,7 +2,6 @@ import ArgumentParser
 import ForgeConfiguration
 import ForgeSupport
 
-/// Prints the JSON Schema of the cluster file.
 struct ConfigSchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema",

@@ -2,7 +2,6 @@ import ArgumentParser
 import ForgeConfiguration
 import ForgeSupport
 
-/// Prints the settings in force.
 struct ConfigShowCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "show",

@@ -10,7 +10,6 @@ import ForgeSupport
 import FoundationEssentials
 import SystemPackage
 
-/// Writes the files of a cluster that is already running.
 struct ImportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "import",
@@ -102,7 +101,7 @@ struct ImportCommand: AsyncParsableCommand {
       try files.refuseExisting()
     }
     let bytes = update?.clusterFile ?? Array(cluster.file.text.utf8)
-    // Also when it has errors, which the operator can then fix.
+    // The files are written even if they contain errors, so that the operator can fix them.
     let (paths, changed) = try files.write(cluster, update: update, earlier: earlier)
     let reading = files.read(bytes)
     guard let spec = reading.cluster else { throw InvalidConfiguration(findings: reading.findings) }
@@ -141,7 +140,8 @@ struct ImportCommand: AsyncParsableCommand {
     let known = (earlier?.members ?? []).compactMap { node in
       node.existing?.login.map { (node.address, $0) }
     }
-    // Without options, a node of the file is reached as the file says.
+    // If no SSH options were given, use the login that the existing cluster file records for this
+    // host.
     let isBare = given == OperatorLogin().at(given.host)
     let recorded = isBare ? known.first { $1.host == given.host }?.1 : nil
     var guess = try await LoginGuess(from: recorded ?? given)
@@ -157,7 +157,9 @@ struct ImportCommand: AsyncParsableCommand {
     return try await reader.run(from: recorded ?? given, listed: listed)
   }
 
-  /// Throws category `refused` without `--force`.
+  /// Prints what has changed in the cluster since the previous import.
+  ///
+  /// Throws a `refused` error unless `--force` was given.
   private func show(_ update: Reimport) throws {
     let kept = update.kept.isEmpty ? [] : ["Your edits stay: \(update.kept.brief)."]
     let lines =
@@ -174,7 +176,9 @@ struct ImportCommand: AsyncParsableCommand {
     }
   }
 
-  /// Ansible also reads variables from directories beside an inventory.
+  /// Returns a warning for each `host_vars` or `group_vars` directory next to an inventory file.
+  ///
+  /// Ansible reads variables from these directories, but `import` does not.
   private var variableWarnings: [String] {
     let directories = inventory.flatMap { file in
       ["host_vars", "group_vars"].map {

@@ -10,7 +10,6 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Writes the files to start from.
 struct InitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "init",
@@ -100,7 +99,7 @@ struct InitCommand: ParsableCommand {
     var written: [String] = []
     var directory = FilePath(config).removingLastComponent()
     directory.components.removeAll { $0.kind == .currentDirectory }
-    // If it cannot be made, writing the file says why.
+    // If the directory cannot be created, writing the cluster file reports the error.
     _ = unsafe mkdir(directory.string, 0o777)
     if force {
       let old = existingCluster
@@ -122,7 +121,9 @@ struct InitCommand: ParsableCommand {
     printNext(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
-  /// A replaced file still means its cluster, so it keeps its ID.
+  /// Returns the ID to write into the cluster file.
+  ///
+  /// A file that `--force` replaces still describes the same cluster, so it keeps its ID.
   var clusterID: String {
     (force && config != "-" ? existingCluster?.id : nil) ?? UUID().uuidString.lowercased()
   }
@@ -135,14 +136,16 @@ struct InitCommand: ParsableCommand {
     }
     let path = "\(home)/\(Self.ownKey)"
     var status = stat()
-    // Reading a FIFO or a device would wait.
+    // Only a regular file is read, because reading a FIFO or a device would block.
     guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
       status.st_size < 4096, let data = FileManager.default.contents(atPath: path)
     else { return }
     starter.authorize(String(decoding: data, as: UTF8.self))
   }
 
-  /// `cluster` is nil when its file was there already.
+  /// Prints the paths that were written and the next steps for the operator.
+  ///
+  /// `cluster` is nil if the cluster file already existed and was not written.
   func printNext(after written: [String], for cluster: ClusterSpec?) {
     Console.standard.printNote(
       "wrote \(written.joined(separator: ", ")); next: dcosforge validate")
@@ -166,7 +169,9 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  /// Judges by the journal, since `init` contacts no hypervisor.
+  /// Returns true if the local journal shows a cluster with this name that has not been destroyed.
+  ///
+  /// Only the journal is consulted, because `init` contacts no hypervisor.
   private static func isInUse(_ name: String) -> Bool {
     let environment = ProcessInfo.processInfo.environment
     guard let root = try? StateDirectory.defaultRoot(environment: environment),
@@ -176,7 +181,10 @@ struct InitCommand: ParsableCommand {
     return last.command != "destroy" || last.status != .success
   }
 
-  /// `--image` as the file needs it: its relative paths begin at its own directory.
+  /// Returns the `--image` value to write into the cluster file.
+  ///
+  /// A relative path is made absolute if the cluster file is in another directory, because paths in
+  /// that file are relative to the file's own directory.
   var imageForFile: String? {
     guard let image = image?.asPath, !image.contains("://"), image.contains(where: "./".contains),
       !FilePath(config).removingLastComponent().isEmpty
@@ -184,10 +192,12 @@ struct InitCommand: ParsableCommand {
     return FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(image)).string
   }
 
-  /// The cluster of the file that was there; nil when that has errors.
+  /// Reads the cluster file that already exists at the output path.
+  ///
+  /// This is nil if the file is missing or has errors.
   private var existingCluster: ClusterSpec? {
     let environment = ProcessInfo.processInfo.environment
-    // Reading a FIFO or a device would wait.
+    // Only a regular file is read, because reading a FIFO or a device would block.
     guard
       (try? FileManager.default.attributesOfItem(atPath: config))?[.type] as? FileAttributeType
         == .typeRegular,
@@ -198,7 +208,10 @@ struct InitCommand: ParsableCommand {
 
   var genconf: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
-  /// Removes what `init` up to 0.2.0 wrote for the replaced cluster, unless it has been edited.
+  /// Removes the genconf files that `init` in dcosforge 0.2.0 and earlier wrote for the replaced
+  /// cluster.
+  ///
+  /// A file is kept if the operator has edited it, or if the new cluster needs the same contents.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
     for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
     where file.bytes != next.bytes {
@@ -212,7 +225,7 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  /// Writes what is missing of the DC/OS configuration; gives the paths.
+  /// Writes the missing files of the DC/OS configuration and returns their paths.
   private func makeGenconf() throws -> [String] {
     let missing = GenconfDirectory(path: genconf.string).missing
     if !missing.isEmpty, unsafe mkdir(genconf.string, 0o777) != 0, errno != EEXIST {
@@ -224,7 +237,10 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  /// Writes a file unless there is one, also one that comes meanwhile; says whether it did.
+  /// Creates the file exclusively, so that an existing or concurrently created file is never
+  /// overwritten.
+  ///
+  /// Returns false if the file already exists.
   private func make(_ path: String, _ bytes: [UInt8], isExecutable: Bool = false) throws -> Bool {
     do {
       let file = try FileDescriptor.open(

@@ -9,7 +9,6 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// Writes an installer from the packages of a running node.
 struct RecoverInstallerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "recover-installer",

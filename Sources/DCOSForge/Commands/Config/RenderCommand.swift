@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// Shows what is made of the operator's files.
 struct RenderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "render",

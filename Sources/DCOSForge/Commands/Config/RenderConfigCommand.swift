@@ -3,7 +3,6 @@ import ForgeGenconf
 import ForgeModel
 import ForgeState
 
-/// Prints DC/OS's configuration as its installer gets it.
 struct RenderConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "config",

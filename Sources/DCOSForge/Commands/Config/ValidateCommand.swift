@@ -5,7 +5,6 @@ import ForgeReporting
 import ForgeSupport
 import FoundationEssentials
 
-/// Checks the cluster file and DC/OS's own configuration.
 struct ValidateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "validate",
@@ -22,7 +21,6 @@ struct ValidateCommand: ParsableCommand {
         dcosforge validate --from 1.11.13
       """)
 
-  /// How findings are printed.
   enum Format: String, CaseIterable, ExpressibleByArgument {
     case text, json, sarif, github
   }

@@ -8,7 +8,6 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// Walks through the checks and explains the first cause.
 struct DiagnoseCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "diagnose",
@@ -47,7 +46,8 @@ struct DiagnoseCommand: AsyncParsableCommand {
         spec, keys: session.keys, context: context, redaction: session.redaction
       )
       .run(given: diagnosis.health)
-      // A task that has started ends this warning.
+      // Diagnose again, because a task that has started clears the warning that tasks fail to
+      // start.
       if diagnosis.health.risks.contains(where: { $0.codes.contains(.tasksFailToStart) }),
         results?.allSatisfy({ $0.outcome == .passed }) == true
       {

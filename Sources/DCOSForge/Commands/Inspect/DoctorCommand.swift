@@ -10,7 +10,6 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// Looks at what could stand in the way of `up`.
 struct DoctorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "doctor",

@@ -5,7 +5,6 @@ import ForgePorts
 import ForgeReporting
 import ForgeState
 
-/// Prints what happened in a run.
 struct EventsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "events",
@@ -26,7 +25,7 @@ struct EventsCommand: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "Follow new events until the run finishes.")
   var follow = false
 
-  /// How often a journal that a run writes is read.
+  /// With `--follow`, the journal is polled at this interval.
   private static let interval = Duration.milliseconds(250)
 
   func run() async throws {
@@ -39,7 +38,8 @@ struct EventsCommand: AsyncParsableCommand {
     let isLast = (chosen.run ?? history.runs.count) == history.runs.count
     let goesOn = follow && isLast && history.isHeld
     var last = history.runs.last?.events.last
-    // A run that has not planned yet stands in no journal; the one before is not asked for.
+    // A run appears in the journal only once it has a plan. When following such a run, do not print
+    // the previous one.
     if !goesOn || last?.isEnd == false {
       let run = try history.run(chosen.run)
       printer.show(run.events)
@@ -54,7 +54,9 @@ struct EventsCommand: AsyncParsableCommand {
     for gap in history.gaps { Console.standard.printNote(gap) }
   }
 
-  /// Shows what is written until no run holds the cluster; gives the last of it.
+  /// Prints new events until no run holds the cluster lock.
+  ///
+  /// Returns the last event printed, or nil if there was none.
   private func goOn(
     _ reader: inout JournalReader, _ opened: Session, _ printer: inout Printer
   ) async throws -> Event? {
@@ -71,10 +73,10 @@ struct EventsCommand: AsyncParsableCommand {
   }
 }
 
-/// Prints events in the form that was asked for.
+/// Prints journal events as text or as JSON lines.
 private struct Printer {
   let text: PlainText
-  /// Nil where all events are shown.
+  /// If this is nil, all events are shown.
   var filter: PlainFilter?
   let output: OutputFormat
 
@@ -97,6 +99,5 @@ private struct Printer {
 }
 
 extension Event {
-  /// Whether its run came to its end with it.
   fileprivate var isEnd: Bool { if case .runFinished = kind { true } else { false } }
 }

@@ -5,7 +5,6 @@ import ForgeModel
 import ForgeReporting
 import ForgeSupport
 
-/// Explains a DC/OS parameter or a known fault.
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "explain",

@@ -3,7 +3,6 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// Lists the runs of a cluster.
 struct HistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "history",

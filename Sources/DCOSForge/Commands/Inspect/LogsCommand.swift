@@ -8,7 +8,6 @@ import ForgeNodeProtocol
 import ForgeState
 import Glibc
 
-/// Shows journals, or packs the evidence.
 struct LogsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "logs",
@@ -67,7 +66,7 @@ struct LogsCommand: AsyncParsableCommand {
     completion: .file())
   var bundle: String?
 
-  /// The most lines of a node without another option.
+  /// This limit on the lines per node applies unless `--lines`, `--since` or `--boot` is given.
   static let usualLines = 200
 
   func validate() throws {
@@ -125,11 +124,11 @@ struct LogsCommand: AsyncParsableCommand {
     return query
   }
 
-  /// Follows until the first Ctrl-C, which is a good end.
+  /// Follows the logs until the first Ctrl-C, which counts as success.
   private func stay(
     _ logs: Logs, _ query: Logs.Query, _ nodes: [NodeSpec], _ printer: LogPrinter
   ) async throws {
-    // A reader that has enough ends it, as it ends tail -f.
+    // Exit when the reader closes the pipe, as `tail -f` does.
     signal(SIGPIPE, SIG_DFL)
     do {
       try await withInterrupts {
@@ -146,7 +145,8 @@ struct LogsCommand: AsyncParsableCommand {
   }
 
   private func pack(_ session: Session, into path: String) async throws {
-    _ = try AtomicFile(at: path)  // before anybody is asked
+    // Check that the archive can be written before querying any node.
+    _ = try AtomicFile(at: path)
     Console.standard.printProgress("Querying all nodes and the hypervisor (up to a minute) …")
     let bundle = try await session.evidence(occasion: "dcosforge logs --bundle")
     try await EvidenceArchive.write(bundle, to: path)

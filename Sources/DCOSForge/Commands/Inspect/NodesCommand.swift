@@ -4,7 +4,6 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
 
-/// Lists the members of the cluster.
 struct NodesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "nodes",

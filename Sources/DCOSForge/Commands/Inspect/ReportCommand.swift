@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// Writes a page about the cluster.
 struct ReportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "report",

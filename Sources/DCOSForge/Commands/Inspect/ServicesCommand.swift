@@ -4,7 +4,6 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
 
-/// Lists the services of the cluster.
 struct ServicesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "services",

@@ -9,7 +9,6 @@ import ForgeState
 import ForgeSupport
 import Glibc
 
-/// Shows how the cluster is.
 struct StatusCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "status",
@@ -24,11 +23,10 @@ struct StatusCommand: AsyncParsableCommand {
         dcosforge status -o prometheus
       """)
 
-  /// How the result is printed.
   enum Format: String, CaseIterable, ExpressibleByArgument {
     case text
     case json
-    /// For a node exporter's textfile collector.
+    /// This format is meant for the textfile collector of Prometheus's node exporter.
     case prometheus
   }
 
@@ -44,7 +42,8 @@ struct StatusCommand: AsyncParsableCommand {
   @Flag(help: "Print one line with the overall health and the root cause.")
   var short = false
 
-  // The parser would take 2s for a value that it cannot convert: the command converts it.
+  // This option is a string that the command converts itself. Otherwise, the argument parser would
+  // substitute the default of 2s for an invalid value.
   @Option(
     defaultAsFlag: "2s", parsing: .next,
     help: ArgumentHelp("Refresh at this interval until Ctrl-C.", valueName: "duration"))
@@ -73,7 +72,10 @@ struct StatusCommand: AsyncParsableCommand {
     while try await report(on: session, every: pause) { session = try session.current }
   }
 
-  /// Returns true if the watch must go on with the keys that a run has made meanwhile.
+  /// Prints the cluster's health once, or repeatedly if `pause` is not nil.
+  ///
+  /// Returns true if another run has created new host keys in the meantime. The caller must then
+  /// reload the session and continue to watch.
   private func report(on session: Session, every pause: Duration?) async throws -> Bool {
     var needsKeys = false
     try await session.status(of: agents.selection, reading).watch { health in
@@ -85,7 +87,7 @@ struct StatusCommand: AsyncParsableCommand {
       }
       try await session.clock.sleep(for: pause)
       await OutputQueue.standard.room()
-      // Nobody would see the next one.
+      // Stop watching once standard output cannot be written.
       guard !OutputQueue.standard.hasFault(STDOUT_FILENO) else { return false }
       guard !health.isHealthy else { return true }
       let keys = try session.current.keys

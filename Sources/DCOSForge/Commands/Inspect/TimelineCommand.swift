@@ -4,7 +4,6 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// Shows where a run spent its time.
 struct TimelineCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "timeline",

@@ -5,7 +5,6 @@ import ForgeModel
 import ForgeReporting
 import ForgeSupport
 
-/// Waits until the cluster is as it should be.
 struct WaitCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "wait",

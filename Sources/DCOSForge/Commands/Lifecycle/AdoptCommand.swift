@@ -6,7 +6,6 @@ import ForgeModel
 import ForgePlanning
 import ForgeState
 
-/// Takes over an imported cluster, or rebuilds a lost state directory.
 struct AdoptCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "adopt",

@@ -11,7 +11,6 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// Saves the masters' data.
 struct BackupCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "backup",

@@ -5,7 +5,6 @@ import ForgeModel
 import ForgeReporting
 import ForgeSupport
 
-/// Removes a cluster.
 struct DestroyCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "destroy",

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// The disks that no VM has.
 struct DisksCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "disks",

@@ -1,7 +1,6 @@
 import ArgumentParser
 import DCOSForgeCore
 
-/// Erases kept disks.
 struct DisksDeleteCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "delete",

@@ -4,7 +4,6 @@ import ForgeModel
 import ForgeReporting
 import ForgeSupport
 
-/// Lists the kept disks.
 struct DisksListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "list",

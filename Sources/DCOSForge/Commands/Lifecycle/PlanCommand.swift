@@ -4,7 +4,6 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
-/// Shows what `up` would do.
 struct PlanCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "plan",

@@ -10,7 +10,6 @@ import ForgeSimulation
 import ForgeState
 import ForgeSupport
 
-/// Rehearses the cluster file on a simulation.
 struct RehearseCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rehearse",
@@ -72,10 +71,13 @@ struct RehearseCommand: AsyncParsableCommand {
     guard from != nil || !faults.contains(where: { $0.hasPrefix("upgrade-fails") }) else {
       throw ValidationError("upgrade-fails needs an upgrade: add --from with the old version.")
     }
-    guard report == nil && !watch || seed == nil && seeds == nil else {
+    let showsRun = report != nil || watch
+    let hasSeed = seed != nil || seeds != nil
+    guard !showsRun || !hasSeed else {
       throw ValidationError("--report and --watch cannot be combined with --seed or --seeds.")
     }
-    guard seeds == nil || seed == nil && faults.isEmpty && killAt == nil else {
+    let describesOneRun = seed != nil || !faults.isEmpty || killAt != nil
+    guard seeds == nil || !describesOneRun else {
       throw ValidationError(
         "--seeds cannot be combined with --seed, --fault or --kill-at.")
     }
@@ -132,7 +134,8 @@ struct RehearseCommand: AsyncParsableCommand {
         + "run `\("dcosforge validate".advised)`")
   }
 
-  /// Runs the scenario, and shows the run and the cluster that it leaves as a real one is shown.
+  /// Simulates the scenario, replays the run on the live board for `--watch`, and writes the HTML
+  /// report for `--report`.
   private func show(
     _ rehearsal: Rehearsal, _ scenario: Scenario, _ spec: ClusterSpec
   ) async throws -> SimulationRun {
@@ -150,7 +153,7 @@ struct RehearseCommand: AsyncParsableCommand {
     return simulationRun
   }
 
-  /// The beginning of the command that repeats a simulation run.
+  /// This prefix starts the printed command that reproduces a simulation.
   private var head: String { "dcosforge rehearse".advised }
 
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {

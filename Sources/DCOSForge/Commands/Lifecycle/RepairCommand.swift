@@ -7,7 +7,6 @@ import ForgePlanning
 import ForgeReporting
 import ForgeSupport
 
-/// Lists problems with their resolutions, and repairs them.
 struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "repair",
@@ -29,7 +28,6 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
         dcosforge repair --auto --yes
       """)
 
-  /// What is done with the problems.
   enum Mode: String, EnumerableFlag {
     case report, auto
 

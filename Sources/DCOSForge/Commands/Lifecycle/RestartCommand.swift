@@ -1,7 +1,6 @@
 import ArgumentParser
 import ForgePlanning
 
-/// Reboots VMs in turn.
 struct RestartCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "restart",

@@ -6,7 +6,6 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeState
 
-/// Puts a backup in the place of the masters' data.
 struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "restore",
@@ -112,7 +111,7 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
     var lines = ["Restored; \(spec.name) is healthy."]
     for record in records where [.replaceData, .restoreUsers].contains(record.step.id.kind) {
       guard case .changed(let detail) = record.outcome else { continue }
-      // Every master says the same.
+      // Every master reports the same detail, so duplicates are dropped.
       let line = "  \(record.step.id.kind.rawValue): \(detail)"
       if !lines.contains(line) { lines.append(line) }
     }

@@ -5,7 +5,6 @@ import ForgeModel
 import ForgeReporting
 import ForgeSupport
 
-/// Snapshots of the whole cluster.
 struct SnapshotCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "snapshot",
@@ -25,9 +24,10 @@ struct SnapshotCommand: AsyncParsableCommand {
     ])
 }
 
-/// The name of a snapshot, as libvirt takes it too.
+/// Validates a snapshot name from the command line, so that libvirt also accepts it.
 ///
-/// It begins with a letter: QEMU takes a number for the place of a snapshot in its own list.
+/// The name must begin with a letter, because QEMU interprets a number as a position in its own
+/// list of snapshots.
 struct SnapshotName: ExpressibleByArgument, Sendable {
   let text: String
 
@@ -41,7 +41,7 @@ struct SnapshotName: ExpressibleByArgument, Sendable {
   }
 }
 
-/// What the commands have in common that stop the cluster and start it again.
+/// These options are shared by the snapshot commands that stop the cluster and start it again.
 struct SnapshotOptions: ParsableArguments {
   @OptionGroup var lock: LockOptions
   @OptionGroup var dryRun: DryRun
@@ -52,7 +52,8 @@ struct SnapshotOptions: ParsableArguments {
       "Maximum time to wait for the cluster to become healthy.", valueName: "duration"))
   var timeout = TimeLimit(.seconds(1200))
 
-  /// Asks, works on the cluster, waits until it is healthy again, and says so.
+  /// Runs `body` under the cluster lock, waits until the cluster is healthy again, and prints the
+  /// result.
   func run(
     in session: Session, as output: OutputFormat,
     _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Void

@@ -2,7 +2,6 @@ import ArgumentParser
 import DCOSForgeCore
 import ForgePlanning
 
-/// Makes a snapshot.
 struct SnapshotCreateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "create",

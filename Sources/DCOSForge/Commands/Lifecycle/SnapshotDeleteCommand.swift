@@ -3,7 +3,6 @@ import DCOSForgeCore
 import ForgeClusterAccess
 import ForgePlanning
 
-/// Deletes a snapshot.
 struct SnapshotDeleteCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "delete",

@@ -5,7 +5,6 @@ import ForgePlanning
 import ForgeReporting
 import ForgeSupport
 
-/// Lists snapshots.
 struct SnapshotListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "list",

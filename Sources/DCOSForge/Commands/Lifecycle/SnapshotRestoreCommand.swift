@@ -2,7 +2,6 @@ import ArgumentParser
 import DCOSForgeCore
 import ForgePlanning
 
-/// Goes back to a snapshot.
 struct SnapshotRestoreCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "restore",

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ForgePlanning
 
-/// Starts VMs.
 struct StartCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "start",

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ForgePlanning
 
-/// Shuts VMs down.
 struct StopCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "stop",

@@ -4,7 +4,6 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
-/// Reimages nodes.
 struct WipeCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "wipe",

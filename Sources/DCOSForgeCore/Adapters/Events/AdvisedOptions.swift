@@ -1,29 +1,32 @@
 package import ForgeModel
 
-/// The options that make an advised command work on the same cluster as the running one.
+/// Contains the options that a command suggested in advice needs in order to act on the same
+/// cluster as the running command.
 ///
-/// Messages name their commands without them; what prints advice passes it through `advised`. Text
-/// of nodes and users never goes that way.
+/// Messages name commands without these options, and the code that prints advice adds them with
+/// `advised`. Text that comes from nodes or users must never be passed through `advised`.
 package struct AdvisedOptions: Sendable {
-  /// Those of the running command.
+  /// These are the options of the running command.
   @TaskLocal package static var current = AdvisedOptions()
 
-  /// The options of each command, as words for a shell, by its name such as `snapshot list`.
+  /// Pairs each command name, such as `snapshot list`, with its options, already quoted for a
+  /// shell.
   fileprivate let commands: [(name: String, options: [String])]
 
-  /// Gives the cluster once its file is read.
+  /// Returns the cluster, or nil if the cluster file has not been read yet.
   ///
-  /// Without this function, no command gets sudo.
+  /// If the closure itself is nil, `sudo` is never added to advised commands.
   let cluster: (@Sendable () -> ClusterSpec?)?
 
   package init(_ commands: [String: [String]] = [:], cluster: (@Sendable () -> ClusterSpec?)? = nil)
   {
     self.cluster = cluster
-    // `disks list` before `disks`.
+    // Longer names come first, so that `disks list` matches before `disks`.
     self.commands = commands.map { ($0.key, $0.value) }.sorted { $0.name.count > $1.name.count }
   }
 
-  /// `exec` runs as the login user, and what is advised needs root.
+  /// Inserts `sudo` into the `dcosforge exec` commands in the text, because `exec` runs as the
+  /// login user and advised commands need root.
   fileprivate func addingSudo(to text: String) -> String {
     guard let cluster, text.contains("dcosforge exec ") else { return text }
     let spec = cluster()
@@ -33,16 +36,17 @@ package struct AdvisedOptions: Sendable {
       let nodes = named.map { [$0] } ?? spec?.nodes
       let isRoot = nodes?.allSatisfy { spec?.ssh.isRoot(on: $0) == true } ?? false
       if isRoot || start == "sudo " { return String(whole) }
-      // A single quoted argument is a line for the node's shell.
+      // A single quoted argument is a shell command line, so sudo must run it through `sh -c`.
       return "\(head)sudo " + (start.map { "sh -c \($0)" } ?? "")
     }
   }
 }
 
 extension String {
-  /// The text with ``AdvisedOptions/current`` after the name of each `dcosforge` command in it.
+  /// Returns the text with the ``AdvisedOptions/current`` options inserted after the name of each
+  /// `dcosforge` command.
   ///
-  /// A command that starts with a `-c` of its own keeps it.
+  /// A command that already starts with its own `-c` option does not get a second one.
   package var advised: String {
     let commands = AdvisedOptions.current.commands
     let whole = AdvisedOptions.current.addingSudo(to: self)

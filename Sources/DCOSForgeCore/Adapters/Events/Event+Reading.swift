@@ -4,10 +4,13 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Event {
-  /// The longest time that a record may say, in milliseconds: 34 years.
+  /// Durations in a journal record must be less than this many milliseconds, which is about 34
+  /// years.
   private static let timeLimit: Int64 = 1 << 40
 
-  /// Reads a line of the journal; nil for one that no run of this release writes.
+  /// Parses a line of the journal.
+  ///
+  /// Returns nil if the line is not a record that this release of dcosforge could have written.
   init?(line: some Sequence<UInt8>) {
     guard let record = try? ForeignJSON.decode(EventRecord.self, from: Data(line)),
       let elapsed = Self.duration(record.elapsedMilliseconds),
@@ -40,7 +43,7 @@ extension Event.Kind {
     }
   }
 
-  /// What happened to a step.
+  /// Parses a record that describes an event of the step `id`.
   private init?(_ record: EventRecord, of id: StepID) {
     switch record.event {
     case "step-started":
@@ -86,7 +89,8 @@ extension EventRecord.Failure {
     guard let category = ForgeError.Category(rawValue: category),
       let disposition = ForgeError.Disposition(rawValue: disposition)
     else { return nil }
-    // The advice begins with the error's own moves, but not with those of its known fault.
+    // The recorded advice begins with the remedies only if they are the error's own, and not if
+    // they come from its known fault.
     let remedies = nextRemedies?.compactMap(\.remedy) ?? []
     let areOwn = !remedies.isEmpty && (advice + "; ").hasPrefix(remedies.text + "; ")
     return ForgeError(

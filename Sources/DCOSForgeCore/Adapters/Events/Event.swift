@@ -4,16 +4,20 @@ package import ForgePlanning
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Something that happened in a run, with its times: one stream of these feeds the terminal, the
-/// plain lines, the JSON output and the journal.
+/// Describes something that happened during a run.
+///
+/// A single stream of events feeds the live board, the plain text output, the JSON output and the
+/// journal.
 package struct Event: Hashable, Sendable {
-  /// Time since the run began.
+  /// This time is measured from the start of the run.
   package var elapsed: Duration
-  /// Calendar time, milliseconds since 1970-01-01 00:00 UTC.
+  /// This time is in milliseconds since 1970-01-01 00:00 UTC.
   package var wallMilliseconds: Int64
-  /// What happened.
   package var kind: Kind
-  /// For a step that has ended: its last pause before each check that succeeded.
+  /// For a finished step, this is the total of the polling pauses that directly preceded a
+  /// successful check.
+  ///
+  /// It is an upper bound on how long the step kept waiting after its conditions were met.
   package var idle = Duration.zero
 
   package init(elapsed: Duration, wallMilliseconds: Int64, kind: Kind) {
@@ -22,93 +26,100 @@ package struct Event: Hashable, Sendable {
     self.kind = kind
   }
 
-  /// What happened.
   package enum Kind: Hashable, Sendable {
-    /// A run began: the command, the cluster and the number of planned steps.
+    /// A run started.
+    ///
+    /// `steps` is the number of planned steps.
     case runStarted(command: String, cluster: String, steps: Int)
-    /// A step began; the limit is the longest it may take, and `after` what it had waited for, on
-    /// its first attempt.
+    /// A step started an attempt.
+    ///
+    /// `limit` is the step's timeout. On the first attempt, `after` lists the steps that it waited
+    /// for.
     case stepStarted(StepID, limit: Duration, attempt: Int, after: [StepID] = [])
-    /// A step says what it is doing or waiting for: the last thing seen, and its fault.
+    /// A step reports what it is doing or waiting for.
+    ///
+    /// `detail` is its latest observation, and `code` identifies the problem that the observation
+    /// shows, if any.
     case stepProgress(StepID, detail: String, code: FaultCode? = nil)
-    /// A step failed and will be tried again after the delay.
+    /// A step failed and will be retried after `delay`.
     case stepRetrying(StepID, ForgeError, delay: Duration)
-    /// A step ended.
     case stepFinished(StepID, StepOutcome)
-    /// A gate opened on this evidence.
+    /// A gate's condition was met.
+    ///
+    /// `evidence` lists the observations that show this.
     case gateOpened(StepID, evidence: [String])
-    /// The operator asked for the end of the run.
+    /// The operator interrupted the run.
+    ///
+    /// `again` is true for a second interrupt, which cancels the running steps.
     case interrupted(again: Bool)
-    /// The run ended; the exit code that the command will have.
+    /// The run finished, and the command will exit with this status.
     case runFinished(ExitStatus, elapsed: Duration)
   }
 }
 
-/// An event as one flat JSON object: a line of the journal and of `--output json`.
+/// Encodes an event as a flat JSON object.
+///
+/// Each record is one line of the journal or of `--output json`.
 package struct EventRecord: Codable, Hashable, Sendable {
-  /// The version of this form.
+  /// This is the version of the record format.
   package var schema = 1
-  /// Calendar time, ISO 8601 in UTC with milliseconds.
+  /// The time is in ISO 8601 format, in UTC, with milliseconds.
   package var time: String
-  /// Milliseconds since the run began.
+  /// This time is measured from the start of the run.
   package var elapsedMilliseconds: Int64
-  /// What happened: `run-started`, `step-started`, `step-progress`, `step-retrying`,
-  /// `step-finished`, `gate-opened`, `interrupted`, `run-finished`.
+  /// The event type is one of `run-started`, `step-started`, `step-progress`, `step-retrying`,
+  /// `step-finished`, `gate-opened`, `interrupted` and `run-finished`.
   package var event: String
-  /// The command of the run.
   package var command: String?
-  /// The cluster of the run.
   package var cluster: String?
-  /// The number of planned steps.
+  /// A `run-started` record contains the number of planned steps.
   package var steps: Int?
-  /// The kind of the step.
+  /// This is the raw value of the step's `StepKind`.
   package var step: String?
-  /// The step's node; absent for a step of the whole cluster.
+  /// This is nil for a step that applies to the whole cluster.
   package var node: String?
-  /// The step's hypervisor, where the cluster has several.
+  /// This is set only if the cluster has several hypervisors.
   package var hypervisor: String?
-  /// The attempt, from 1.
+  /// Attempts are numbered from 1.
   package var attempt: Int?
-  /// The longest the step may take, in milliseconds.
+  /// This is the step's timeout.
   package var limitMilliseconds: Int64?
-  /// The steps that it had waited for.
+  /// Lists the steps that this step waited for before it started.
   package var after: [String]?
-  /// `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
+  /// The outcome is one of `changed`, `unchanged`, `failed`, `skipped` and `stopped`.
   package var outcome: String?
-  /// What was done, seen or waited for.
+  /// Describes what the step did, observed or is waiting for.
   package var detail: String?
-  /// The step that caused a skip.
+  /// For a skipped step, this names the step that caused the skip.
   package var because: String?
-  /// What a gate opened on.
+  /// For `gate-opened`, this lists the observations that satisfied the gate.
   package var evidence: [String]?
-  /// Why a step failed.
   package var error: Failure?
-  /// The pause before the next attempt, in milliseconds.
+  /// For `step-retrying`, this is the delay before the next attempt.
   package var delayMilliseconds: Int64?
-  /// The most that a step can have waited after its condition was met, in milliseconds.
+  /// This is an upper bound on how long the step kept waiting after its condition was met.
   package var idleMilliseconds: Int64?
-  /// The exit code of the run.
+  /// For `run-finished`, this is the exit code of the run.
   package var exit: Int32?
 
-  /// The parts of a ``ForgeError``.
+  /// Encodes a ``ForgeError`` in a journal record.
   package struct Failure: Codable, Hashable, Sendable {
-    /// The kind of fault.
     package var category: String
-    /// What a retry would bring.
+    /// The disposition says whether a retry can succeed.
     package var disposition: String
-    /// What failed.
     package var summary: String
-    /// On what.
+    /// Names the node, file or other object that the failed operation acted on.
     package var subject: String
-    /// What was seen last.
+    /// Describes the last observation before the failure.
     package var observed: String
-    /// What to do.
     package var advice: String
-    /// The ``FaultCode``; absent when the error has none.
+    /// This is the raw value of the error's ``FaultCode``, or nil if the error has none.
     package var code: String?
-    /// The id that `explain` takes; absent when no known fault fits.
+    /// This ID can be passed to `dcosforge explain`.
+    ///
+    /// It is nil if no known fault matches the error.
     package var knownFault: String?
-    /// Absent in the journals of earlier releases.
+    /// This is nil in journals that earlier releases wrote.
     package var nextRemedies: [RemedyRecord]?
 
     enum CodingKeys: String, CodingKey {
@@ -117,7 +128,6 @@ package struct EventRecord: Codable, Hashable, Sendable {
       case nextRemedies = "next_moves"
     }
 
-    /// Takes an error apart.
     package init(_ error: ForgeError) {
       category = error.category.rawValue
       disposition = error.disposition.rawValue
@@ -184,7 +194,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
     }
   }
 
-  /// What an interruption says that cuts steps short.
+  /// This is the `detail` of an `interrupted` record when the interrupt cancels the running steps.
   static let atOnce = "at once"
 
   private mutating func name(_ id: StepID) {
@@ -213,7 +223,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
     }
   }
 
-  /// The object on one line, without the newline.
+  /// Returns the record as a single line of JSON, without a trailing newline.
   package var json: String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -223,8 +233,8 @@ package struct EventRecord: Codable, Hashable, Sendable {
 
   package static func iso(_ milliseconds: Int64) -> String {
     let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
-    // The style cuts off what is less than a millisecond, and most thousandths are a little less
-    // than they say.
+    // Add half a millisecond, because the format style truncates, and a Double often stores a
+    // multiple of 0.001 as slightly less than its exact value.
     return Date(timeIntervalSince1970: (Double(milliseconds) + 0.5) / 1000).formatted(style)
   }
 }

@@ -2,42 +2,43 @@ import ForgeModel
 package import ForgeRedaction
 import ForgeSupport
 
-/// Everything that may explain a fault, as files of text; what goes in has its secrets taken out.
+/// Collects the text files that may help to explain a failure.
+///
+/// Secrets are redacted from each file as it is added.
 package struct EvidenceBundle: Sendable {
-  /// One file.
   package struct File: Hashable, Sendable {
-    /// Its path in the archive, below the archive's own folder.
+    /// The path is relative to the archive's top-level directory.
     package var path: String
-    /// Its content, without secrets.
+    /// Secrets have already been redacted from this text.
     package var text: String
   }
 
-  /// Something that could not be read, or not whole.
+  /// Records something that could not be collected, or was collected only in part.
   package struct Gap: Hashable, Sendable {
-    /// The path it would have, or the folder.
+    /// This is the path that the missing file or directory would have had in the archive.
     package var path: String
-    /// Why.
     package var reason: String
   }
 
-  /// The name of the folder in the archive.
+  /// This is the name of the archive's top-level directory.
   package let name: String
-  /// The files, manifest excluded.
+  /// The manifest is not among these files.
   package private(set) var files: [File] = []
-  /// What is missing.
   package private(set) var gaps: [Gap] = []
   private var paths: Set<String> = []
-  /// The most bytes that all files have together: they are in memory until the archive is written.
+  /// The total size of all files is limited, because they stay in memory until the archive is
+  /// written.
   static let byteLimit = 256 << 20
   private var bytes = 0
-  /// How many files wanted a path, those by the first use excluded.
+  /// Maps each path that was requested more than once to the last number used to make it unique.
   private var uses: [String: Int] = [:]
   private let head: [String]
   private let redaction: Redaction
 
-  /// Begins the evidence of a cluster at a time, in milliseconds since 1970-01-01 00:00 UTC.
+  /// Creates an empty bundle for a cluster.
   ///
-  /// `occasion` says why it is collected.
+  /// `milliseconds` is the time of collection, since 1970-01-01 00:00 UTC. `occasion` is the reason
+  /// for the collection, and appears in the manifest.
   package init(
     of cluster: String, at milliseconds: Int64, occasion: String, redaction: Redaction
   ) {
@@ -49,16 +50,18 @@ package struct EvidenceBundle: Sendable {
     self.redaction = redaction
   }
 
-  /// A time for file names, such as `20240501T123000Z`; in the order of the text is the order of
-  /// time.
+  /// Formats a time for use in file names, such as `20240501T123000Z`.
+  ///
+  /// Sorting these strings puts them in chronological order.
   package static func stamp(_ milliseconds: Int64) -> String {
     let text = EventRecord.iso(milliseconds).prefix { $0 != "." }
     return text.filter { $0 != "-" && $0 != ":" } + "Z"
   }
 
-  /// Takes a text in, without its secrets; a path that is taken gets a number before its ending.
+  /// Adds a file, with its secrets redacted.
   ///
-  /// Beyond ``byteLimit`` it is left out, and the manifest says so.
+  /// If the path is already in use, a number is inserted before the extension. A file that would
+  /// exceed ``byteLimit`` is omitted, and the manifest says so.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
       return miss(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")
@@ -74,19 +77,20 @@ package struct EvidenceBundle: Sendable {
     files.append(File(path: free, text: redaction.text(text)))
   }
 
-  /// Notes what could not be read.
+  /// Records in the manifest that `path` could not be collected.
   package mutating func miss(_ path: String, _ reason: String) {
     let line = reason.split(whereSeparator: \.isNewline).joined(separator: "; ")
     gaps.append(Gap(path: path, reason: redaction.text(line)))
   }
 
-  /// How much there is, in one line.
+  /// Returns a single line with the number of collected files and missing items.
   package var summary: String {
     let places = gaps.isEmpty ? "" : ", \(gaps.count.of("item")) missing or incomplete"
     return files.count.of("file") + places + (gaps.isEmpty ? "" : "; see MANIFEST.txt")
   }
 
-  /// The list of all files, then of what could not be read and why.
+  /// Returns the text of MANIFEST.txt, which lists all files, and then each missing item with the
+  /// reason.
   package var manifest: String {
     var table = Table(header: ["BYTES", "FILE"])
     for file in files.sorted(by: { $0.path < $1.path }) {

@@ -4,18 +4,20 @@ import ForgeSupport
 internal import Glibc
 internal import SystemPackage
 
-/// The append-only record of runs: one ``EventRecord`` a line, each on the disk before the next
-/// thing happens.
+/// Appends the events of runs to a file, with one ``EventRecord`` per line.
 ///
-/// It explains a run afterwards; what is true is asked from the world.
+/// Each record other than progress is synced to disk before the run continues. The journal only
+/// explains past runs. The cluster's actual state is always read from the hypervisors and the
+/// nodes.
 package final class Journal: Sendable {
   private let file: FileDescriptor
   private let path: String
   private let failure = Locked<ForgeError?>(nil)
 
-  /// Opens a journal for appending, made with mode 0600 when there is none.
+  /// Opens the journal for appending, and creates it with mode 0600 if it does not exist.
   ///
-  /// A line that a crash tore is closed first, so that the next record stands on a line of its own.
+  /// If a crash left a partially written last line, that line is terminated first, so that the next
+  /// record starts on its own line.
   package convenience init(path: String) throws(ForgeError) {
     guard let (file, size) = try PrivateFile.open(path, for: .appending) else {
       throw ForgeError(
@@ -32,7 +34,7 @@ package final class Journal: Sendable {
         if last[0] != UInt8(ascii: "\n") { try file.writeAll([UInt8(ascii: "\n")]) }
       }
     } catch let error as Errno where error == .noSpace || error == .diskQuotaExceeded {
-      // A full disk tore that line, and this run may be the one that frees space.
+      // Do not throw on a full disk, because this run may be the one that frees space.
       failure.withLock { $0 = unwritable(error) }
     } catch {
       throw ForgeError(
@@ -48,12 +50,12 @@ package final class Journal: Sendable {
 
   deinit { try? file.close() }
 
-  /// Appends an event and waits until it is on the disk.
+  /// Appends an event and syncs it to disk.
   ///
-  /// Progress is not waited for: it comes by the second, and nothing depends on it.
+  /// Progress events are not synced, because they arrive every second and nothing depends on them.
   package func append(_ event: Event) {
     let isProgress = if case .stepProgress = event.kind { true } else { false }
-    // Whoever reads it later gives their own options.
+    // Record advice without this run's options, because a later reader adds its own.
     let line = AdvisedOptions.$current.withValue(.init()) { EventRecord(event).json + "\n" }
     failure.withLock { failure in
       guard failure == nil else { return }
@@ -72,9 +74,11 @@ package final class Journal: Sendable {
       next: [.freeLocalSpace])
   }
 
-  /// Why records could not be written, if so; the run itself goes on without them.
+  /// This is the first error in writing the journal, or nil.
+  ///
+  /// After an error, the run continues without a journal.
   package var fault: ForgeError? { failure.withLock(\.self) }
 }
 
-/// `errno`, read before any suspension.
+/// Reads `errno` in a synchronous function, so that no suspension can change it first.
 private func lastErrorNumber() -> Int32 { errno }

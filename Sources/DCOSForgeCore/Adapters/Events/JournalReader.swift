@@ -2,24 +2,28 @@ import ForgeKeys
 package import ForgeModel
 internal import SystemPackage
 
-/// Reads a journal, and reads on in one that a run is writing.
+/// Reads a journal incrementally, so that it can follow a run that is still writing.
 package struct JournalReader: Sendable {
-  /// The most bytes that are read at once: of a longer journal, its end.
+  /// At most this many bytes are read at once.
+  ///
+  /// If the journal is longer, only its end is read.
   package static let limit = 32 << 20
 
   private let path: String
   private var offset: Int64?
-  /// How many lines could not be read: torn by a kill, or written by nobody that we know.
+  /// Counts the lines that could not be parsed, because they were partially written or have an
+  /// unknown format.
   package private(set) var unreadable = 0
-  /// Whether the journal is longer than what was read of it.
+  /// This is true if the start of the journal was skipped, because the file is larger than
+  /// ``limit``.
   package private(set) var isCut = false
 
-  /// Names the journal; it need not be there.
+  /// The journal file does not need to exist.
   package init(path: String) { self.path = path }
 
-  /// The events of the whole lines that were written since the last call.
+  /// Returns the events in the complete lines that were written since the last call.
   ///
-  /// Throws category `configuration`.
+  /// Throws a `configuration` error if the file cannot be read.
   package mutating func next() throws(ForgeError) -> [Event] {
     guard let (file, size) = try PrivateFile.open(path, for: .reading) else { return [] }
     defer { try? file.close() }
@@ -33,30 +37,33 @@ package struct JournalReader: Sendable {
         .configuration, "the journal cannot be read", on: path, observed: "\(error)")
     }
     guard let end = bytes.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
-    isCut = isCut || offset == nil && start > 0
-    // It then begins within a line.
-    let torn = offset == nil && start > 0 ? bytes.prefix { $0 != UInt8(ascii: "\n") }.count : 0
+    let skipsStart = offset == nil && start > 0
+    isCut = isCut || skipsStart
+    // If the start of the file was skipped, drop the partial first line.
+    let partialLength = skipsStart ? bytes.prefix { $0 != UInt8(ascii: "\n") }.count : 0
     offset = start + Int64(end) + 1
-    let lines = bytes[...end].dropFirst(torn).split(separator: UInt8(ascii: "\n"))
+    let lines = bytes[...end].dropFirst(partialLength).split(separator: UInt8(ascii: "\n"))
     let events = lines.compactMap { Event(line: $0) }
     unreadable += lines.count - events.count
     return events
   }
 }
 
-/// A run of dcosforge as the journal has it.
+/// Contains the events of one run, as read from the journal.
 package struct PastRun: Sendable {
-  /// Its place in the journal, from 1.
+  /// Runs are numbered from 1, in the order of the journal.
   package let number: Int
-  /// What happened, its beginning first.
+  /// The first event is always `runStarted`.
   package private(set) var events: [Event]
-  /// The operator's word for it.
+  /// This is the name of the command that started the run, such as `up`.
   package let command: String
   package let cluster: String
-  /// How many steps were planned.
+  /// This is the number of planned steps.
   package let planned: Int
 
-  /// The runs that events belong to; what stands before the first beginning belongs to none.
+  /// Splits events into runs.
+  ///
+  /// Any events before the first `runStarted` event are dropped.
   package static func runs(in events: [Event]) -> [PastRun] {
     var runs: [PastRun] = []
     for event in events {
@@ -72,13 +79,13 @@ package struct PastRun: Sendable {
     return runs
   }
 
-  /// When it began, in milliseconds since 1970-01-01 00:00 UTC.
+  /// The start time is in milliseconds since 1970-01-01 00:00 UTC.
   package var began: Int64 { events.first?.wallMilliseconds ?? 0 }
 
-  /// The time from its beginning to the last thing that is known of it.
+  /// Returns the time from the start of the run to its last recorded event.
   package var elapsed: Duration { events.last?.elapsed ?? .zero }
 
-  /// Its exit code; nil when it did not come to its end.
+  /// This is nil if the run was killed or is still in progress.
   package var status: ExitStatus? {
     if case .runFinished(let status, _)? = events.last?.kind { status } else { nil }
   }

@@ -4,10 +4,11 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Redaction {
-  /// Makes a redaction that also knows these private keys, as OpenSSH's files.
+  /// Creates a redaction that also removes the given private keys, which are the contents of
+  /// OpenSSH key files.
   ///
-  /// It finds every line of a file, and the key itself in hexadecimal and, at whatever offset it
-  /// has in a larger text, in base64.
+  /// It matches each line of a key file, the raw key in hexadecimal, and the raw key in base64 at
+  /// any alignment within a larger text.
   package init(privateKeys: [String]) {
     self.init(
       known: privateKeys.flatMap { file in
@@ -20,7 +21,8 @@ extension Redaction {
     guard let pair = try? KeyPair(privateKeyFile: file) else { return [] }
     let seed = pair.privateKey.seed
     let hexadecimal = seed.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-    // In base64 a byte's form depends on its place; what its neighbours decide is left out.
+    // The base64 encoding depends on the key's offset modulo 3. Omit the characters that also
+    // depend on neighboring bytes.
     let inBase64 = (0..<3).map { shift in
       let text = Data([UInt8](repeating: 0, count: shift) + seed).base64EncodedString()
       return String(text.dropFirst(shift == 0 ? 0 : shift + 1).prefix(40))

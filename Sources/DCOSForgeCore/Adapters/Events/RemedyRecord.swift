@@ -2,19 +2,21 @@ import ForgeHealth
 package import ForgeModel
 import ForgePlanning
 
-/// A ``Remedy`` as a JSON value; a field that does not apply is absent.
+/// Encodes a ``Remedy`` as JSON.
+///
+/// Fields that do not apply to the remedy are omitted.
 package struct RemedyRecord: Codable, Hashable, Sendable {
-  /// `run`, `retry`, `revert`, `edit`, `external` or `fix`.
+  /// The action is one of `run`, `retry`, `revert`, `edit`, `external` and `fix`.
   package var action: String
-  /// The external action or the known fault, as `explain` takes it.
+  /// This ID of an external action or a known fault can be passed to `dcosforge explain`.
   package var id: String?
-  /// A line for a shell.
+  /// This is a shell command line that carries out the remedy.
   package var command: String?
-  /// What a retry adds to the command line.
+  /// For a `retry` remedy, these options must be added to the command line.
   package var options: String?
   package var purpose: String?
   package var erases: String?
-  /// The whole move in words.
+  /// Describes the whole remedy in human-readable form.
   package var text: String
 
   package init(_ remedy: Remedy) {
@@ -39,7 +41,9 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     erases = present(remedy.erases)
   }
 
-  /// The error's own moves, or else those of its known fault.
+  /// Returns the error's own remedies.
+  ///
+  /// If it has none, returns the remedies of the known fault that matches the error.
   package static func all(of error: ForgeError) -> [RemedyRecord] {
     guard error.next.isEmpty, let fault = KnownFaults.of(error) else {
       return error.next.map(RemedyRecord.init)
@@ -47,14 +51,16 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     guard let spec = AdvisedOptions.current.cluster?(),
       let node = NodeName(error.subject).flatMap(spec.node)
     else { return fault.nextWithoutNode.map(RemedyRecord.init) }
-    // Only `diagnose` looks up the node's hypervisor.
+    // The URI is a placeholder, because only `diagnose` looks up the node's hypervisor.
     return fault.addressed(
       to: node, domain: ClusterIdentity(spec).domainName(node.name), uri: "URI"
     )
     .next.map(RemedyRecord.init)
   }
 
-  /// Nil for a move of a later release.
+  /// Decodes the remedy.
+  ///
+  /// Returns nil for an unknown action, which a later release may have written.
   var remedy: Remedy? {
     let command = command ?? ""
     let purpose = purpose ?? ""

@@ -2,13 +2,13 @@ package import ForgeModel
 package import ForgeSupport
 import FoundationEssentials
 
-/// An Ed25519 key pair for SSH: of the cluster's user, or of a node's host.
+/// Represents an Ed25519 SSH key pair, which is either the cluster's user key or a node's host key.
 ///
-/// Written and read in the form `openssh-key-v1` without a passphrase (OpenSSH `PROTOCOL.key`),
-/// which sshd, ssh and cloud-init take.
+/// The pair is stored in the `openssh-key-v1` format without a passphrase (see OpenSSH's
+/// `PROTOCOL.key`), which sshd, ssh and cloud-init all accept.
 package struct KeyPair: Sendable {
   package let privateKey: SigningKey
-  /// The comment that stands behind the public key.
+  /// The comment follows the public key in an `authorized_keys` line.
   package let comment: String
 
   private init(privateKey: SigningKey, comment: String) {
@@ -16,7 +16,7 @@ package struct KeyPair: Sendable {
     self.comment = comment
   }
 
-  /// Generates a pair from the kernel's random numbers (getrandom(2)).
+  /// Generates a key pair from the kernel's random numbers (getrandom(2)).
   package static func generate(comment: String) throws(ForgeError) -> KeyPair {
     guard let key = SigningKey(seed: (0..<32).map { _ in UInt8.random(in: .min ... .max) }) else {
       throw ForgeError(.internalFault, "libcrypto failed to generate a key", on: comment)
@@ -24,22 +24,25 @@ package struct KeyPair: Sendable {
     return KeyPair(privateKey: key, comment: comment)
   }
 
-  /// Makes the pair that belongs to a 32-byte seed; nil when there are not 32 bytes.
+  /// Derives the key pair from a seed.
+  ///
+  /// Returns nil unless the seed is exactly 32 bytes long.
   package init?(seed: [UInt8], comment: String) {
     guard let key = SigningKey(seed: seed) else { return nil }
     self.init(privateKey: key, comment: comment)
   }
 
-  /// The public key: 32 bytes.
+  /// The public key is 32 bytes long.
   package var publicKey: [UInt8] { privateKey.publicKey }
 
-  /// The line of an `authorized_keys` or `.pub` file, without the final newline.
+  /// Returns the public key as a line of an `authorized_keys` or `.pub` file, without a trailing
+  /// newline.
   package var publicLine: String {
     let line = HostKey.line(of: publicKey)
     return comment.isEmpty ? line : "\(line) \(comment)"
   }
 
-  /// The fingerprint as OpenSSH prints it.
+  /// Returns the fingerprint in the format that OpenSSH prints.
   package var fingerprint: String { HostKey.fingerprint(of: publicKey) }
 
   // MARK: The private key file
@@ -48,10 +51,11 @@ package struct KeyPair: Sendable {
   private static let tail = "-----END OPENSSH PRIVATE KEY-----"
   private static let magic = Array("openssh-key-v1\0".utf8)
 
-  /// The private key as a file's content, final newline included.
+  /// Returns the contents of the OpenSSH private key file, including the trailing newline.
   ///
-  /// The same pair gives the same text: the check number, random in OpenSSH's own files, is taken
-  /// from the public key, so that a seed image made twice is the same image.
+  /// The output is deterministic, so that building a seed image twice gives the same image. To
+  /// achieve this, the check number is taken from the public key, whereas OpenSSH chooses it at
+  /// random.
   package var privateKeyFile: String {
     let publicKey = publicKey
     var inner: [UInt8] = []
@@ -75,10 +79,10 @@ package struct KeyPair: Sendable {
     return ([Self.head] + lines + [Self.tail]).joined(separator: "\n") + "\n"
   }
 
-  /// Reads the content of a private key file.
+  /// Parses the contents of a private key file.
   ///
-  /// Throws category `configuration` when it is no unencrypted Ed25519 key in OpenSSH's form.
-  /// `name` is the file's name for the message.
+  /// Throws a `configuration` error unless the text is an unencrypted Ed25519 key in OpenSSH
+  /// format. `name` identifies the file in that error.
   package init(privateKeyFile text: String, name: String = "") throws(ForgeError) {
     func refuse(_ observed: String, _ advice: String) -> ForgeError {
       ForgeError(

@@ -4,12 +4,13 @@ internal import FoundationEssentials
 import Glibc
 package import SystemPackage
 
-/// Files that only their owner may read, replaced as a whole or not at all.
+/// Reads and atomically writes files that only their owner may read, such as private keys.
 package enum PrivateFile {
-  /// Writes a file with mode 0600: temporary name, fsync, rename, fsync of the folder.
+  /// Writes a file atomically with mode 0600.
   ///
-  /// Unless it is `replacing`, a file that is there stays as it is. Throws category `configuration`
-  /// with the path and the system's words.
+  /// The contents go to a temporary file, which is synced and renamed, and then the directory is
+  /// synced. If `replacing` is false, an existing file is left unchanged. Throws a `configuration`
+  /// error with the path and the system's error message.
   package static func write(
     _ content: some Sequence<UInt8>, to path: String, replacing: Bool = true
   ) throws(ForgeError) {
@@ -37,16 +38,17 @@ package enum PrivateFile {
       next: [.freeLocalSpace])
   }
 
-  /// The largest private file that is read.
+  /// ``read(_:followsLinks:)`` rejects a file that is larger than this many bytes.
   static let sizeLimit = 1 << 20
 
-  /// What a file is opened for.
   package enum Access {
-    /// Its bytes are read; nobody else may read them.
+    /// Opens the file for reading.
+    ///
+    /// The file must not be accessible to other users.
     case reading
-    /// Lines are added at its end; it is made with mode 0600 when there is none.
+    /// Opens the file for appending, and creates it with mode 0600 if it does not exist.
     case appending
-    /// It is read and written in place; it is made with mode 0600 when there is none.
+    /// Opens the file for reading and writing, and creates it with mode 0600 if it does not exist.
     case updating
 
     fileprivate var flags: Int32 {
@@ -60,10 +62,12 @@ package enum PrivateFile {
     fileprivate var forbidden: UInt32 { if case .reading = self { 0o077 } else { 0o022 } }
   }
 
-  /// Opens a regular file of this user or root, as OpenSSH wants it; nil when there is none.
+  /// Opens a regular file that is owned by the current user or by root, as OpenSSH requires.
   ///
-  /// Never waits. A symbolic link is followed only for a file that the operator named. Throws
-  /// category `configuration`.
+  /// Returns nil if the file does not exist.
+  ///
+  /// This never blocks. Pass `followsLinks` only for a path that the operator specified. Throws a
+  /// `configuration` error if the file's type, owner or permissions are wrong.
   package static func open(
     _ path: String, for access: Access, followsLinks: Bool = false
   ) throws(ForgeError) -> (file: FileDescriptor, size: Int64)? {
@@ -80,9 +84,10 @@ package enum PrivateFile {
     return (FileDescriptor(rawValue: descriptor), size)
   }
 
-  /// Makes a folder with mode 0700, and those above it, unless they are there.
+  /// Creates a directory with mode 0700, and any missing parents.
   ///
-  /// Throws category `configuration` when it cannot be made, or is none that can be trusted.
+  /// Throws a `configuration` error if the directory cannot be created, or if other users could
+  /// tamper with it.
   package static func makeDirectory(_ path: String) throws(ForgeError) {
     let code = unsafe ckeys_make_folder(path)
     guard code == 0 else {
@@ -91,16 +96,19 @@ package enum PrivateFile {
     try checkDirectory(path)
   }
 
-  /// Looks whether others could put something into a folder, or another one in its place.
+  /// Throws a `configuration` error if other users could add files to the directory, or replace it
+  /// with another.
   ///
-  /// One that is not there is no error. Throws category `configuration`.
+  /// A directory that does not exist passes the check.
   package static func checkDirectory(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
     let code = unsafe ckeys_check_folder(path, &room)
     try refuse(code, at: room, checking: path)
   }
 
-  /// Throws what ``checkDirectory(_:)`` would of a new folder below this one, which exists.
+  /// Checks that a private directory can safely be created inside the existing directory `path`.
+  ///
+  /// Throws the error that ``checkDirectory(_:)`` would throw for that new directory.
   package static func checkParent(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
     let code = unsafe ckeys_check_parent(path, &room)
@@ -154,9 +162,10 @@ package enum PrivateFile {
       ?? attributes?[.ownerAccountID].map { "UID \($0)" } ?? "unknown"
   }
 
-  /// Reads a whole file; nil when there is none.
+  /// Reads a whole file, or returns nil if it does not exist.
   ///
-  /// Throws category `configuration`, also when group or others may read the file.
+  /// Throws a `configuration` error if the file cannot be read, or if its group or other users may
+  /// read it.
   package static func read(
     _ path: String, followsLinks: Bool = false
   ) throws(ForgeError) -> [UInt8]? {
@@ -171,7 +180,9 @@ package enum PrivateFile {
     return try bytes(of: file, path, limit: sizeLimit)
   }
 
-  /// Reads the last bytes of a file, at most `limit`; nil when there is none.
+  /// Reads at most `limit` bytes from the end of a file.
+  ///
+  /// Returns nil if the file does not exist.
   package static func readEnd(of path: String, limit: Int) throws(ForgeError) -> [UInt8]? {
     guard let (file, size) = try open(path, for: .reading) else { return nil }
     defer { try? file.close() }
@@ -192,7 +203,9 @@ package enum PrivateFile {
 }
 
 extension FileDescriptor {
-  /// Reads to the end, or until there are `limit` bytes or a few more.
+  /// Reads until the end of the file, or until at least `limit` bytes have been read.
+  ///
+  /// The result may exceed `limit` by less than 64 KiB.
   package func bytes(limit: Int) throws -> [UInt8] {
     var bytes: [UInt8] = []
     while bytes.count < limit {
@@ -207,10 +220,10 @@ extension FileDescriptor {
 }
 
 extension KeyPair {
-  /// Reads the key of an operator, who wants to log in with it.
+  /// Reads a private key that the operator has specified for logging in to nodes.
   ///
-  /// Throws category `configuration` when there is none, or it is no unencrypted Ed25519 key in
-  /// OpenSSH's form.
+  /// Throws a `configuration` error if the file does not exist, or is not an unencrypted Ed25519
+  /// key in OpenSSH format.
   package static func identity(at path: String) throws(ForgeError) -> KeyPair {
     guard let bytes = try PrivateFile.read(path, followsLinks: true) else {
       throw ForgeError(.configuration, "private key not found", on: path)
@@ -226,10 +239,10 @@ extension KeyPair {
     }
   }
 
-  /// Reads the pair kept in a file, or makes one and keeps it there; never replaces a file, also
-  /// not one that another process makes at the same time.
+  /// Reads the key pair at `path`, or generates and saves a new one if the file does not exist.
   ///
-  /// Throws category `configuration`.
+  /// An existing file is never replaced, even if another process creates it concurrently. Throws a
+  /// `configuration` error if the file cannot be read or written.
   package static func stored(at path: String, comment: String) throws(ForgeError) -> KeyPair {
     if let kept = try kept(at: path) { return kept }
     let made = try KeyPair.generate(comment: comment)

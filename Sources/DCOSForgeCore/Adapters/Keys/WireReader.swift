@@ -1,4 +1,6 @@
-/// Reads the binary forms of RFC 4251 section 5, never past the end.
+/// Reads the SSH binary data types of RFC 4251 section 5.
+///
+/// Each method returns nil instead of reading past the end.
 package struct WireReader {
   private let bytes: ArraySlice<UInt8>
   private var position: Int
@@ -10,45 +12,44 @@ package struct WireReader {
 
   init(_ bytes: [UInt8]) { self.init(bytes[...]) }
 
-  /// How many bytes are left.
   var remaining: Int { bytes.endIndex - position }
 
-  /// The next bytes, or nil when there are fewer.
+  /// Consumes the next `count` bytes, or returns nil if fewer remain.
   package mutating func take(_ count: Int) -> ArraySlice<UInt8>? {
     guard count >= 0, count <= remaining else { return nil }
     defer { position += count }
     return bytes[position..<position + count]
   }
 
-  /// A big-endian 32-bit number.
+  /// Reads a big-endian 32-bit integer.
   package mutating func uint32() -> UInt32? {
     take(4)?.reduce(0) { $0 << 8 | UInt32($1) }
   }
 
-  /// A length and that many bytes.
+  /// Reads a byte string that is prefixed with its 32-bit length.
   mutating func string() -> ArraySlice<UInt8>? {
     guard let count = uint32() else { return nil }
     return take(Int(count))
   }
 
-  /// A string as text; bytes that are no UTF-8 are replaced.
+  /// Reads a length-prefixed string as UTF-8, replacing invalid bytes.
   mutating func text() -> String? {
     string().map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// A comma-separated list of names.
+  /// Reads a comma-separated list of names.
   package mutating func nameList() -> [String]? {
     text().map { $0.split(separator: ",").map(String.init) }
   }
 }
 
 extension [UInt8] {
-  /// Appends a big-endian 32-bit number.
+  /// Appends a big-endian 32-bit integer.
   package mutating func appendWire(_ number: UInt32) {
     for shift in [24, 16, 8, 0] as [UInt32] { append(UInt8(truncatingIfNeeded: number >> shift)) }
   }
 
-  /// Appends a length and the bytes.
+  /// Appends the bytes, prefixed with their 32-bit length.
   package mutating func appendWire(string: some Collection<UInt8>) {
     appendWire(UInt32(string.count))
     append(contentsOf: string)

@@ -2,13 +2,15 @@ import CLibvirt
 import ForgeLibvirtXML
 import ForgeModel
 
-/// An open connection to libvirt (`virConnectPtr`).
+/// Owns an open connection to libvirt (`virConnectPtr`).
 @safe
 struct ConnectHandle: ~Copyable {
   private let pointer: OpaquePointer
 
-  /// Opens the connection within so many seconds and lets libvirt probe the peer: 9 silent probes,
-  /// 5 seconds apart, break it.
+  /// Opens a connection, with a timeout of `limit` seconds.
+  ///
+  /// Keepalive is enabled, so the connection closes after 9 unanswered probes, sent 5 seconds
+  /// apart.
   init(uri: String, limit: Int32 = 45) throws(LibvirtFault) {
     XMLTree.prepare()
     try unsafe checked { unsafe clv_prepare($0) }
@@ -18,7 +20,6 @@ struct ConnectHandle: ~Copyable {
 
   deinit { unsafe clv_close(pointer) }
 
-  /// Whether the connection can still carry calls.
   var isAlive: Bool { unsafe clv_is_alive(pointer) == 1 }
 
   // MARK: the host
@@ -27,8 +28,7 @@ struct ConnectHandle: ~Copyable {
     try unsafe text { unsafe clv_hostname(pointer, $0, $1) }
   }
 
-  /// The driver's type and version and the version of libvirt on the host: `QEMU 7.2.22, libvirt
-  /// 9.0.0`.
+  /// Returns the hypervisor's driver and libvirt versions, such as `QEMU 7.2.22, libvirt 9.0.0`.
   func version() throws(LibvirtFault) -> String {
     var type: UnsafePointer<CChar>?
     var hypervisor: UInt = 0
@@ -38,7 +38,7 @@ struct ConnectHandle: ~Copyable {
     return "\(name) \(Self.dotted(hypervisor)), libvirt \(Self.dotted(library))"
   }
 
-  /// The version of libvirt on this machine.
+  /// Returns the version of the libvirt client library on the workstation.
   static func libraryVersion() throws(LibvirtFault) -> String {
     var library: UInt = 0
     try unsafe checked { unsafe clv_version(&library, $0) }
@@ -55,7 +55,7 @@ struct ConnectHandle: ~Copyable {
     return Int(info.cpus)
   }
 
-  /// All memory of the host.
+  /// Returns the host's total memory.
   func memory() throws(LibvirtFault) -> ByteCount {
     var info = virNodeInfo()
     try unsafe checked { unsafe clv_node_info(pointer, &info, $0) }
@@ -80,7 +80,7 @@ struct ConnectHandle: ~Copyable {
     try unsafe text { unsafe clv_expanded_cpu(pointer, cpu, $0, $1) }
   }
 
-  /// The definition of a network interface of the host; nil when there is none of the name.
+  /// Returns the XML definition of a host network interface, or nil if no interface has that name.
   func interface(_ name: String) throws(LibvirtFault) -> String? {
     do {
       return try unsafe text { unsafe clv_interface_xml(pointer, name, $0, $1) }
@@ -91,7 +91,7 @@ struct ConnectHandle: ~Copyable {
 
   // MARK: objects
 
-  /// Calls the body with each network; those that vanish meanwhile are left out.
+  /// Calls `body` with each network, skipping any network that disappears during the iteration.
   func networks<T>(
     _ body: (borrowing NetworkHandle) throws(LibvirtFault) -> T
   ) throws(LibvirtFault) -> [T] {
@@ -112,12 +112,12 @@ struct ConnectHandle: ~Copyable {
     unsafe NetworkHandle(owning: try definition { unsafe clv_network_define(pointer, xml, $0, $1) })
   }
 
-  /// Starts a network that is gone once it is stopped.
+  /// Starts a transient network, which disappears when it is stopped.
   func createNetwork(_ xml: String) throws(LibvirtFault) -> NetworkHandle {
     unsafe NetworkHandle(owning: try definition { unsafe clv_network_create(pointer, xml, $0, $1) })
   }
 
-  /// Calls the body with each storage pool; those that vanish meanwhile are left out.
+  /// Calls `body` with each storage pool, skipping any pool that disappears during the iteration.
   func pools<T>(
     _ body: (borrowing PoolHandle) throws(LibvirtFault) -> T
   ) throws(LibvirtFault) -> [T] {
@@ -141,7 +141,9 @@ struct ConnectHandle: ~Copyable {
     return unsafe PoolHandle(owning: found)
   }
 
-  /// The pool whose folder that is; none on a driver whose pools have no folders.
+  /// Returns the pool whose target directory is `path`.
+  ///
+  /// Returns nil if there is no such pool, or if the driver cannot look up pools by path.
   func pool(path: String) throws(LibvirtFault) -> PoolHandle? {
     do {
       return unsafe PoolHandle(
@@ -155,19 +157,19 @@ struct ConnectHandle: ~Copyable {
     unsafe PoolHandle(owning: try definition { unsafe clv_pool_define(pointer, xml, $0, $1) })
   }
 
-  /// Starts a pool that is gone once it is stopped.
+  /// Starts a transient pool, which disappears when it is stopped.
   func openPool(_ xml: String) throws(LibvirtFault) -> PoolHandle {
     unsafe PoolHandle(owning: try definition { unsafe clv_pool_open(pointer, xml, $0, $1) })
   }
 
-  /// A stream whose calls wait, unless `waits` is false.
+  /// Creates a stream, which is blocking unless `waits` is false.
   func stream(waits: Bool = true) throws(LibvirtFault) -> StreamHandle {
     let flags = waits ? 0 : VIR_STREAM_NONBLOCK.rawValue
     return unsafe StreamHandle(
       owning: try handle { unsafe clv_stream(pointer, flags, $0, $1) })
   }
 
-  /// Calls the body with each domain; those that vanish meanwhile are left out.
+  /// Calls `body` with each domain, skipping any domain that disappears during the iteration.
   func domains<T>(
     only filter: virConnectListAllDomainsFlags? = nil,
     _ body: (borrowing DomainHandle) throws(LibvirtFault) -> T
@@ -191,10 +193,10 @@ struct ConnectHandle: ~Copyable {
   }
 }
 
-/// Calls the body with each pointer, which the body takes over, also after one of the calls failed.
+/// Calls `body` with each libvirt object pointer, and transfers ownership of the pointer to `body`.
 ///
-/// An object that is gone by the time it is asked is left out; any other fault is thrown at the
-/// end.
+/// Every pointer is visited even after a failure, so that none leaks. An object that has
+/// disappeared is skipped. The first other error is thrown at the end.
 func eachPresent<T>(
   _ list: [OpaquePointer], _ body: (OpaquePointer) throws(LibvirtFault) -> T
 ) throws(LibvirtFault) -> [T] {

@@ -1,7 +1,7 @@
 import CLibvirt
 import ForgeModel
 
-/// A reference to a domain (`virDomainPtr`).
+/// Owns a reference to a libvirt domain (`virDomainPtr`).
 @safe
 struct DomainHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -17,11 +17,14 @@ struct DomainHandle: ~Copyable {
     try unsafe uuidText { unsafe clv_domain_uuid(pointer, $0, $1) }
   }
 
-  /// What libvirt says of the domain's state, with the two kinds of sleep distinguished.
+  /// Represents libvirt's domain state.
+  ///
+  /// It distinguishes a domain that the host has `paused` from a guest that has suspended itself
+  /// (`asleep`).
   enum State {
     case running, paused, asleep, shutoff, crashed
 
-    /// The state in the words of the port.
+    /// Converts the state to the one that the `Hypervisor` protocol reports.
     var reported: DomainRecord.State {
       switch self {
       case .running: .running
@@ -41,23 +44,28 @@ struct DomainHandle: ~Copyable {
     case VIR_DOMAIN_CRASHED: return .crashed
     case VIR_DOMAIN_SHUTOFF:
       return reason == Int32(bitPattern: VIR_DOMAIN_SHUTOFF_CRASHED.rawValue) ? .crashed : .shutoff
-    default: return .running  // running, blocked, being shut down, none
+    // The remaining states are running, blocked, shutting down and "no state".
+    default: return .running
     }
   }
 
-  /// The most memory that it may have; none when libvirt does not say.
+  /// Returns the domain's maximum memory, or zero if libvirt does not report it.
   var memory: ByteCount {
     let kibibytes = unsafe clv_domain_memory(pointer)
     return ByteCount(bytes: min(Int64(clamping: kibibytes), .max / 1024) * 1024)
   }
 
-  /// The persistent definition; with `live`, that of the running guest, if it runs.
+  /// Returns the persistent definition.
+  ///
+  /// If `live` is true and the domain is running, returns the live definition instead.
   func xml(live: Bool = false) throws(LibvirtFault) -> String {
     let flags = live ? 0 : VIR_DOMAIN_XML_INACTIVE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
 
-  /// The persistent definition with its passwords, which a definition without them would drop.
+  /// Returns the persistent definition, including its passwords.
+  ///
+  /// Redefining a domain from XML without them would remove them.
   func xmlWithSecrets() throws(LibvirtFault) -> String {
     let flags = VIR_DOMAIN_XML_INACTIVE.rawValue | VIR_DOMAIN_XML_SECURE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
@@ -67,18 +75,19 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_domain_autostart(pointer, isOn ? 1 : 0, $0) }
   }
 
-  /// Replaces a device of the persistent definition; with `live`, of the current one.
+  /// Replaces a device in the persistent definition, or in the current definition if `live` is
+  /// true.
   func updateDevice(_ xml: String, live: Bool) throws(LibvirtFault) {
     let flags = (live ? VIR_DOMAIN_AFFECT_CURRENT : VIR_DOMAIN_AFFECT_CONFIG).rawValue
     try unsafe checked { unsafe clv_domain_update_device(pointer, xml, flags, $0) }
   }
 
-  /// Sets metadata that is gone when the guest stops.
+  /// Sets metadata that lasts only until the domain stops.
   func setLiveMetadata(_ xml: String, prefix: String, namespace: String) throws(LibvirtFault) {
     try unsafe checked { unsafe clv_domain_set_live_metadata(pointer, xml, prefix, namespace, $0) }
   }
 
-  /// The metadata element of the namespace, or nil.
+  /// Returns the metadata element in the given XML namespace, or nil if there is none.
   func metadata(_ namespace: String) throws(LibvirtFault) -> String? {
     do {
       return try unsafe text { unsafe clv_domain_metadata(pointer, namespace, $0, $1) }
@@ -87,7 +96,9 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Replaces the metadata element of the namespace; false when the domain is gone.
+  /// Replaces the metadata element in the given XML namespace.
+  ///
+  /// Returns false if the domain does not exist.
   func setMetadata(
     _ xml: String, prefix: String, namespace: String
   ) throws(LibvirtFault) -> Bool {
@@ -99,7 +110,9 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Starts the domain unless it runs.
+  /// Starts the domain.
+  ///
+  /// It is not an error if the domain is already running.
   func start() throws(LibvirtFault) {
     do {
       try unsafe checked { unsafe clv_domain_start(pointer, $0) }
@@ -108,7 +121,6 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Connects a stream to the serial console.
   func openConsole(_ stream: inout StreamHandle) throws(LibvirtFault) {
     try unsafe stream.connect { unsafe clv_domain_console(pointer, $0, $1) }
   }
@@ -134,7 +146,9 @@ struct DomainHandle: ~Copyable {
     try unsafe ignoringAbsence { unsafe clv_domain_discard_save(pointer, $0) }
   }
 
-  /// Cuts the guest's power, unless it does not run.
+  /// Powers the domain off immediately.
+  ///
+  /// It is not an error if the domain is not running.
   func destroy() throws(LibvirtFault) {
     do {
       try unsafe ignoringAbsence { unsafe clv_domain_destroy(pointer, $0) }
@@ -146,7 +160,6 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_domain_shut_down(pointer, $0) }
   }
 
-  /// The names and definitions of the snapshots.
   func snapshots() throws(LibvirtFault) -> [(name: String, xml: String)] {
     var snapshots: [(name: String, xml: String)] = []
     try unsafe withUnsafeMutablePointer(to: &snapshots) { (context) throws(LibvirtFault) in
@@ -172,15 +185,19 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_snapshot_revert(pointer, snapshot, $0) }
   }
 
-  /// Deletes a snapshot unless it is gone.
+  /// Deletes a snapshot.
+  ///
+  /// It is not an error if the snapshot does not exist.
   func deleteSnapshot(_ name: String) throws(LibvirtFault) {
     try unsafe ignoringAbsence { unsafe clv_snapshot_delete(pointer, name, $0) }
   }
 
-  /// The IPv4 addresses that the source knows; none where it cannot be asked of this driver or
-  /// domain.
+  /// Returns the domain's IPv4 addresses according to `source`.
   ///
-  /// libvirt 9.0 fails to read an ARP table with an internal error ("wrong nlmsg len").
+  /// The result is empty if that source cannot be queried for this driver or domain.
+  ///
+  /// Internal errors are also ignored, because libvirt 9.0 fails to read the ARP table with one
+  /// ("wrong nlmsg len").
   func addresses(
     _ source: virDomainInterfaceAddressesSource
   ) throws(LibvirtFault) -> [String] {
@@ -210,7 +227,9 @@ struct DomainHandle: ~Copyable {
     return addresses
   }
 
-  /// Undefines the domain unless it is gone.
+  /// Undefines the domain.
+  ///
+  /// It is not an error if the domain does not exist.
   func undefine() throws(LibvirtFault) {
     try unsafe ignoringAbsence { unsafe clv_domain_undefine(pointer, $0) }
   }

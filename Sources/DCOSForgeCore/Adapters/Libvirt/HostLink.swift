@@ -5,33 +5,42 @@ import FoundationEssentials
 import Glibc
 internal import Subprocess
 
-/// One SSH connection to the machine that a hypervisor runs on: libvirt and the nodes behind it are
-/// reached over sockets that it forwards.
+/// Manages one SSH connection to a remote hypervisor, and forwards local sockets over it to libvirt
+/// and to the nodes.
 ///
-/// The operator's own `ssh` makes it: host keys, agents, certificates and jump hosts are those of
-/// their ssh_config. It stays for a minute after its last use, and the next command takes it up.
+/// The operator's own `ssh` opens the connection, so host keys, agents, certificates and jump hosts
+/// come from their ssh_config. The connection persists for a minute after its last use, so that the
+/// next command can reuse it.
 package actor HostLink {
   private let host: HypervisorHost
   private let directory: String
-  /// How the paths of its sockets begin; the kernel takes 107 bytes.
+  /// All of this link's socket paths start with this prefix.
+  ///
+  /// It must be short, because the kernel limits a socket path to 107 bytes.
   private let stem: String
-  /// The login that is under way: sshd refuses many at once.
+  /// Concurrent callers share the login that is in progress, because sshd refuses many simultaneous
+  /// logins.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
-  /// The last refused login, which is not repeated until `expiry` (``SSHPenalty``).
+  /// After a refused login, no new login is attempted until `expiry`.
+  ///
+  /// See ``SSHPenalty``.
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
   private let refusalPause: Duration
-  /// How many more processes of `ssh` may start, and who waits for that.
+  /// This many more `ssh` processes may start.
+  ///
+  /// When it is zero, callers queue in `waiting`.
   private var room = 16
   private var waiting: [CheckedContinuation<Void, Never>] = []
 
-  /// How long one process of `ssh` may take.
   private static let processLimit = Duration.seconds(60)
-  /// How long `ssh` may take to connect, in seconds.
+  /// This timeout for `ssh` to connect is in seconds.
   private static let connectLimit = 20
-  /// How long the connection stays without use, in seconds.
+  /// An unused connection stays open for this many seconds.
   private static let idleLimit = 60
 
-  /// Makes a link; nothing is connected before it is used.
+  /// Creates a link.
+  ///
+  /// The connection is not opened until the link is first used.
   package init(
     to host: HypervisorHost, directory: String = "/tmp/dcosforge-\(getuid())",
     refusalPause: Duration = SSHPenalty.pause
@@ -43,17 +52,20 @@ package actor HostLink {
     stem = directory + "/" + SHA256Sum(hashing: Array(way.utf8)).description.prefix(12)
   }
 
-  /// The URI of the hypervisor through the link, once ``openHypervisor()`` has returned.
+  /// This URI reaches the hypervisor through the link.
+  ///
+  /// It works only after ``openHypervisor()`` has returned.
   nonisolated var uri: String { "qemu+unix:///system?socket=\(stem)-libvirt" }
 
-  /// Lets libvirt's socket be reached; connects where that is necessary.
+  /// Forwards a local socket to the hypervisor's libvirt socket, and opens the SSH connection first
+  /// if necessary.
   func openHypervisor() async throws(ForgeError) {
     try await forward("\(stem)-libvirt", to: host.socket)
   }
 
-  /// Gives a socket on this machine that leads to a node's sshd.
+  /// Returns a closure that provides the path of a local socket that is forwarded to a node's sshd.
   ///
-  /// Throws category `unreachable` when the host cannot be reached.
+  /// The closure throws an `unreachable` error if the hypervisor cannot be reached.
   package nonisolated var tunnel: @Sendable (NodeEndpoint) async throws(ForgeError) -> String {
     { (endpoint) async throws(ForgeError) in try await self.socket(to: endpoint) }
   }
@@ -62,20 +74,25 @@ package actor HostLink {
     try await socket(to: endpoint.address, port: endpoint.port)
   }
 
-  /// Gives a socket on this machine that leads to any port of a node; throws as ``way``.
+  /// Returns the path of a local socket that is forwarded to a TCP port of a node.
+  ///
+  /// Throws an `unreachable` error if the hypervisor cannot be reached.
   package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
     let path = "\(stem)-\(address)-\(port)"
     try await forward(path, to: "\(address):\(port)")
     return path
   }
 
-  /// Forwards a socket; one that is forwarded already stays.
+  /// Forwards the local socket at `path` to `target`.
+  ///
+  /// An existing forwarding is reused.
   private func forward(_ path: String, to target: String) async throws(ForgeError) {
-    // Somebody else's folder may hold somebody else's connection.
+    // The directory must be private, because another user's directory could contain that user's
+    // connection.
     try PrivateFile.makeDirectory(directory)
     if try await control("forward", path, target).isSuccess {
       if FileManager.default.fileExists(atPath: path) { return }
-      // The connection still has it, but somebody removed the socket.
+      // The forwarding still exists, but its socket file has been deleted.
       _ = try await control("cancel", path, target)
     } else {
       let connected = try await connect()
@@ -85,11 +102,11 @@ package actor HostLink {
     guard forwarded.isSuccess else { throw unreachable(forwarded.error) }
   }
 
-  /// Has the connection that is there begin or end a forwarding.
+  /// Tells the existing SSH control master to start (`forward`) or stop (`cancel`) a forwarding.
   private func control(
     _ verb: String, _ path: String, _ target: String
   ) async throws(ForgeError) -> (isSuccess: Bool, error: String) {
-    // Forwardings of the operator's ssh_config would be asked for, too.
+    // Ignore the operator's ssh_config, or ssh would also request the forwardings that it lists.
     let words = ["-F", "none", "-O", verb, "-L", "\(path):\(target)", "--", host.destination]
     return try await ssh(words)
   }
@@ -124,7 +141,7 @@ package actor HostLink {
     let arguments = Arguments(["-S", "\(stem)-ssh"] + words)
     if room > 0 { room -= 1 } else { await withCheckedContinuation { waiting.append($0) } }
     defer { if waiting.isEmpty { room += 1 } else { waiting.removeFirst().resume() } }
-    // No child: a cancelled run still gives its lease back.
+    // The task is unstructured, so that a canceled run can still use ssh to release its lease.
     let process = Task {
       let result = try await run(
         .name("ssh"), arguments: arguments, output: .discarded, error: .string(limit: 1 << 16))
@@ -145,7 +162,7 @@ package actor HostLink {
 
   private func unreachable(_ observed: String) -> ForgeError {
     let login = (["ssh"] + host.options + [host.destination]).joined(separator: " ")
-    // Without `-v`, ssh shows only that the connection ended.
+    // Without `-v`, ssh reports only that the connection ended, and not why.
     let isDrop = observed.split(whereSeparator: \.isNewline).allSatisfy { line in
       ["kex_exchange_identification", "Connection closed by", "Connection reset by"]
         .contains { line.hasPrefix($0) }

@@ -1,34 +1,36 @@
 import ForgeLibvirtXML
 
-/// The proof that hardware virtualisation works, asked through libvirt so that it holds for remote
-/// hosts.
+/// Verifies that hardware virtualization works.
 ///
-/// That libvirt lists KVM is not enough: a `/dev/kvm` without vmx or svm behind it exists (kernels
-/// that virtualise in software) and stops ordinary guests for ever.
+/// It queries only libvirt, so it also works for remote hosts.
+///
+/// It is not enough that libvirt lists KVM. Kernels that virtualize in software provide `/dev/kvm`
+/// without vmx or svm, and ordinary guests hang on them forever.
 package enum KVMProof {
-  /// Whether libvirt offers KVM and the host's CPU has vmx or svm.
+  /// Returns true if libvirt offers KVM and the host's CPU has vmx or svm.
   ///
-  /// A host that does not answer one of the questions proves nothing.
+  /// Returns false if any query fails.
   static func holds(_ connection: borrowing ConnectHandle) -> Bool {
     guard let offered = try? connection.domainCapabilities(type: "kvm"), offersKVM(offered),
       let capabilities = try? connection.capabilities(), let cpu = hostCPU(in: capabilities)
     else { return false }
     if virtualises(cpu: cpu) { return true }
-    // AMD's models contain svm without naming it.
+    // AMD's CPU models include svm without listing it, so expand the model into its features.
     return (try? connection.expandedCPU(cpu)).map(virtualises(cpu:)) ?? false
   }
 
-  /// Whether domain capabilities are those of KVM.
+  /// Returns true if the domain capabilities XML describes the `kvm` domain type.
   static func offersKVM(_ domainCapabilities: String) -> Bool {
     XMLTree(domainCapabilities, root: "domainCapabilities")?.first("domain")?.text == "kvm"
   }
 
-  /// The host's CPU definition in the host's capabilities, or nil.
+  /// Extracts the host's `<cpu>` element from the capabilities XML, or returns nil if there is
+  /// none.
   static func hostCPU(in capabilities: String) -> String? {
     XMLTree(capabilities, root: "capabilities")?.first("host")?.first("cpu")?.rendered
   }
 
-  /// Whether a CPU definition names vmx (Intel) or svm (AMD) as a feature it has.
+  /// Returns true if the `<cpu>` XML lists vmx (Intel) or svm (AMD) as an enabled feature.
   static func virtualises(cpu: String) -> Bool {
     let features = XMLTree(cpu, root: "cpu")?.elements("feature") ?? []
     return features.contains { feature in

@@ -2,20 +2,21 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// One connection to libvirt with an executor of its own; opened by the first call, and again by
-/// the next one after it broke.
+/// Runs libvirt calls on a single connection, using a dedicated executor.
+///
+/// The connection is opened on first use, and is reopened by the next call if it breaks.
 actor LibvirtConnection {
   private let uri: String
   private let link: HostLink?
   private let executor = QueueExecutor()
   private var connection: ConnectHandle?
   private let daemon: DaemonHistory
-  /// The serial console that this connection is for, and its domain.
+  /// This is set if the connection is dedicated to the serial console of `consoleDomain`.
   private var console: StreamHandle?
   private var hasConsole = false
   private var consoleDomain = ""
 
-  /// Without a `link` libvirt itself reaches the URI.
+  /// If `link` is nil, libvirt connects to the URI directly.
   init(uri: String, link: HostLink?, daemon: DaemonHistory = DaemonHistory()) {
     self.daemon = daemon
     self.uri = uri
@@ -26,13 +27,11 @@ actor LibvirtConnection {
     unsafe executor.asUnownedSerialExecutor()
   }
 
-  /// Runs calls on the connection.
+  /// Runs `body` with the open connection.
   ///
-  /// - Parameters:
-  ///   - action: What is tried, as the end of "cannot …".
-  ///   - subject: The libvirt object.
-  ///   - body: The calls. It throws ``LibvirtFault``, which is evaluated here, or a finished
-  ///     ``ForgeError``.
+  /// `action` completes the error message "cannot …", and `subject` names the libvirt object. If
+  /// `body` throws a ``LibvirtFault``, it is converted to a ``ForgeError``. A ``ForgeError`` from
+  /// `body` is rethrown unchanged.
   func perform<T: Sendable>(
     _ action: String, on subject: String,
     _ body: @Sendable (borrowing ConnectHandle) throws -> T
@@ -66,7 +65,7 @@ actor LibvirtConnection {
   private func open() async throws(ForgeError) {
     while !isAlive {
       try await link?.openHypervisor()
-      // Another call may have been faster.
+      // Another call may have opened the connection during the suspension.
       guard !isAlive else { return }
       do {
         connection = nil
@@ -86,9 +85,11 @@ actor LibvirtConnection {
   }
 }
 
-/// What all connections to one daemon know of it.
+/// Tracks whether a libvirt daemon has ever responded, and since when it has been down.
+///
+/// All connections to the daemon share one instance.
 final class DaemonHistory: Sendable {
-  /// How long a daemon that has answered may take to restart.
+  /// A daemon that has responded before is given this long to restart.
   private static let restartLimit = Duration.seconds(15)
 
   private let state = Locked<(hasAnswered: Bool, downSince: ContinuousClock.Instant?)>((false, nil))
@@ -97,9 +98,9 @@ final class DaemonHistory: Sendable {
 
   func noteConnection() { state.withLock { $0 = (true, nil) } }
 
-  /// Call after a failed attempt to connect.
+  /// Records a failed connection attempt, and returns true if the caller should wait and try again.
   ///
-  /// An outage is waited for once, not by every call.
+  /// The wait is measured from the start of the outage, so later calls do not each wait again.
   func mayBeRestarting() -> Bool {
     state.withLock { state in
       guard state.hasAnswered else { return false }
@@ -111,11 +112,12 @@ final class DaemonHistory: Sendable {
 }
 
 extension LibvirtConnection: SerialConsole {
-  /// The pause before the next look at a console that says nothing: short for who types, and little
-  /// work.
+  /// A silent console is polled at this interval, which keeps typing responsive at little CPU cost.
   private static let pause = Duration.milliseconds(15)
 
-  /// Connects the serial console of a domain, which this connection is for from then on.
+  /// Opens a domain's serial console.
+  ///
+  /// From then on, this connection is dedicated to that console.
   func openConsole(uuid: String) async throws(ForgeError) {
     try await open()
     consoleDomain = uuid
@@ -133,7 +135,9 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Whether there is such a domain.
+  /// Opens the domain's console and stores its stream in `console`.
+  ///
+  /// Returns false if the domain does not exist.
   private static func connect(
     _ console: inout StreamHandle?, to uuid: String, _ connection: borrowing ConnectHandle
   ) throws(LibvirtFault) -> Bool {
@@ -144,7 +148,9 @@ extension LibvirtConnection: SerialConsole {
     return true
   }
 
-  /// What the machine printed since the last call; waits for it, and is empty at the console's end.
+  /// Waits for output from the VM and returns it.
+  ///
+  /// Returns an empty array once the console has closed.
   func receive() async throws(ForgeError) -> [UInt8] {
     while !Task.isCancelled {
       do throws(LibvirtFault) {
@@ -162,7 +168,6 @@ extension LibvirtConnection: SerialConsole {
     hasConsole ? try console?.receiveNow() : []
   }
 
-  /// Sends all of the bytes to the machine.
   func send(_ bytes: [UInt8]) async throws(ForgeError) {
     var rest = bytes[...]
     while !rest.isEmpty, !Task.isCancelled {
@@ -178,7 +183,9 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Whether the console's domain does not run any more, which libvirt reports as a broken stream.
+  /// Returns true if the console's domain has stopped running.
+  ///
+  /// libvirt reports this only as a broken stream.
   private var hasStopped: Bool {
     switch connection {
     case .some(let connection):
@@ -187,7 +194,6 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Gives the console back.
   func close() async {
     hasConsole = false
     console = nil

@@ -2,19 +2,17 @@ import CLibvirt
 import ForgeModel
 import Glibc
 
-/// A failed call of libvirt's API: what libvirt said, before it is evaluated.
+/// Contains the raw error of a failed libvirt API call, before it is converted to a ``ForgeError``.
 struct LibvirtFault: Error {
-  /// The kind of error (`virErrorNumber`).
   let code: virErrorNumber
-  /// The part of libvirt that reported it (`virErrorDomain`).
+  /// Identifies the libvirt subsystem that reported the error.
   let domain: virErrorDomain
-  /// The errno of a system call that failed on the hypervisor's host.
+  /// If a system call failed on the hypervisor, this is its errno.
   private let number: Int32
-  /// libvirt's own text.
   let message: String
-  /// Whether the call was to define or create something.
+  /// This is true if the failed call tried to define or create an object.
   var concernsDefinition = false
-  /// What was tried, where that is only a part of the caller's action.
+  /// If set, this more specific action replaces the caller's action in the error message.
   private var part: String?
 
   init(_ error: clv_error) {
@@ -28,14 +26,16 @@ struct LibvirtFault: Error {
 
   static let buildingPool = "create the storage pool's directory"
 
-  /// The fault as that of one part of an action, which is the end of "cannot …".
+  /// Returns a copy that names the specific operation that failed.
+  ///
+  /// `part` completes the error message "cannot …".
   func during(_ part: String) -> LibvirtFault {
     var fault = self
     fault.part = part
     return fault
   }
 
-  /// Whether the object that the call was about does not exist.
+  /// This is true if the object that the call referred to does not exist.
   var isAbsence: Bool {
     [
       VIR_ERR_NO_DOMAIN, VIR_ERR_NO_NETWORK, VIR_ERR_NO_STORAGE_POOL, VIR_ERR_NO_STORAGE_VOL,
@@ -43,27 +43,32 @@ struct LibvirtFault: Error {
     ].contains(code)
   }
 
-  /// Whether the object is in another state than the call needs: running, stopped.
+  /// This is true if the object is in the wrong state for the call, such as stopped instead of
+  /// running.
   var isWrongState: Bool { code == VIR_ERR_OPERATION_INVALID }
 
-  /// Whether a file or folder does not exist on the hypervisor's host.
+  /// This is true if a file or directory does not exist on the hypervisor.
   var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT }
 
-  /// Whether a pool cannot start because there is no directory at its path.
+  /// This is true if a pool cannot start because there is no directory at its path.
   var isMissingDirectory: Bool {
     code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number)
   }
 
-  /// libvirt passes on only the text of an error from qemu-img or QEMU.
+  /// Detects a full disk.
+  ///
+  /// It also searches the message, because libvirt passes on only the text of an error from
+  /// qemu-img or QEMU.
   var isDiskFull: Bool {
     code == VIR_ERR_SYSTEM_ERROR && [ENOSPC, EDQUOT].contains(number)
       || message.contains("No space left on device")
   }
 
-  /// Whether a definition was refused because its name is another object's.
+  /// This is true if a definition was refused because another object has the same name.
   ///
-  /// libvirt uses the general code for networks, pools and domains, and for other refusals too. Its
-  /// text is in the daemon's language, and names the other object's UUID.
+  /// For networks, pools and domains, libvirt reports this with a generic code that it also uses
+  /// for other failures. The message may be translated, so the conflict is recognized by the other
+  /// object's UUID in the text.
   private var isNameTaken: Bool {
     guard concernsDefinition else { return false }
     return [VIR_ERR_DOM_EXIST, VIR_ERR_NETWORK_EXIST, VIR_ERR_STORAGE_VOL_EXIST].contains(code)
@@ -71,12 +76,14 @@ struct LibvirtFault: Error {
         && message.contains(/\s[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)
   }
 
-  /// libvirt first asks for the bridge's MTU (virNetDevTapCreateInBridgePort).
+  /// A missing bridge appears as an MTU error, because libvirt first queries the bridge's MTU
+  /// (virNetDevTapCreateInBridgePort).
   private var isBridgeMissing: Bool {
     code == VIR_ERR_SYSTEM_ERROR && number == ENODEV && message.contains("MTU")
   }
 
-  /// A guess: libvirt does not report the daemon's locale.
+  /// Guesses from common English words whether the message is translated, because libvirt does not
+  /// report the daemon's locale.
   private var isTranslated: Bool {
     let english: Set<Substring> = [
       "cannot", "denied", "failed", "for", "invalid", "is", "not", "of", "the", "timed", "to",
@@ -85,12 +92,10 @@ struct LibvirtFault: Error {
     return english.isDisjoint(with: message.lowercased().split { !$0.isLetter })
   }
 
-  /// The fault as the rest of the program sees it.
+  /// Converts the libvirt error to a ``ForgeError`` with advice.
   ///
-  /// - Parameters:
-  ///   - action: What was tried, as the end of "cannot …".
-  ///   - subject: The libvirt object.
-  ///   - connectionBroke: Whether the connection did not survive the call.
+  /// `action` completes the error message "cannot …", and `subject` names the libvirt object. Pass
+  /// true for `connectionBroke` if the connection was lost during the call.
   func evaluated(action: String, on subject: String, connectionBroke: Bool) -> ForgeError {
     let action = part ?? action
     if connectionBroke {
@@ -141,7 +146,9 @@ struct LibvirtFault: Error {
   }
 }
 
-/// Runs one shim function with an error of its own; its result when it is not negative.
+/// Calls a C shim function and returns its result.
+///
+/// Throws the libvirt error if the result is negative.
 @discardableResult
 func checked(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
@@ -152,7 +159,7 @@ func checked(
   return result
 }
 
-/// Runs a shim function that gives a handle.
+/// Calls a C shim function that returns a libvirt object through an output pointer.
 func handle(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtFault) -> OpaquePointer {
@@ -164,7 +171,8 @@ func handle(
   return unsafe pointer
 }
 
-/// Runs a shim function that defines or creates something and gives its handle.
+/// Calls a C shim function that defines or creates a libvirt object, and returns the object's
+/// pointer.
 func definition(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtFault) -> OpaquePointer {
@@ -177,7 +185,9 @@ func definition(
   }
 }
 
-/// Runs a shim function that looks something up; nil when it is not there.
+/// Calls a C shim function that looks up a libvirt object.
+///
+/// Returns nil if the object does not exist.
 func present(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtFault) -> OpaquePointer? {
@@ -188,7 +198,7 @@ func present(
   }
 }
 
-/// Runs a shim function on an object that may be gone, which is as good as done.
+/// Calls a C shim function, and treats an "object not found" error as success.
 func ignoringAbsence(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtFault) {
@@ -198,7 +208,9 @@ func ignoringAbsence(
   }
 }
 
-/// Runs a shim function that gives a string, and takes the string over.
+/// Calls a C shim function that allocates a string.
+///
+/// Returns a copy and frees the original.
 func text(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>, UnsafeMutablePointer<clv_error>
@@ -213,7 +225,7 @@ func text(
   return unsafe String(cString: characters)
 }
 
-/// Runs a shim function that gives a string of a known largest size into a buffer: a UUID.
+/// Calls a C shim function that writes a UUID into a fixed-size buffer, and returns the UUID.
 func uuidText(
   _ call: (UnsafeMutablePointer<CChar>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtFault) -> String {
@@ -227,7 +239,9 @@ func uuidText(
   return String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
 }
 
-/// Runs a shim function that gives an array of handles, and takes the array (not the handles) over.
+/// Calls a C shim function that allocates an array of libvirt objects.
+///
+/// The array is freed here, but the caller must free each object.
 func handles(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<OpaquePointer?>?>, UnsafeMutablePointer<clv_error>

@@ -1,11 +1,13 @@
 import ForgeLibvirtXML
 package import ForgeModel
 
-/// Running domains whose tap device has left its bridge.
+/// These methods detect and repair running domains whose tap device has been detached from its
+/// bridge.
 extension LibvirtHypervisor {
-  /// Asks the kernel of a local host.
+  /// Sets `isDetached` on each running VM whose tap device has left its bridge.
   ///
-  /// Of a remote one, libvirt shows that the port is gone.
+  /// For a local hypervisor, this reads the kernel's state. For a remote one, it checks whether
+  /// libvirt still lists the VM's network port.
   func markDetached(among vms: inout [DomainRecord], _ connection: borrowing ConnectHandle) {
     var remote: [(index: Int, portID: String)] = []
     for (index, vm) in vms.enumerated() where vm.metadata != nil && vm.state.isOn {
@@ -29,8 +31,10 @@ extension LibvirtHypervisor {
     for (index, portID) in remote where !ports.contains(portID) { vms[index].isDetached = true }
   }
 
-  /// libvirt attaches a tap device only to a bridge of another name than before
-  /// (`qemuDomainChangeNet`), so the domain takes a detour over a transient network.
+  /// Reattaches a running domain to its bridge, by moving it to a transient network and back.
+  ///
+  /// The detour is necessary because libvirt reattaches a tap device only if the bridge's name
+  /// changes (`qemuDomainChangeNet`).
   package func reattach(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("attach the domain to its bridge", on: subject) { connection in

@@ -4,10 +4,13 @@ package import ForgeModel
 import ForgePorts
 
 extension LibvirtHypervisor {
-  /// Lists the domains, by name, with our marks; leases are none.
+  /// Lists the domains with their ownership metadata, sorted by name.
+  ///
+  /// Domains that represent leases are omitted.
   package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
-      // One call for the state of most. libvirt has none for the metadata of many.
+      // Filtered listings give the state of most domains in one call. libvirt has no such bulk call
+      // for metadata.
       let running = Set(try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_RUNNING) { $0.name })
       let autostarting = Set(
         try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_AUTOSTART) { $0.name })
@@ -25,9 +28,8 @@ extension LibvirtHypervisor {
         record.autostarts = autostarting.contains(domain.name)
         if !record.state.isOn, saved.contains(domain.name) { record.state = .saved }
         DomainXML.read(try domain.xml(live: true), into: &record)
-        if record.state.isOn,
-          withDefinitions || record.metadata != nil && !record.extraDevices.isEmpty
-        {
+        let isManagedWithExtras = record.metadata != nil && !record.extraDevices.isEmpty
+        if record.state.isOn, withDefinitions || isManagedWithExtras {
           var defined = record
           DomainXML.read(try domain.xml(), into: &defined)
           record.transientDevices = record.extraDevices.filter {
@@ -47,7 +49,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// With paths for the disks that are given as `POOL/NAME`.
+  /// Returns the record with each disk of the form `POOL/NAME` resolved to its path.
   private static func resolvingVolumes(
     of record: DomainRecord, _ connection: borrowing ConnectHandle
   ) -> DomainRecord {
@@ -61,8 +63,9 @@ extension LibvirtHypervisor {
     return record
   }
 
-  /// Defines a persistent domain, validated against libvirt's schema; redefines the one with the
-  /// same UUID.
+  /// Defines a persistent domain, validated against libvirt's schema.
+  ///
+  /// An existing domain with the same UUID is redefined.
   package func defineDomain(_ definition: DomainDefinition) async throws(ForgeError) {
     try await perform("define the domain", on: "domain \(definition.name)") { connection in
       let directory = try Self.directory(of: definition.pool, connection)
@@ -95,7 +98,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Replaces the mark in a domain's metadata, the running machine's and the definition's.
+  /// Replaces the ownership metadata in both the running domain and its persistent definition.
   package func setMetadata(_ metadata: VMMetadata, uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("set the domain's ownership metadata", on: subject) { connection in
@@ -110,7 +113,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Starts a domain; one that runs already is left as it is, a paused one is resumed.
+  /// Starts the domain, or resumes it if it is paused.
+  ///
+  /// A running domain is left unchanged.
   package func startDomain(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("start the domain", on: subject) { connection in
@@ -123,7 +128,8 @@ extension LibvirtHypervisor {
       case .paused: try domain.resume()
       case .asleep: try domain.wake()
       case .shutoff, .crashed:
-        // A host whose disk is full cannot store a definition, but may still start the VM.
+        // Ignore a failure here: a host whose disk is full cannot store a definition, but may still
+        // start the VM.
         if let xml = DomainXML.migratable(try domain.xmlWithSecrets()) {
           _ = try? connection.defineDomain(xml)
         }
@@ -154,7 +160,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Stops a domain at once, as if its power was cut.
+  /// Stops a domain immediately, as if its power were cut.
   package func destroyDomain(uuid: String) async throws(ForgeError) {
     try await perform("stop the domain", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid) else { return }
@@ -163,10 +169,11 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Undefines a domain that does not run, with its snapshots' metadata, managed save and console
+  /// Undefines a stopped domain, and removes its snapshot metadata, managed save image and console
   /// volume.
   ///
-  /// The console goes first: killed in between, the next run finds the domain and goes on.
+  /// The console volume is deleted first, so that after a kill the next run still finds the domain
+  /// and can finish the removal.
   package func undefineDomain(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("undefine the domain", on: subject) { connection in
@@ -177,13 +184,15 @@ extension LibvirtHypervisor {
           advice: "stop it first")
       }
       try Self.consoleVolume(of: domain, connection)?.delete()
-      // A run that was killed while it reattached the domain may have left its detour.
+      // A run that was killed while reattaching the domain may have left its transient network
+      // behind.
       try? connection.network(uuid: uuid)?.stop()
       try domain.undefine()
     }
   }
 
-  /// The addresses under which the host knows the machine.
+  /// Returns the VM's addresses from the host's ARP table, or from the DHCP leases if the table has
+  /// none.
   package func addresses(uuid: String) async throws(ForgeError) -> [IPv4Address] {
     try await perform("read the addresses", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid) else { return [] }
@@ -193,7 +202,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// The domain's persistent definition, without what libvirt takes for secrets.
+  /// Returns the domain's persistent definition, without the values that libvirt considers secret.
   package func domainXML(uuid: String) async throws(ForgeError) -> String {
     let subject = "domain \(uuid)"
     return try await perform("read the domain", on: subject) { connection in
@@ -204,24 +213,27 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// The last lines of the serial console's log, for error messages; empty when it cannot be had.
+  /// Returns the last lines of the serial console log, for use in error messages.
+  ///
+  /// The result is empty if the log cannot be read.
   package func consoleTail(uuid: String, lines: Int) async -> String {
     let bytes = try? await perform("read the console", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid),
         let volume = try Self.consoleVolume(of: domain, connection, trustsListing: true)
       else { return [UInt8]() }
-      // The guest may write on while we read.
+      // The guest may keep writing during the read, so the read is bounded.
       let offset = max(0, try volume.capacity().bytes - Self.consoleWindow)
       return try Self.read(volume, from: offset, count: 2 * Int(Self.consoleWindow), connection)
     }
     return ConsoleLog.tail(of: bytes ?? [], lines: lines)
   }
 
-  /// How much of a console's log is read for its last lines, in bytes.
+  /// This many bytes are read from the end of a console log to find its last lines.
   private static var consoleWindow: Int64 { 65536 }
 
-  // The console's log as a volume of the pool it lies in; nil when the domain has none or it is not
-  // there. A scan is O(volumes), and libvirt reads a listed volume's size afresh without one.
+  // Returns the pool volume that contains the domain's console log, or nil if there is none. With
+  // `trustsListing`, an already listed volume is returned without a pool scan: a scan costs
+  // O(volumes), and libvirt reads a listed volume's current size without one.
   private static func consoleVolume(
     of domain: borrowing DomainHandle, _ connection: borrowing ConnectHandle,
     trustsListing: Bool = false

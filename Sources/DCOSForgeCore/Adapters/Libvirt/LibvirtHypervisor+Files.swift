@@ -1,7 +1,7 @@
 import ForgeLibvirtXML
 package import ForgeModel
 
-/// Reading the files of a host, which libvirt allows only through its pools.
+/// These methods read files on the hypervisor, which libvirt allows only through storage pools.
 extension LibvirtHypervisor {
   package func files(at paths: Set<String>) async throws(ForgeError) -> [String: VolumeRecord] {
     let pools = try await pools()
@@ -30,7 +30,8 @@ extension LibvirtHypervisor {
     do throws(LibvirtFault) {
       return try pool.volume(name)?.xml()
     } catch {
-      // Another pool's listing may be out of date, and its files unreadable.
+      // Ignore the error: an unrelated pool's listing may be out of date, and its files may be
+      // unreadable.
       guard connection.isAlive else { throw error }
       return nil
     }
@@ -53,7 +54,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Reads to the end, or until there are at least `count` bytes.
+  /// Reads from `offset` until the end of the volume, or until at least `count` bytes have been
+  /// read.
   static func read(
     _ volume: borrowing VolumeHandle, from offset: Int64, count: Int,
     _ connection: borrowing ConnectHandle

@@ -2,7 +2,7 @@ import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
-  /// The lease on the cluster of that name; nil when there is none.
+  /// Returns the lease on the named cluster, or nil if there is none.
   package func lease(of cluster: String) async throws(ForgeError) -> Lease? {
     let name = Lease.domainName(of: cluster)
     return try await perform("read the lease", on: "domain \(name)") { connection in
@@ -16,7 +16,10 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Defines the lease's domain, which libvirt refuses when its name is another UUID's.
+  /// Defines the domain that represents the lease.
+  ///
+  /// libvirt refuses this if a domain with the same name and another UUID exists, which makes the
+  /// lease exclusive.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     let subject = "domain \(lease.domainName)"
     try await perform("create the lease", on: subject) { connection in
@@ -29,7 +32,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Replaces the metadata of the lease of that UUID; false when it is gone.
+  /// Updates the metadata of the lease's domain.
+  ///
+  /// Returns false if the lease has been removed.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await perform("renew the lease", on: "domain \(lease.domainName)") { connection in
       guard let domain = try connection.domain(uuid: lease.uuid) else { return false }
@@ -38,7 +43,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Undefines the lease of that UUID, also in a cancelled task, and even if somebody started it.
+  /// Undefines the lease's domain.
+  ///
+  /// This works even in a canceled task, and even if someone has started that domain.
   package func removeLease(uuid: String) async throws(ForgeError) {
     try await perform(
       "remove the lease", on: "domain \(uuid)", evenWhenCancelled: true
@@ -49,7 +56,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Whether the domain is a lease; only those with a lease's name are asked for their metadata.
+  /// Returns true if the domain represents a lease.
+  ///
+  /// Metadata is queried only if the domain's name has the lease prefix.
   static func isLease(_ domain: borrowing DomainHandle) throws(LibvirtFault) -> Bool {
     guard domain.name.hasPrefix(Lease.domainPrefix) else { return false }
     return try domain.metadata(LeaseXML.namespace) != nil

@@ -2,7 +2,6 @@ import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
-  /// Lists the networks, by name.
   package func networks() async throws(ForgeError) -> [NetworkRecord] {
     try await perform("list the networks", on: uri) { connection in
       try connection.networks { [kernel = self.kernel] (network) throws(LibvirtFault) in
@@ -17,7 +16,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Defines (or redefines, same UUID) a persistent network with autostart, and starts it.
+  /// Defines a persistent network with autostart, and starts it.
+  ///
+  /// An existing network with the same UUID is redefined.
   package func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError) {
     try await perform("define the network", on: "network \(definition.name)") { connection in
       try Self.checkLink(definition, connection)
@@ -31,7 +32,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Stops and undefines the network with that UUID.
   package func removeNetwork(uuid: String) async throws(ForgeError) {
     try await perform("remove the network", on: "network \(uuid)") { connection in
       guard let network = try connection.network(uuid: uuid) else { return }
@@ -40,7 +40,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  // A running network cannot change its range without cutting the guests off.
+  // Throws if the definition would change the subnet, gateway or mode of a running network, because
+  // that would disconnect the guests.
   private static func checkLink(
     _ definition: NetworkDefinition, _ connection: borrowing ConnectHandle
   ) throws {
@@ -60,7 +61,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  // Brings the fixed hosts and names of a running network to the definition's, without a restart.
+  // Updates the static DHCP and DNS entries of a running network to match the definition, without a
+  // restart.
   private static func updateHosts(
     of network: borrowing NetworkHandle, _ definition: NetworkDefinition
   ) throws(LibvirtFault) {

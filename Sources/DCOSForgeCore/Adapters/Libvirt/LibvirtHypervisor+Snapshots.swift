@@ -2,7 +2,7 @@ import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
-  /// Asks the guest to power itself off.
+  /// Requests a graceful shutdown of the guest, and records `time` in the domain's live metadata.
   package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
@@ -12,18 +12,19 @@ extension LibvirtHypervisor {
             DomainXML.shutdown(at: time), prefix: "dcosforge-shutdown",
             namespace: DomainXML.shutdownNamespace)
         } catch {
-          // The note only makes a later run wait.
+          // A full disk must not prevent the shutdown. The timestamp only tells a later run to
+          // wait.
           guard error.isDiskFull else { throw error }
         }
         try domain.shutDown()
       } catch {
-        // It may have powered off meanwhile.
+        // The guest may have powered off in the meantime.
         guard try !domain.state().reported.isOn else { throw error }
       }
     }
   }
 
-  /// Lists the snapshots of all domains, by domain and name.
+  /// Lists the snapshots of all domains, sorted by domain and then by name.
   package func snapshots() async throws(ForgeError) -> [SnapshotRecord] {
     try await perform("list the snapshots", on: uri) { connection in
       try connection.domains { (domain) throws(LibvirtFault) in
@@ -37,7 +38,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Keeps disks, definition and mark of a domain that is off, inside its disks.
+  /// Creates an internal snapshot of a stopped domain's disks, definition and ownership metadata.
   package func createSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
     try await onDomain(uuid, "create a snapshot") { domain in
       try Self.expectOff(domain)
@@ -45,7 +46,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Gives a domain that is off what a snapshot of it holds.
+  /// Reverts a stopped domain to a snapshot.
   package func revertDomain(uuid: String, to snapshot: String) async throws(ForgeError) {
     try await onDomain(uuid, "restore snapshot \(snapshot)") { domain in
       try Self.expectOff(domain)
@@ -53,21 +54,26 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Deletes a snapshot, unless it is gone.
+  /// Deletes a snapshot.
+  ///
+  /// It is not an error if the snapshot does not exist.
   package func deleteSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
     try await perform("delete snapshot \(name)", on: "domain \(uuid)") { connection in
       try connection.domain(uuid: uuid)?.deleteSnapshot(name)
     }
   }
 
-  /// libvirt would take a running domain's memory too, which is another thing.
+  /// Throws if the domain is not shut off, because libvirt would include a running domain's memory
+  /// in the snapshot.
   private static func expectOff(_ domain: borrowing DomainHandle) throws {
     guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
     throw ForgeError(
       .hypervisor, "the domain is not shut off", on: "domain \(domain.name)", disposition: .final)
   }
 
-  /// Runs a call on a domain that must be there, on a connection of its own: disks are written.
+  /// Runs `body` on a domain, and throws if the domain does not exist.
+  ///
+  /// The call gets a dedicated connection, because it may write disks and take a long time.
   private func onDomain(
     _ uuid: String, _ action: String,
     _ body: @escaping @Sendable (borrowing DomainHandle) throws -> Void

@@ -5,36 +5,39 @@ import ForgeSupport
 import Foundation
 import SystemPackage
 
-// How "a volume is listed only when it is whole" is kept.
+// A volume is listed only when it is complete. This is ensured as follows.
 //
-// libvirt can neither rename a volume nor make one appear at once: an upload, but also its own
-// copying of a volume, works under the final name. So each upload is accompanied by an empty
-// companion volume, `NAME.partial`, which is made before it and deleted after its last byte. Killed
-// at any instant in between, the companion stays, and a volume with a companion is not listed, and
-// is made again by the next attempt. A copy inside the pool instead would cost each byte twice and
-// still not be whole at once.
+// libvirt can neither rename a volume nor create one atomically: uploads, and even its own volume
+// copies, write under the final name. Each upload therefore has an empty marker volume,
+// `NAME.partial`, which is created before the upload and deleted after its last byte. If dcosforge
+// is killed in between, the marker remains. A volume that has a marker is not listed, and the next
+// attempt creates it again. Copying within the pool instead would write each byte twice and would
+// still not be atomic.
 //
-// A disk is created by one call, which libvirt finishes even if we are killed, so it needs none.
-// Releases up to 0.3.0 may have left one. The file beside it can be a disk that the operator has
-// put back since, and so always counts as whole.
+// A disk needs no marker, because it is created by a single call, which libvirt completes even if
+// dcosforge is killed. Releases up to 0.3.0 may have left a marker for a disk. The file next to
+// such a marker may be a disk that the operator has since restored, so a disk always counts as
+// complete.
 
-// How "a folder with somebody else's files is no pool of ours" is kept.
+// A directory that contains someone else's files never becomes the cluster's pool. This is ensured
+// as follows.
 //
-// The folder of a new pool is looked into through a pool that is not defined: it writes nothing,
-// and is gone once it is stopped. Only what was looked into is defined, so a defined pool is ours.
-// Killed in between, the other one stays; every reader takes it for none, and the next scan
-// stops it.
+// The directory of a new pool is first inspected through a transient pool, which writes nothing and
+// disappears when it is stopped. The pool is defined only after that inspection, so a defined pool
+// always belongs to the cluster. If dcosforge is killed in between, the transient pool remains. All
+// readers treat it as absent, and the next scan stops it.
 
-/// The name of the companion of a volume that is not whole.
+/// Returns the name of the marker volume that exists while `volume` is only partially uploaded.
 private func companion(of volume: String) -> String { volume + ".partial" }
 
-/// Whether a companion beside this volume means that it is not whole.
+/// Returns true if a `.partial` marker next to this volume means that the volume is incomplete.
+///
+/// This is false for VM disks, which are never uploaded.
 private func mayBeTorn(_ volume: String) -> Bool {
   !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
 }
 
 extension LibvirtHypervisor {
-  /// Lists the storage pools, by name.
   package func pools() async throws(ForgeError) -> [PoolRecord] {
     try await perform("list the storage pools", on: uri) { connection in
       try connection.pools { (pool) throws(LibvirtFault) in
@@ -43,7 +46,7 @@ extension LibvirtHypervisor {
         var record = PoolRecord(
           name: pool.name, uuid: try pool.uuid(), isActive: isActive && stays,
           path: PoolXML.path(in: try pool.xml()))
-        // A named socket may lead to a daemon that sees other mounts.
+        // A URI with an explicit socket may lead to a daemon that sees different mounts.
         if !isActive, let path = record.path, !self.uri.contains("socket=") {
           record.isKnownEmpty = self.kernel?.isEmptyOrMissing(directory: path) ?? false
         }
@@ -52,7 +55,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Scans a pool.
   package func poolContents(uuid: String) async throws(ForgeError) -> PoolContents? {
     try await perform("scan the storage pool", on: "storage pool \(uuid)") { connection in
       guard let pool = try connection.pool(uuid: uuid), try pool.isPersistent() else { return nil }
@@ -81,7 +83,8 @@ extension LibvirtHypervisor {
     return try pool.hasVolume(companion(of: volume))
   }
 
-  // Scans a pool; false when it does not run, which it does no more when its folder is gone.
+  // Rescans a pool. Returns false if the pool is not active, which includes a pool that libvirt has
+  // just stopped because its directory is missing.
   static func scan(_ pool: borrowing PoolHandle) throws(LibvirtFault) -> Bool {
     guard try pool.isActive() else { return false }
     do throws(LibvirtFault) {
@@ -116,7 +119,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  // Nil if the directory does not exist.
+  // Runs `body` on a transient pool over the definition's directory. Returns nil if the directory
+  // does not exist.
   private static func withTransientPool<Value>(
     _ definition: PoolDefinition, _ connection: borrowing ConnectHandle,
     _ body: (borrowing PoolHandle) throws -> Value
@@ -125,7 +129,7 @@ extension LibvirtHypervisor {
       let pool = try connection.openPool(PoolXML.render(definition))
       let result: Result<Value, any Error>
       do { result = .success(try body(pool)) } catch { result = .failure(error) }
-      // `plan` holds no lease, so another run may have defined or stopped it meanwhile.
+      // `plan` holds no lease, so another run may have defined or stopped the pool in the meantime.
       if try !pool.isPersistent() { try pool.stop() }
       switch result {
       case .failure(let fault as LibvirtFault) where fault.isMissingFile:
@@ -165,7 +169,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  // The pool with that UUID. One that is not defined is what a killed run looked through; it goes.
+  // Returns the persistent pool with this UUID. A transient pool with this UUID is left over from a
+  // killed run, so it is stopped and nil is returned.
   private static func ownPool(
     _ uuid: String, _ connection: borrowing ConnectHandle
   ) throws(LibvirtFault) -> PoolHandle? {
@@ -174,13 +179,14 @@ extension LibvirtHypervisor {
       if try pool.isPersistent() { return pool }
       try pool.stop()
     } catch {
-      // Another command's scan may have ended meanwhile.
+      // Another command's scan may have stopped the transient pool in the meantime.
       guard error.isAbsence else { throw error }
     }
     return nil
   }
 
-  // A pool that is there must keep its folder.
+  // Throws if an existing pool uses a different directory. For a new pool, throws if the directory
+  // contains files, unless `adoptingFiles` is true.
   private static func checkDirectory(
     _ definition: PoolDefinition, _ adoptingFiles: Bool, _ connection: borrowing ConnectHandle
   ) throws {
@@ -205,7 +211,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  // Starts a pool unless it runs. Without its folder it cannot start.
+  // Starts a pool that is not active. Its directory is created first, because a pool cannot start
+  // without one.
   private static func start(_ pool: borrowing PoolHandle) throws(LibvirtFault) {
     guard try !pool.isActive() else { return }
     try pool.build()
@@ -224,8 +231,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Deletes the pool's volumes that are ours, then stops and undefines it; one that holds others
-  /// throws.
+  /// Deletes the volumes that `isOurs` selects, and then stops and undefines the pool.
+  ///
+  /// Throws if any other volumes remain.
   package func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
@@ -247,7 +255,8 @@ extension LibvirtHypervisor {
         }
         try pool.stop()
       }
-      // libvirt refuses if the directory has subdirectories; it then stays.
+      // libvirt refuses to delete a directory that has subdirectories. In that case, the directory
+      // is left in place.
       let directory = PoolXML.path(in: try pool.xml()) ?? ""
       if PoolDefinition.isManaged(directory: directory, of: pool.name) {
         _ = try? pool.deleteDirectory()
@@ -256,7 +265,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Creates an empty or overlay volume; an overlay smaller than its backing volume throws.
+  /// Creates an empty volume or an overlay.
+  ///
+  /// Throws if an overlay would be smaller than its backing volume.
   package func createVolume(
     _ volume: VolumeDefinition, in pool: String
   ) async throws(ForgeError) {
@@ -295,12 +306,12 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Creates a volume and fills it through a stream.
   package func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError) {
-    // The step's own limit ends an upload that moves; this one is for a stream that stands still.
+    // The step's own timeout ends an upload that is merely slow. This timeout is for a stream that
+    // has stalled.
     let limit = Duration.seconds(600 + content.count / 200_000)
     try await performAlone("upload the volume", on: "volume \(volume.name)", within: limit) {
       connection in
@@ -313,7 +324,7 @@ extension LibvirtHypervisor {
         let handle = try pool.createVolume(VolumeXML.render(volume, backing: nil))
         try Self.send(content, to: handle, connection, progress)
       } catch {
-        // What cannot be deleted now keeps its companion, and with it stays unlisted.
+        // If the volume cannot be deleted, keep its marker, so that the volume stays unlisted.
         if (try? Self.deleteVolume(volume.name, in: pool)) != nil {
           _ = try? Self.deleteVolume(companion(of: volume.name), in: pool)
         }
@@ -331,7 +342,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  // MARK: parts
+  // MARK: Helpers
 
   static func pool(_ name: String, _ connection: borrowing ConnectHandle) throws -> PoolHandle {
     guard let pool = try connection.pool(name: name) else {
@@ -360,7 +371,8 @@ extension LibvirtHypervisor {
       path: try base.path(), format: VolumeXML.format(in: try base.xml()) ?? "qcow2")
   }
 
-  // Deletes what an interrupted upload of this name has left; throws if the volume exists.
+  // Deletes the remains of an interrupted upload with this name. Throws if a complete volume with
+  // this name exists.
   private static func makeWay(for name: String, in pool: borrowing PoolHandle) throws {
     if try isTorn(name, in: pool) {
       try deleteVolume(name, in: pool)
@@ -372,8 +384,8 @@ extension LibvirtHypervisor {
     try deleteVolume(companion(of: name), in: pool)
   }
 
-  // Deletes a volume if it is there. libvirt lets go of an upload's volume a moment after its
-  // stream ended, so a volume in use is tried again for two seconds.
+  // Deletes a volume if it exists. libvirt releases an uploaded volume only shortly after its
+  // stream has ended, so the deletion of a volume in use is retried for two seconds.
   private static func deleteVolume(
     _ name: String, in pool: borrowing PoolHandle
   ) throws(LibvirtFault) {
@@ -412,11 +424,11 @@ extension LibvirtHypervisor {
     try stream.finish()
   }
 
-  /// The bytes between two looks at cancellation.
+  /// An upload checks for cancellation after each chunk of this many bytes.
   private static var uploadChunk: Int { 1 << 20 }
 }
 
-/// Reads a ``ByteSource`` piece by piece.
+/// Reads a ``ByteSource`` in chunks.
 private final class SourceReader {
   private let file: FileDescriptor?
   private let path: String
@@ -441,7 +453,7 @@ private final class SourceReader {
 
   deinit { _ = try? file?.close() }
 
-  // The next bytes, 1 to `count` of them.
+  // Returns the next chunk, which contains between 1 and `count` bytes.
   func next(_ count: Int) throws(ForgeError) -> ArraySlice<UInt8> {
     guard let file else {
       defer { rest = rest.dropFirst(count) }

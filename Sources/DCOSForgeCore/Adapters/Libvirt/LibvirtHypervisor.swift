@@ -3,15 +3,18 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// A hypervisor behind a libvirt URI, local or remote.
+/// Implements ``Hypervisor`` for a local or remote libvirt URI.
 ///
-/// Only libvirt's API is used, volumes included, so that every URI works. Calls are spread over a
-/// few connections, and each upload has one of its own: a slow call holds up nothing else.
+/// It uses only libvirt's API, even for volume contents, so that every URI works. Calls are spread
+/// over a few connections, and each upload has a dedicated one, so that a slow call blocks no
+/// others.
 package final class LibvirtHypervisor: Hypervisor {
-  /// The most connections that short calls are spread over.
+  /// By default, short calls are spread over at most this many connections.
   package static let defaultConnections = 8
 
-  /// The library behind it, with its number; it is loaded for that.
+  /// Returns the name and version of the libvirt client library.
+  ///
+  /// Reading this property loads the library.
   package static var library: String {
     "libvirt " + ((try? ConnectHandle.libraryVersion()) ?? "missing")
   }
@@ -22,18 +25,21 @@ package final class LibvirtHypervisor: Hypervisor {
   private let sharesUploads: Bool
   private let link: HostLink?
   private let daemon = DaemonHistory()
-  /// Nil unless the daemon runs on this machine.
+  /// This is nil unless the libvirt daemon runs on the workstation.
   let kernel: LocalKernel?
   private let callLimit: Duration
 
-  /// Makes a hypervisor; nothing is connected before the first call.
+  /// Creates a hypervisor client.
   ///
-  /// - Parameters:
-  ///   - uri: A libvirt URI, such as `qemu:///system` or `qemu+ssh://root@host/system`.
-  ///   - connections: The most connections for short calls. With 1, uploads share it too: libvirt's
-  ///     test driver keeps a world of its own per connection.
-  ///   - callLimit: How long a short call may take. libvirt has no limit: a daemon whose storage
-  ///     hangs still answers the keepalive.
+  /// No connection is opened until the first call.
+  ///
+  /// `uri` is a libvirt URI, such as `qemu:///system` or `qemu+ssh://root@host/system`.
+  ///
+  /// `connections` is the maximum number of connections for short calls. If it is 1, uploads also
+  /// use that connection, because libvirt's test driver keeps separate state for each connection.
+  ///
+  /// `callLimit` is the timeout for a short call. libvirt has no timeout of its own, and a daemon
+  /// whose storage hangs still responds to keepalives.
   package init(
     uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
     callLimit: Duration = .seconds(120)
@@ -50,10 +56,11 @@ package final class LibvirtHypervisor: Hypervisor {
     sharesUploads = connections <= 1
   }
 
-  /// Runs calls on the connection with the fewest calls under way.
+  /// Runs `body` on the connection that has the fewest calls in progress.
   ///
-  /// A cancelled task begins none and throws category `interrupted`, unless `evenWhenCancelled`.
-  /// If the connection breaks, as when libvirtd restarts, calls that are `idempotent` run again.
+  /// In a canceled task, this throws an `interrupted` error without starting, unless
+  /// `evenWhenCancelled` is true. If the connection breaks, such as when libvirtd restarts, an
+  /// `idempotent` call is retried once.
   func perform<T: Sendable>(
     _ action: String, on subject: String, evenWhenCancelled: Bool = false, idempotent: Bool = true,
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
@@ -79,7 +86,7 @@ package final class LibvirtHypervisor: Hypervisor {
       calls[index] += 1
       return index
     }
-    // A connection that hangs stays busy, so later calls take the others.
+    // A connection that hangs keeps counting as busy, so later calls use the other connections.
     return try await perform(action, on: subject, over: connections[index], callLimit, body) {
       self.calls.withLock { $0[index] -= 1 }
     }
@@ -103,7 +110,7 @@ package final class LibvirtHypervisor: Hypervisor {
     }
     if let result { return try result.get() }
     isAwaited.withLock { $0 = false }
-    // Not tried again: it may still take effect.
+    // A call that timed out is not retried, because it may still take effect.
     throw ForgeError(
       .hypervisor, "cannot \(action)", on: subject,
       observed: "\(uri) did not respond within \(limit.brief)", next: [.startHypervisor],
@@ -111,7 +118,7 @@ package final class LibvirtHypervisor: Hypervisor {
       disposition: .afterFix)
   }
 
-  /// Runs a long call on a connection of its own.
+  /// Runs a long call on a dedicated connection.
   func performAlone<T: Sendable>(
     _ action: String, on subject: String, within limit: Duration = .seconds(1800),
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
@@ -122,7 +129,7 @@ package final class LibvirtHypervisor: Hypervisor {
     return try await perform(action, on: subject, over: connection, limit, body)
   }
 
-  /// Connects the serial console of a domain that runs, over a connection of its own.
+  /// Opens the serial console of a running domain, on a dedicated connection.
   package func openConsole(uuid: String) async throws(ForgeError) -> any SerialConsole {
     if Task.isCancelled { throw .stopped }
     let connection = LibvirtConnection(uri: uri, link: link, daemon: daemon)
@@ -130,9 +137,9 @@ package final class LibvirtHypervisor: Hypervisor {
     return connection
   }
 
-  /// Reads what the host is and has left.
   package func host() async throws(ForgeError) -> HostFacts {
-    // A named socket may be forwarded from another machine.
+    // A URI with an explicit socket may be forwarded to another host, whose memory the local kernel
+    // does not know.
     let available = uri.contains("socket=") ? nil : kernel?.availableMemory
     return try await perform("read host information", on: uri) { connection in
       var host = HostFacts(

@@ -1,8 +1,9 @@
 import ForgeSupport
 
-/// Runs blocking work with a timeout; nil on expiry.
+/// Runs `work` with a timeout, and returns nil if the timeout expires.
 ///
-/// Nothing can end a call of libvirt. So the work is cancelled then, and no longer awaited.
+/// A blocking libvirt call cannot be interrupted. On a timeout, the work is therefore canceled and
+/// abandoned, without waiting for it to finish.
 func limited<Value: Sendable>(
   to limit: Duration, _ work: @escaping @Sendable () async -> Value
 ) async -> Value? {

@@ -1,12 +1,14 @@
 import ForgeModel
 import Foundation
 
-/// What the kernel tells of a libvirt host on this machine, and libvirt's API does not.
+/// Reads facts about a local hypervisor from `/proc` and `/sys`, where libvirt's API does not
+/// provide them.
 ///
 /// A local socket may lead into another network namespace. Devices are therefore recognized by
-/// a MAC address or by a name that contains the network's UUID, and are unknown otherwise.
+/// their MAC address, or by a name that contains the network's UUID. Any other device is reported
+/// as unknown.
 struct LocalKernel: Sendable {
-  /// The directory above `/proc` and `/sys`.
+  /// This prefix is prepended to every path that is read, such as those in `/proc` and `/sys`.
   var root = ""
 
   private func text(_ path: String) -> String? {
@@ -15,14 +17,18 @@ struct LocalKernel: Sendable {
     }
   }
 
-  /// libvirt gives a tap device the guest's MAC address, with `fe` as its first byte.
+  /// Returns the state of the interface's tap device, or nil if no local device matches.
+  ///
+  /// The device is recognized by its address: libvirt gives it the guest's MAC address, with `fe`
+  /// as the first byte.
   func tapDevice(of interface: DomainRecord.Interface) -> DomainRecord.TapDevice? {
     guard let tap = interface.tap, let bridge = interface.bridge,
       text("/sys/class/net/\(tap)/address") == "fe" + interface.mac.dropFirst(2)
     else { return nil }
     let master = try? FileManager.default.destinationOfSymbolicLink(
       atPath: root + "/sys/class/net/\(tap)/master")
-    // An Open vSwitch port has the master `ovs-system`, whatever its bridge.
+    // The master's name is not compared, because every Open vSwitch port has the master
+    // `ovs-system`, whatever its bridge.
     var device = DomainRecord.TapDevice(
       isAttached: master != nil, isBridgeUp: isUp(bridge),
       mtu: text("/sys/class/net/\(tap)/mtu").flatMap { Int($0) })
@@ -30,7 +36,7 @@ struct LocalKernel: Sendable {
     return device
   }
 
-  /// Nil if there is no such device.
+  /// Returns nil if the device does not exist.
   private func isUp(_ device: String) -> Bool? {
     let flags = text("/sys/class/net/\(device)/flags").flatMap { Int($0.dropFirst(2), radix: 16) }
     return flags.map { $0 & Int(IFF_UP) != 0 }
@@ -44,13 +50,15 @@ struct LocalKernel: Sendable {
       name: name, routes: Workstation.routes(in: routes), isForwarding: forwarding != "0")
   }
 
-  /// Unlike libvirt's figure for the cache, `MemAvailable` leaves out tmpfs and shared memory.
+  /// Returns the kernel's `MemAvailable`.
+  ///
+  /// Unlike libvirt's figure for cached memory, it excludes tmpfs and shared memory.
   var availableMemory: ByteCount? {
     let line = text("/proc/meminfo")?.firstMatch(of: /MemAvailable: +(\d{1,15}) kB/)
     return line.flatMap { Int64($0.1) }.map { ByteCount(bytes: $0 * 1024) }
   }
 
-  /// False also if this user may not look into it.
+  /// Returns false if the current user is not permitted to read the directory.
   func isEmptyOrMissing(directory path: String) -> Bool {
     do {
       return try FileManager.default.contentsOfDirectory(atPath: root + path).isEmpty

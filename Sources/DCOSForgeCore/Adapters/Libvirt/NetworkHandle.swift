@@ -1,6 +1,6 @@
 import CLibvirt
 
-/// A reference to a libvirt network (`virNetworkPtr`).
+/// Owns a reference to a libvirt network (`virNetworkPtr`).
 @safe
 struct NetworkHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -16,7 +16,8 @@ struct NetworkHandle: ~Copyable {
     try unsafe uuidText { unsafe clv_network_uuid(pointer, $0, $1) }
   }
 
-  /// The running network where it runs, the persistent definition otherwise.
+  /// Returns the live definition if the network is running, and the persistent definition
+  /// otherwise.
   func xml() throws(LibvirtFault) -> String {
     try unsafe text { unsafe clv_network_xml(pointer, $0, $1) }
   }
@@ -25,7 +26,9 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_is_active(pointer, $0) } == 1
   }
 
-  /// The UUIDs of the ports; libvirt deletes them all when the network stops.
+  /// Returns the UUIDs of the network's ports.
+  ///
+  /// libvirt deletes all ports when the network stops.
   func portIDs() throws(LibvirtFault) -> [String] {
     guard try isActive() else { return [] }
     var ids: [String] = []
@@ -44,7 +47,9 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_autostart(pointer, $0) }
   }
 
-  /// Starts the network unless it runs.
+  /// Starts the network.
+  ///
+  /// It is not an error if the network is already running.
   func start() throws(LibvirtFault) {
     do {
       try unsafe checked { unsafe clv_network_start(pointer, $0) }
@@ -53,7 +58,9 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Stops the network unless it is stopped or gone.
+  /// Stops the network.
+  ///
+  /// It is not an error if the network is already stopped or does not exist.
   func stop() throws(LibvirtFault) {
     do {
       try unsafe ignoringAbsence { unsafe clv_network_stop(pointer, $0) }
@@ -61,16 +68,18 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Undefines the network unless it is gone.
+  /// Undefines the network.
+  ///
+  /// It is not an error if the network does not exist.
   func undefine() throws(LibvirtFault) {
     try unsafe ignoringAbsence { unsafe clv_network_undefine(pointer, $0) }
   }
 
-  /// The lists of a running network that can change without a restart.
+  /// These sections of a running network's definition can be changed without a restart.
   enum Section {
-    /// Fixed addresses of the DHCP server.
+    /// This section lists the static DHCP addresses.
     case dhcpHost
-    /// Names of the DNS server.
+    /// This section lists the DNS host names.
     case dnsHost
 
     fileprivate var number: virNetworkUpdateSection {

@@ -1,8 +1,9 @@
 import Dispatch
 
-/// Runs an actor's jobs one after another on a dispatch queue of its own.
+/// Runs an actor's jobs serially on a dedicated dispatch queue.
 ///
-/// libvirt's calls block; on the cooperative pool a few of them would stop every other task.
+/// libvirt's calls block. On the cooperative thread pool, a few of them would stall every other
+/// task.
 final class QueueExecutor: SerialExecutor {
   private let queue = DispatchQueue(label: "dcosforge.libvirt")
 

@@ -3,14 +3,15 @@ import Foundation
 internal import Subprocess
 internal import SystemPackage
 
-/// Makes NoCloud seed images: ISO 9660 with the volume label `cidata`, by xorriso.
+/// Builds cloud-init NoCloud seed images with xorriso.
 ///
-/// The same files always give the same bytes.
+/// An image is an ISO 9660 file system with the volume label `cidata`. The same files always
+/// produce the same bytes.
 package enum SeedImage {
-  /// The image that holds the files in its root.
+  /// Returns an image that contains `files`, keyed by name, in its root directory.
   ///
-  /// The files pass through a folder of this machine that only its owner can enter, and that is
-  /// gone when the call returns. Throws category `hypervisor` when xorriso is missing or fails.
+  /// The files are staged in a private temporary directory, which is removed before the call
+  /// returns. Throws a `hypervisor` error if xorriso is missing or fails.
   package static func build(_ files: [String: String]) async throws(ForgeError) -> [UInt8] {
     try await build(files, in: FileManager.default.temporaryDirectory.path)
   }
@@ -49,7 +50,7 @@ package enum SeedImage {
   }
 
   private static func runXorriso(in scratch: String) async throws {
-    // Fixed dates, one owner and plain modes keep the bytes the same.
+    // Fixed dates, owners and modes make the image reproducible.
     let arguments = [
       "-no_rc", "-as", "mkisofs", "-quiet", "-volid", "cidata", "-joliet", "-rational-rock",
       "--set_all_file_dates", "2018042712000000", "-output", "seed.iso", "content",

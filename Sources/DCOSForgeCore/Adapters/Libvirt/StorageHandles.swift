@@ -1,7 +1,7 @@
 import CLibvirt
 import ForgeModel
 
-/// A reference to a storage pool (`virStoragePoolPtr`).
+/// Owns a reference to a libvirt storage pool (`virStoragePoolPtr`).
 @safe
 struct PoolHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -25,7 +25,6 @@ struct PoolHandle: ~Copyable {
     try unsafe checked { unsafe clv_pool_is_active(pointer, $0) } == 1
   }
 
-  /// Whether the pool is defined: it stays when it is stopped.
   func isPersistent() throws(LibvirtFault) -> Bool {
     try unsafe checked { unsafe clv_pool_is_persistent(pointer, $0) } == 1
   }
@@ -40,7 +39,7 @@ struct PoolHandle: ~Copyable {
     try unsafe checked { unsafe clv_pool_autostart(pointer, $0) }
   }
 
-  /// Makes the pool's folder where it is missing.
+  /// Creates the pool's directory if it is missing.
   func build() throws(LibvirtFault) {
     do {
       try unsafe checked { unsafe clv_pool_build(pointer, $0) }
@@ -49,7 +48,9 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Starts the pool unless it runs.
+  /// Starts the pool.
+  ///
+  /// It is not an error if the pool is already active.
   func start() throws(LibvirtFault) {
     do {
       try unsafe checked { unsafe clv_pool_start(pointer, $0) }
@@ -58,10 +59,10 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Scans the pool.
+  /// Rescans the pool's directory.
   ///
-  /// libvirt refuses while volumes are being made or uploaded in it; what it knows then is what its
-  /// own calls did, and that is good enough.
+  /// libvirt refuses to rescan while volumes are being created or uploaded. That error is ignored,
+  /// because libvirt's listing already reflects its own calls, which is sufficient.
   func refresh() throws(LibvirtFault) {
     do {
       try unsafe checked { unsafe clv_pool_refresh(pointer, $0) }
@@ -69,7 +70,9 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Stops the pool unless it is stopped or gone.
+  /// Stops the pool.
+  ///
+  /// It is not an error if the pool is already stopped or does not exist.
   func stop() throws(LibvirtFault) {
     do {
       try unsafe ignoringAbsence { unsafe clv_pool_stop(pointer, $0) }
@@ -77,17 +80,21 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Removes the folder of a stopped pool; fails when it is not empty.
+  /// Removes the directory of a stopped pool.
+  ///
+  /// Throws if the directory is not empty.
   func deleteDirectory() throws(LibvirtFault) {
     try unsafe checked { unsafe clv_pool_delete(pointer, $0) }
   }
 
-  /// Undefines the pool unless it is gone.
+  /// Undefines the pool.
+  ///
+  /// It is not an error if the pool does not exist.
   func undefine() throws(LibvirtFault) {
     try unsafe ignoringAbsence { unsafe clv_pool_undefine(pointer, $0) }
   }
 
-  /// The names of all volumes as libvirt knows them, sorted.
+  /// Returns the sorted names of the volumes that libvirt lists, without rescanning the directory.
   func volumeNames() throws(LibvirtFault) -> [String] {
     let list = try unsafe handles { unsafe clv_volumes(pointer, $0, $1) }
     return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
@@ -102,7 +109,6 @@ struct PoolHandle: ~Copyable {
     return unsafe VolumeHandle(owning: found)
   }
 
-  /// Whether libvirt knows a volume of that name.
   func hasVolume(_ name: String) throws(LibvirtFault) -> Bool {
     if case .some = try volume(name) { true } else { false }
   }
@@ -112,7 +118,7 @@ struct PoolHandle: ~Copyable {
   }
 }
 
-/// A reference to a volume (`virStorageVolPtr`).
+/// Owns a reference to a libvirt volume (`virStorageVolPtr`).
 @safe
 struct VolumeHandle: ~Copyable {
   fileprivate let pointer: OpaquePointer
@@ -132,7 +138,9 @@ struct VolumeHandle: ~Copyable {
     try unsafe text { unsafe clv_volume_xml(pointer, $0, $1) }
   }
 
-  /// The virtual size; the size of the file when the volume is raw.
+  /// Returns the volume's virtual size.
+  ///
+  /// For a raw volume, this is the size of the file.
   func capacity() throws(LibvirtFault) -> ByteCount {
     var info = virStorageVolInfo()
     try unsafe checked { unsafe clv_volume_info(pointer, &info, $0) }
@@ -143,13 +151,17 @@ struct VolumeHandle: ~Copyable {
     try unsafe checked { unsafe clv_volume_resize(pointer, UInt64(size.bytes), $0) }
   }
 
-  /// Deletes the volume unless it is gone.
+  /// Deletes the volume.
+  ///
+  /// It is not an error if the volume does not exist.
   func delete() throws(LibvirtFault) {
     try unsafe ignoringAbsence { unsafe clv_volume_delete(pointer, $0) }
   }
 }
 
-/// A stream of bytes to or from a volume (`virStreamPtr`), aborted unless it was finished.
+/// Owns a libvirt byte stream (`virStreamPtr`).
+///
+/// A stream that was not finished is aborted when the handle is destroyed.
 @safe
 struct StreamHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -163,7 +175,7 @@ struct StreamHandle: ~Copyable {
     unsafe clv_stream_free(pointer)
   }
 
-  /// Connects the stream to something with a call that takes it.
+  /// Passes the stream to a libvirt call that attaches it to an endpoint, such as a serial console.
   mutating func connect(
     _ call: (OpaquePointer, UnsafeMutablePointer<clv_error>) -> Int32
   ) throws(LibvirtFault) {
@@ -189,13 +201,12 @@ struct StreamHandle: ~Copyable {
     isOpen = true
   }
 
-  /// Sends all of the bytes.
   mutating func send(_ bytes: ArraySlice<UInt8>) throws(LibvirtFault) {
     var rest = bytes
     while !rest.isEmpty { rest = rest.dropFirst(try sendSome(rest)) }
   }
 
-  /// Sends what is taken at once; gives its number of bytes.
+  /// Sends as many bytes as the stream accepts in one call, and returns their number.
   mutating func sendSome(_ bytes: ArraySlice<UInt8>) throws(LibvirtFault) -> Int {
     var error = clv_error()
     let count = unsafe bytes.withUnsafeBytes {
@@ -209,10 +220,14 @@ struct StreamHandle: ~Copyable {
     return Int(count)
   }
 
-  /// The next bytes, at most 64 KiB; none at the end.
+  /// Returns the next bytes, at most 64 KiB.
+  ///
+  /// Returns an empty array at the end of the stream.
   mutating func receive() throws(LibvirtFault) -> [UInt8] { try receiveNow() ?? [] }
 
-  /// The same; nil where it would have to wait.
+  /// Returns the next bytes, at most 64 KiB, or an empty array at the end of the stream.
+  ///
+  /// Returns nil if a nonblocking stream has no data yet.
   mutating func receiveNow() throws(LibvirtFault) -> [UInt8]? {
     var error = clv_error()
     var count: Int32 = 0
@@ -228,7 +243,7 @@ struct StreamHandle: ~Copyable {
     return bytes
   }
 
-  /// Waits until the other side has everything.
+  /// Closes the stream, and waits until the other side has received all data.
   mutating func finish() throws(LibvirtFault) {
     isOpen = false
     try unsafe checked { unsafe clv_stream_finish(pointer, $0) }

@@ -1,6 +1,6 @@
-/// What a guest has printed on its serial console.
+/// Extracts readable text from a guest's serial console log.
 package enum ConsoleLog {
-  /// The last lines that are not blank, without escape sequences and control characters.
+  /// Returns the last nonblank lines, with escape sequences and control characters removed.
   package static func tail(of bytes: [UInt8], lines: Int) -> String {
     var plain: [UInt8] = []
     var rest = bytes[...]
@@ -16,12 +16,14 @@ package enum ConsoleLog {
       .suffix(max(0, lines)).map { String(decoding: $0, as: UTF8.self) }.joined(separator: "\n")
   }
 
-  /// Drops what follows an ESC (ECMA-48, 5.3 to 5.6); one that was cut off takes no further line.
+  /// Skips the rest of an escape sequence after its ESC byte (ECMA-48, sections 5.3 to 5.6).
+  ///
+  /// A truncated sequence never consumes the following line.
   private static func skipSequence(in rest: inout ArraySlice<UInt8>) {
     switch rest.first.map(Unicode.Scalar.init) {
     case "[": rest = rest.dropFirst().drop { 0x20...0x3F ~= $0 }
     case "]", "P", "X", "^", "_":
-      // Its terminator is a control character or a sequence of its own.
+      // A control string ends with a control character or with another escape sequence.
       rest = rest.drop { $0 >= 0x20 }
       return
     default: rest = rest.drop { 0x20...0x2F ~= $0 }

@@ -1,38 +1,41 @@
-/// A point on the run's monotonic clock.
+/// Represents an instant on the run's monotonic clock.
 package struct Moment: Hashable, Comparable, Sendable {
-  /// Time since the clock's own beginning.
+  /// This duration is measured from the clock's own epoch.
   package var sinceStart: Duration
 
   package init(sinceStart: Duration) { self.sinceStart = sinceStart }
 
-  /// The moment that much later.
   package func advanced(by duration: Duration) -> Moment {
     Moment(sinceStart: sinceStart + duration)
   }
 
-  /// The time from another moment to this one.
   package func since(_ earlier: Moment) -> Duration { sinceStart - earlier.sinceStart }
 
-  /// Orders by time.
   package static func < (one: Moment, other: Moment) -> Bool {
     one.sinceStart < other.sinceStart
   }
 }
 
-/// The clock of a run.
+/// Provides time and sleeping to a run.
 ///
-/// Real: ``SystemClock``. Simulated: `Simulation/VirtualClock`.
+/// ``SystemClock`` is the real implementation, and `VirtualClock` is the simulated one.
 package protocol ForgeClock: Sendable {
-  /// The monotonic time.
+  /// This time is monotonic.
   var now: Moment { get }
-  /// The calendar time in milliseconds since 1970-01-01 00:00 UTC, for journals and reports.
+  /// The calendar time is in milliseconds since 1970-01-01 00:00 UTC.
+  ///
+  /// It is meant for journals and reports.
   var wallMilliseconds: Int64 { get }
-  /// Waits until the moment; throws `CancellationError` at once when the task is cancelled.
+  /// Sleeps until `moment`.
+  ///
+  /// Throws `CancellationError` as soon as the task is canceled.
   func sleep(until moment: Moment) async throws
 }
 
 extension ForgeClock {
-  /// Waits for the duration; throws `CancellationError` at once when the task is cancelled.
+  /// Sleeps for `duration`.
+  ///
+  /// Throws `CancellationError` as soon as the task is canceled.
   package func sleep(for duration: Duration) async throws {
     try await sleep(until: now.advanced(by: duration))
   }

@@ -1,171 +1,232 @@
 package import ForgeModel
 
-/// One libvirt connection, in libvirt's own verbs and our own values.
+/// Provides the libvirt operations that dcosforge needs on one hypervisor.
 ///
-/// Real: `Libvirt/LibvirtHypervisor`. Simulated: `Simulation/SimulatedHypervisor`. Both pass the
-/// same contract suite. All methods throw ``ForgeError`` of category `hypervisor`; a connection
-/// that broke has disposition `retry`. Creating what exists already under the same name throws a
-/// `final` error, removing what is not there succeeds. No method waits for a guest. In a cancelled
-/// task nothing is begun, ``removeLease(uuid:)`` excepted: category `interrupted` is thrown
-/// instead. Every call passes the ``LeaseFence`` first.
+/// `LibvirtHypervisor` is the real implementation, and `SimulatedHypervisor` is the simulated one.
+/// Both pass the same contract tests, and follow these rules:
+///
+/// - Methods throw a ``ForgeError`` of category `hypervisor`. If the connection broke, its
+///   disposition is `retry`.
+/// - Creating an object whose name is in use throws a `final` error. Removing an object that does
+///   not exist succeeds.
+/// - No method waits for a guest.
+/// - In a canceled task, every method except ``removeLease(uuid:)`` throws an `interrupted` error
+///   without starting.
+/// - Every call first waits at the ``LeaseFence``.
 package protocol Hypervisor: LeaseStore {
-  /// Reads what the host is and has left.
+  /// Returns the host's version, capabilities and free resources.
   func host() async throws(ForgeError) -> HostFacts
 
-  /// What the host has under the name of a network interface; nil when there is none.
+  /// Describes the host network interface with this name, or returns nil if there is none.
   ///
-  /// Throws also where libvirt has no driver for the host's interfaces.
+  /// Throws if libvirt has no driver for the host's interfaces.
   func bridge(_ name: String) async throws(ForgeError) -> BridgeRecord?
 
-  /// Lists the networks, by name.
+  /// Lists the networks, sorted by name.
   func networks() async throws(ForgeError) -> [NetworkRecord]
-  /// Defines (or redefines, same UUID) a persistent network with autostart, and starts it.
+  /// Defines a persistent network with autostart, and starts it.
   ///
-  /// On a running network, host entries are added and removed live, without a restart; another
-  /// range, gateway or mode throws, because guests would lose their link.
+  /// An existing network with the same UUID is redefined.
+  ///
+  /// On a running network, host entries are added and removed without a restart. Changing its
+  /// subnet, gateway or mode throws, because the guests would be disconnected.
   func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError)
-  /// Stops and undefines the network with that UUID.
+  /// Stops and undefines the network.
   func removeNetwork(uuid: String) async throws(ForgeError)
 
-  /// Lists the storage pools, by name, and looks into none: libvirt stops a pool whose scan fails.
+  /// Lists the storage pools, sorted by name.
+  ///
+  /// No pool is scanned, because libvirt stops a pool whose scan fails.
   func pools() async throws(ForgeError) -> [PoolRecord]
-  /// What is in the pool with that UUID, freshly scanned; nil when there is no such pool or it does
-  /// not run.
+  /// Rescans the pool and returns its contents.
+  ///
+  /// Returns nil if the pool does not exist or is not active.
   func poolContents(uuid: String) async throws(ForgeError) -> PoolContents?
   /// Reads the directory of a pool that is not defined, and downloads the volumes that `select`
-  /// picks from its listing; nil if the pool is defined, or there is no such directory.
+  /// picks from the listing.
   ///
-  /// A transient pool with that UUID is stopped. Throws if another pool has the name or directory.
+  /// Returns nil if the pool is defined or the directory does not exist. A leftover transient pool
+  /// with the same UUID is stopped. Throws if another pool has the same name or directory.
   func scanDirectory(
     of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
   ) async throws(ForgeError) -> PoolDirectory?
-  /// Defines a persistent directory pool with autostart, builds its directory, and starts it.
+  /// Defines a persistent directory pool with autostart, creates its directory, and starts it.
   ///
-  /// Unless `adoptingFiles`, a new pool refuses a directory that has files, and leaves it as it is.
+  /// Unless `adoptingFiles` is true, defining a new pool over a directory that contains files
+  /// throws and leaves the directory unchanged.
   func ensurePool(_ definition: PoolDefinition, adoptingFiles: Bool) async throws(ForgeError)
-  /// Starts the pool with that UUID as it is defined, with an empty folder where its own is gone;
-  /// no pool is no error.
-  func startPool(uuid: String) async throws(ForgeError)
-  /// Deletes the volumes that are ours of the pool with that UUID, then stops and undefines it; one
-  /// that holds others throws and stays.
+  /// Starts a defined pool, and recreates its directory if that is missing.
   ///
-  /// Its folder goes too when it has the pool's name; any other is the operator's.
+  /// It is not an error if the pool does not exist.
+  func startPool(uuid: String) async throws(ForgeError)
+  /// Deletes the volumes that `isOurs` selects, and then stops and undefines the pool.
+  ///
+  /// If any other volumes remain, this throws and keeps the pool. The directory is removed only if
+  /// it is named after the pool, because any other directory belongs to the operator.
   func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError)
 
-  /// Creates an empty or overlay volume; an overlay smaller than its backing volume throws.
-  func createVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)
-  /// Grows a volume if it is smaller, and keeps its content; false if there is no such volume.
+  /// Creates an empty volume or an overlay.
   ///
-  /// Growing throws while a running domain uses the volume.
+  /// Throws if an overlay would be smaller than its backing volume.
+  func createVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)
+  /// Grows a volume to the definition's capacity if it is smaller, and preserves its contents.
+  ///
+  /// Returns false if the volume does not exist.
+  ///
+  /// Throws if the volume must grow while a running domain uses it.
   func growVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError) -> Bool
-  /// Those of these volumes that a running pool has whole.
+  /// Returns a record for each of the named volumes that exists in the active pool.
+  ///
+  /// Partially uploaded volumes are omitted.
   func volumes(_ names: [String], in pool: String) async throws(ForgeError) -> [VolumeRecord]
 
-  /// Creates a volume and fills it through a stream.
+  /// Creates a volume and uploads `content` into it.
   ///
-  /// The name appears in ``PoolContents/volumes`` only once the content is whole; what an upload
-  /// that was cut off left behind is replaced by the next one. A file that is not what its checksum
-  /// says leaves no volume. A cancelled task's upload stops within one chunk and throws category
-  /// `interrupted`. `progress` gets the number of bytes sent so far.
+  /// The name appears in ``PoolContents/volumes`` only once the upload is complete. The remains of
+  /// an interrupted upload are replaced by the next one. If a file does not match its checksum, no
+  /// volume is left.
+  ///
+  /// In a canceled task, the upload stops within one chunk and throws an `interrupted` error.
+  /// `progress` receives the number of bytes sent so far.
   func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError)
-  /// The content of a volume; throws if it is longer than `limit` bytes.
+  /// Returns the contents of a volume.
+  ///
+  /// Throws if the volume is larger than `limit` bytes.
   func downloadVolume(_ name: String, in pool: String, limit: Int) async throws(ForgeError)
     -> [UInt8]
-  /// These files and those of their backing chains, by path, as far as a running pool has them.
+  /// Returns records for the given files and for all files in their backing chains, keyed by path.
+  ///
+  /// Files that are not in an active pool are omitted.
   func files(at paths: Set<String>) async throws(ForgeError) -> [String: VolumeRecord]
   func deleteVolume(_ name: String, in pool: String) async throws(ForgeError)
 
-  /// Lists the domains, by name, with our marks; leases are not among them.
+  /// Lists the domains with their ownership metadata, sorted by name.
   ///
-  /// `withDefinitions` adds the disks that a running domain gets only at its next start.
+  /// Domains that represent leases are omitted.
+  ///
+  /// If `withDefinitions` is true, a running domain's record also includes the disks that it will
+  /// get only at its next start.
   func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord]
-  /// Defines a persistent domain, validated against libvirt's schema; redefines the one with the
-  /// same UUID.
+  /// Defines a persistent domain, validated against libvirt's schema.
   ///
-  /// Its pools must exist; its volumes need not, until it starts.
+  /// An existing domain with the same UUID is redefined.
+  ///
+  /// The domain's pools must exist. Its volumes are not needed until it starts.
   func defineDomain(_ definition: DomainDefinition) async throws(ForgeError)
-  /// Gives the definition of a domain that is off these parts, its missing data disks and its mark;
-  /// whatever else it has stays.
+  /// Updates a stopped domain from `definition`.
+  ///
+  /// This changes the given `parts`, adds missing data disks and replaces the ownership metadata.
+  /// The rest of the domain's definition is preserved.
   func resizeDomain(
     to definition: DomainDefinition, parts: Set<MachinePart>
   ) async throws(ForgeError)
-  /// Starts a domain; one that runs already is left as it is, a paused or saved one is resumed.
+  /// Starts the domain, or resumes it if it is paused or saved.
+  ///
+  /// A running domain is left unchanged.
   func startDomain(uuid: String) async throws(ForgeError)
-  /// Sets whether a domain starts with its host.
+  /// Sets whether the domain starts when its host boots.
   func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError)
 
-  /// Connects a domain's network interface, in the running guest and in the definition.
+  /// Sets the link of the domain's network interface to up, in both the running guest and the
+  /// persistent definition.
   func setLinkUp(uuid: String) async throws(ForgeError)
-  /// Puts a running domain back on its bridge, which must exist.
+  /// Reattaches a running domain to its bridge, which must exist.
   func reattach(uuid: String) async throws(ForgeError)
 
-  /// Stops a domain at once, as if its power was cut; a saved one loses its memory.
-  func destroyDomain(uuid: String) async throws(ForgeError)
-  /// Asks the guest to power itself off; a domain that is off already is left as it is.
+  /// Stops a domain immediately, as if its power were cut.
   ///
-  /// `time`, in seconds since 1970, becomes its ``DomainRecord/shutdownRequested``.
+  /// A saved domain loses its saved memory.
+  func destroyDomain(uuid: String) async throws(ForgeError)
+  /// Requests a graceful shutdown of the guest.
+  ///
+  /// A domain that is already off is left unchanged.
+  ///
+  /// `time`, in seconds since 1970, is recorded as the domain's ``DomainRecord/shutdownRequested``.
   func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError)
-  /// Undefines a domain that does not run, with its snapshots' metadata, managed save and console
-  /// volume; one that runs throws.
+  /// Undefines a stopped domain, and removes its snapshot metadata, managed save image and console
+  /// volume.
+  ///
+  /// Throws if the domain is running.
   func undefineDomain(uuid: String) async throws(ForgeError)
-  /// Replaces the mark of a domain, whether or not it runs; throws when there is no such domain.
+  /// Replaces the ownership metadata of a running or stopped domain.
+  ///
+  /// Throws if the domain does not exist.
   func setMetadata(_ metadata: VMMetadata, uuid: String) async throws(ForgeError)
-  /// The addresses under which the host knows the machine, sorted: those of its ARP table, or else
-  /// those its DHCP server has leased; none when nothing is known or the domain does not run.
+  /// Returns the VM's sorted addresses from the host's ARP table, or from the DHCP leases if the
+  /// table has none.
+  ///
+  /// The result is empty if no address is known or the domain is not running.
   func addresses(uuid: String) async throws(ForgeError) -> [IPv4Address]
-  /// The domain's definition as libvirt's XML, without secrets; throws when there is no such
-  /// domain.
+  /// Returns the domain's libvirt XML, without secrets.
+  ///
+  /// Throws if the domain does not exist.
   func domainXML(uuid: String) async throws(ForgeError) -> String
-  /// The last lines of the serial console's log, which spans boots; empty when it cannot be had.
+  /// Returns the last lines of the serial console log, which persists across boots.
+  ///
+  /// The result is empty if the log cannot be read.
   func consoleTail(uuid: String, lines: Int) async -> String
-  /// Connects the serial console of a domain that runs; throws when it does not, or when somebody
-  /// has its console already.
+  /// Opens the serial console of a running domain.
+  ///
+  /// Throws if the domain is not running, or if its console is already in use.
   func openConsole(uuid: String) async throws(ForgeError) -> any SerialConsole
 
-  /// Lists the snapshots of all domains, by domain and name.
+  /// Lists the snapshots of all domains, sorted by domain and then by name.
   func snapshots() async throws(ForgeError) -> [SnapshotRecord]
-  /// Keeps disks, definition and mark of a domain that is off, under a name.
+  /// Creates a snapshot of a stopped domain's disks, definition and ownership metadata.
   func createSnapshot(_ name: String, uuid: String) async throws(ForgeError)
-  /// Gives a domain that is off the disks, the definition and the mark of a snapshot; it stays off.
+  /// Reverts a stopped domain's disks, definition and ownership metadata to a snapshot.
+  ///
+  /// The domain stays off.
   func revertDomain(uuid: String, to snapshot: String) async throws(ForgeError)
-  /// Deletes a snapshot, whether or not the domain runs; what the domain has now stays.
+  /// Deletes a snapshot of a running or stopped domain.
+  ///
+  /// The domain's current state is not affected.
   func deleteSnapshot(_ name: String, uuid: String) async throws(ForgeError)
 }
 
-/// Where the runs of all operators see a cluster's lease.
+/// Stores a cluster's lease in a place that the runs of all operators can see.
 package protocol LeaseStore: Sendable {
-  /// The lease on the cluster of that name; nil when there is none, whatever else has its domain's
-  /// name.
-  func lease(of cluster: String) async throws(ForgeError) -> Lease?
-  /// Puts a lease there: of several at once, one succeeds and the others throw as for a name that
-  /// is taken.
+  /// Returns the lease on the named cluster, or nil if there is none.
   ///
-  /// The same lease again, by UUID, replaces it.
+  /// A domain that merely has the lease's name does not count as a lease.
+  func lease(of cluster: String) async throws(ForgeError) -> Lease?
+  /// Creates a lease atomically.
+  ///
+  /// If several runs try at once, one succeeds and the others get the error for a name that is
+  /// already in use.
+  ///
+  /// Creating a lease with the same UUID again replaces it.
   func createLease(_ lease: Lease) async throws(ForgeError)
-  /// Replaces what the lease of that UUID says; false when it is gone.
+  /// Updates the stored lease that has the same UUID.
+  ///
+  /// Returns false if that lease has been removed.
   func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool
-  /// Removes the lease of that UUID, also in a cancelled task; a domain that is no lease is left as
-  /// it is.
+  /// Removes the lease with this UUID, even in a canceled task.
+  ///
+  /// A domain that is not a lease is left unchanged.
   func removeLease(uuid: String) async throws(ForgeError)
 }
 
-/// The serial console of one machine, until it is closed or the machine stops.
+/// Represents a connection to a VM's serial console, which lasts until it is closed or the VM
+/// stops.
 package protocol SerialConsole: Sendable {
-  /// What the machine printed since the last call; waits for it, and is empty at the console's end.
+  /// Waits for output from the VM and returns it.
   ///
-  /// In a cancelled task it throws category `interrupted`.
+  /// Returns an empty array once the console has closed.
+  ///
+  /// In a canceled task, this throws an `interrupted` error.
   func receive() async throws(ForgeError) -> [UInt8]
-  /// Types on the machine.
+  /// Sends the bytes to the VM as keyboard input.
   func send(_ bytes: [UInt8]) async throws(ForgeError)
-  /// Gives the console back, for others to open.
+  /// Releases the console, so that others can open it.
   func close() async
 }
 
-/// Turns the texts of a NoCloud seed, by file name, into a disk image.
+/// Builds a cloud-init NoCloud seed image from file contents that are keyed by file name.
 package typealias SeedBuilder =
   @Sendable (_ files: [String: String]) async throws(ForgeError) -> [UInt8]

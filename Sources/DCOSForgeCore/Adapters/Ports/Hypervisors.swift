@@ -1,14 +1,14 @@
 package import ForgeModel
 
-/// The hypervisors of a cluster, by their names in the cluster file.
+/// Contains the hypervisors of a cluster, keyed by their names in the cluster file.
 package struct Hypervisors: Sendable {
-  /// The names in file order.
+  /// The names are in the order of the cluster file.
   package let names: [String]
   private let byName: [String: any Hypervisor]
-  /// Those that a run does without, and why.
+  /// Maps each hypervisor that the run skips to the error that made it unreachable.
   package private(set) var excluded: [String: ForgeError] = [:]
 
-  /// The only hypervisor of a cluster.
+  /// Creates the collection for a cluster with a single hypervisor, whose name is the empty string.
   package init(_ only: any Hypervisor) { self.init([("", only)]) }
 
   package init(_ all: [(name: String, hypervisor: any Hypervisor)]) {
@@ -16,14 +16,19 @@ package struct Hypervisors: Sendable {
     byName = Dictionary(all.map { ($0.name, $0.hypervisor) }) { first, _ in first }
   }
 
-  /// Calls to these fail at once with their error, and ``domains()`` skips them.
+  /// Returns a copy in which calls to the `unreachable` hypervisors fail immediately with the given
+  /// errors.
+  ///
+  /// ``domains()`` skips those hypervisors.
   package func excluding(_ unreachable: [String: ForgeError]) -> Hypervisors {
     var hypervisors = self
     hypervisors.excluded.merge(unreachable) { first, _ in first }
     return hypervisors
   }
 
-  /// The hypervisor of that name; nil and the empty name stand for the only one.
+  /// Returns the hypervisor with this name.
+  ///
+  /// In a cluster with a single hypervisor, pass nil or the empty string.
   package func named(_ name: String?) throws(ForgeError) -> any Hypervisor {
     if let error = excluded[name ?? ""] { throw error }
     guard let hypervisor = byName[name ?? ""] else {
@@ -33,7 +38,8 @@ package struct Hypervisors: Sendable {
     return hypervisor
   }
 
-  /// Asks all at once.
+  /// Runs `body` concurrently on every hypervisor, and returns the results keyed by hypervisor
+  /// name.
   package func onEach<Value: Sendable>(
     _ body: @escaping @Sendable (String, any Hypervisor) async throws(ForgeError) -> Value
   ) async -> [String: Result<Value, ForgeError>] {
@@ -51,7 +57,9 @@ package struct Hypervisors: Sendable {
     }
   }
 
-  /// The domains of all, each with the name of its hypervisor; throws when one cannot be asked.
+  /// Lists the domains of all hypervisors, each tagged with its hypervisor's name.
+  ///
+  /// Throws if a hypervisor that is not excluded cannot be queried.
   package func domains() async throws(ForgeError) -> [DomainRecord] {
     let answers = await onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)
@@ -71,7 +79,8 @@ extension Hypervisor {
     try await domains(withDefinitions: false)
   }
 
-  /// Its domains with its name in the cluster file.
+  /// Lists the domains, each tagged with `name`, which is this hypervisor's name in the cluster
+  /// file.
   package func domains(as name: String, withDefinitions: Bool = false) async throws(ForgeError)
     -> [DomainRecord]
   {

@@ -1,10 +1,11 @@
 package import ForgeModel
 
-/// Keeps a run from starting anything while the renewal of one of its leases is late.
+/// Blocks a run from starting new operations while the renewal of one of its leases is overdue.
 ///
-/// It is task-local, so that no context or connection made under a lease can be without it.
+/// The fences are task-local, so that every context and connection created under a lease is subject
+/// to them.
 package struct LeaseFence: Sendable {
-  /// Those of the leases that the current task works under.
+  /// There is one fence for each lease that the current task holds.
   @TaskLocal package static var all: [LeaseFence] = []
 
   private static let pollInterval = Duration.milliseconds(250)
@@ -17,7 +18,9 @@ package struct LeaseFence: Sendable {
     self.openUntil = openUntil
   }
 
-  /// Waits until all are open at once; the holder of a lease that stays late cancels the task.
+  /// Waits until no lease renewal is overdue.
+  ///
+  /// If a renewal stays overdue, the lease's holder cancels the task, and this method throws.
   package static func pass() async throws(ForgeError) {
     while let closed = all.first(where: { $0.clock.now >= $0.openUntil() }) {
       do { try await closed.clock.sleep(for: pollInterval) } catch { throw .stopped }

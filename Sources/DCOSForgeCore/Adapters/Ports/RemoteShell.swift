@@ -2,79 +2,89 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The way onto nodes.
+/// Opens SSH connections to nodes.
 ///
-/// Real: `SSH/SSHShell`. Simulated: `Simulation/SimulatedShell`. Both pass the same contract suite.
+/// `SSHShell` and `OpenSSHShell` are the real implementations, and `SimulatedShell` is the
+/// simulated one. The real and simulated shells pass the same contract tests.
 package protocol RemoteShell: Sendable {
-  /// Opens a connection whose host key is the planned one.
+  /// Opens a connection, and verifies that the node presents the expected host key.
   ///
-  /// Throws category `unreachable`: disposition `retry` when nobody answers, the connection is
-  /// refused or dropped, or the login is refused (cloud-init may not have run yet); `final` when
-  /// the host key is not the planned one. `OpenSSHShell` logs in with the first call, which then
-  /// throws these errors; `timeout` is for that login, and no part of the call's own.
+  /// Failures throw an `unreachable` error. Its disposition is `final` if the host key is wrong. It
+  /// is `retry` if the node does not respond, refuses or drops the connection, or refuses the
+  /// login, because cloud-init may not have run yet.
+  ///
+  /// `OpenSSHShell` defers the login to the first command, which then throws these errors.
+  /// `timeout` applies to that login, and is separate from the command's own timeout.
   func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection
 }
 
-/// One open connection to a node.
+/// Represents an open connection to a node.
 ///
-/// Safe to use from many tasks; commands run side by side.
+/// It is safe to use from many tasks, and their commands run concurrently.
 ///
-/// A connection that broke throws category `unreachable`, disposition `retry`, from every call from
-/// then on: it is discarded and a new one opened. A call ends at once when its task is cancelled:
-/// it throws category `interrupted`, and the remote process gets a hang-up.
+/// Once the connection has broken, every call throws an `unreachable` error with disposition
+/// `retry`, and the caller must open a new connection. If a call's task is canceled, the call
+/// immediately throws an `interrupted` error, and the remote process receives SIGHUP.
 package protocol NodeConnection: Sendable {
-  /// Runs a task on the node and collects what it printed.
+  /// Runs a task on the node and collects its output.
   ///
-  /// `output` gets each chunk as it arrives, in order, called from the calling task. A command that
-  /// a signal ended is a result too. When `timeout` passes, throws category `timeout`, and category
-  /// `step` when more comes than ``NodeTask/outputLimit``; the remote process gets a hang-up.
+  /// `output` is called from the calling task with each chunk, in order, as it arrives. A command
+  /// that is killed by a signal returns a result instead of throwing.
+  ///
+  /// Throws a `timeout` error after `timeout`, and a `step` error if the output exceeds
+  /// ``NodeTask/outputLimit``. In both cases, the remote process receives SIGHUP.
   func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult
 
-  /// Runs a task on the node and hands on what it prints, keeping none of it: memory stays bounded.
+  /// Runs a task on the node and passes its output to `output` without keeping it, so that memory
+  /// use stays bounded.
   ///
-  /// Otherwise like ``run(_:timeout:output:)``, but a ``NodeTask/shell(_:)`` may print without end;
-  /// while `output` works, the node waits, and what it throws ends the call. `input` is what the
-  /// task reads from its standard input, which else is at its end.
+  /// This behaves like ``run(_:timeout:output:)``, except that a ``NodeTask/shell(_:)`` task has no
+  /// output limit. The node waits while `output` runs, and an error from `output` ends the call.
+  /// `input` becomes the task's standard input, which is otherwise empty.
   func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status
 
-  /// Writes a file on the node: to a temporary name first, checked by SHA-256, then renamed.
+  /// Writes a file on the node atomically.
   ///
-  /// Missing folders above it are made. Throws category `step` when the node cannot write it.
+  /// The content goes to a temporary file, which is verified by SHA-256 and then renamed. Missing
+  /// parent directories are created. Throws a `step` error if the node cannot write the file.
   func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
   ) async throws(ForgeError)
 
-  /// Reads a regular file in pieces, checked by SHA-256 at the end.
+  /// Reads a regular file from the node in chunks, and verifies its SHA-256 at the end.
   ///
-  /// `receive` gets each piece as it arrives, in order, called from the calling task; what it
-  /// throws ends the call. What came is worth nothing unless the call returns. Throws category
-  /// `step` when the file is missing, no regular file, or changed meanwhile (disposition `retry`).
+  /// `receive` is called from the calling task with each chunk, in order, and an error from it ends
+  /// the call. The received data must not be trusted unless the call returns normally.
+  ///
+  /// Throws a `step` error if the file is missing or is not a regular file. If the file changed
+  /// during the read, that error has disposition `retry`.
   func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
   ) async throws(ForgeError) -> RemoteFile
 
-  /// Ends the connection. Calls that still run throw.
+  /// Closes the connection.
+  ///
+  /// Any calls that are still running throw.
   func close() async
 }
 
 extension NodeConnection {
-  /// Runs a task without watching its output.
   package func run(
     _ task: NodeTask, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {
     try await run(task, timeout: timeout, output: nil)
   }
 
-  /// Streams a task that reads nothing.
+  /// Streams the output of a task whose standard input is empty.
   package func stream(
     _ task: NodeTask, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -82,7 +92,9 @@ extension NodeConnection {
     try await stream(task, input: nil, timeout: timeout, output: output)
   }
 
-  /// Reads a file of at most `limit` bytes; throws category `step` when it is larger or missing.
+  /// Reads a file of at most `limit` bytes.
+  ///
+  /// Throws a `step` error if the file is larger or is missing.
   package func download(
     _ path: String, limit: Int, timeout: Duration
   ) async throws(ForgeError) -> [UInt8] {
@@ -100,7 +112,8 @@ extension NodeConnection {
 }
 
 extension ForgeError {
-  /// A command was ended because it printed more than that many bytes.
+  /// Returns the error for a command that was terminated because it printed more than `limit`
+  /// bytes.
   package static func tooMuchOutput(_ limit: Int, on node: NodeName) -> ForgeError {
     ForgeError(
       .step, "a command printed more than \(limit >> 10) KiB", on: node.description,
@@ -109,10 +122,10 @@ extension ForgeError {
   }
 }
 
-/// What a command reads from its standard input.
+/// Provides the standard input of a remote command.
 package struct CommandInput: Sendable {
   package var content: ByteSource
-  /// Gets the number of bytes sent so far.
+  /// This closure receives the number of bytes sent so far.
   package var progress: (@Sendable (Int64) -> Void)?
 
   package init(_ content: ByteSource, progress: (@Sendable (Int64) -> Void)? = nil) {
@@ -121,11 +134,12 @@ package struct CommandInput: Sendable {
   }
 }
 
-/// A regular file on a node.
+/// Describes a regular file on a node.
 package struct RemoteFile: Hashable, Sendable {
-  /// How many bytes it says to have; 0 for those of `/proc`, which have more.
+  /// This is the size in bytes that `stat` reports.
+  ///
+  /// It is 0 for files in `/proc`, even though they have contents.
   package var size: Int64
-  /// Its permission bits.
   package var mode: UInt16
 
   package init(size: Int64, mode: UInt16) {
@@ -134,7 +148,6 @@ package struct RemoteFile: Hashable, Sendable {
   }
 }
 
-/// A piece of a command's output.
 package enum OutputChunk: Hashable, Sendable {
   case standardOutput([UInt8])
   case standardError([UInt8])

@@ -2,23 +2,28 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// Runs framed command lines on a node; tasks and file transfers are built on that.
+/// Runs command lines on a node, wrapped in the start and end markers of `RemoteCommand`.
+///
+/// Node tasks and file transfers are built on this protocol.
 protocol CommandChannel: NodeConnection {
   typealias OutputHandler = @Sendable (OutputChunk) async throws(ForgeError) -> Void
 
   var endpoint: NodeEndpoint { get }
 
-  /// Runs a command to its end; what `output` throws ends the command, and is thrown.
+  /// Runs a command to completion.
+  ///
+  /// If `output` throws, the command is terminated and the error is rethrown.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome
 }
 
 extension CommandChannel {
-  /// Runs a task on the node and collects what it printed.
+  /// Runs a task on the node and collects its output.
   ///
-  /// The script travels as standard input, so that nothing of it stands in a process list. Tasks
-  /// other than ``NodeTask/shell(_:)`` run in bash as root, through `sudo -n` for another account.
+  /// The script is sent on standard input, so that it never appears in a process list. Tasks other
+  /// than ``NodeTask/shell(_:)`` run in bash as root, through `sudo -n` if the login user is not
+  /// root.
   package func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult {
@@ -27,7 +32,7 @@ extension CommandChannel {
         task, collects: true, limit: task.outputLimit, timeout: timeout, output: output))
   }
 
-  /// Runs a task on the node and hands on what it prints, keeping none of it.
+  /// Runs a task on the node and passes its output to `output` without keeping it.
   package func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -70,7 +75,10 @@ extension CommandChannel {
 }
 
 extension NodeEndpoint {
-  /// What makes a command run as root; with an operator's login only the node knows the user.
+  /// Returns the prefix that makes a command run as root.
+  ///
+  /// With the operator's own SSH login, the user name is not known locally, so the prefix makes the
+  /// decision on the node.
   package var sudo: String {
     guard login == nil else { return #"$([ "${USER-}" = root ] || echo sudo -n) "# }
     return user == "root" ? "" : "sudo -n "
@@ -78,7 +86,7 @@ extension NodeEndpoint {
 }
 
 extension RemoteCommand.Interpreter {
-  /// Whether ending it takes root.
+  /// This is true if the interpreter runs as root, in which case killing it also requires root.
   var isPrivileged: Bool {
     if case .rootBash = self { true } else { false }
   }

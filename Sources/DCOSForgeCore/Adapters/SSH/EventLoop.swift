@@ -2,15 +2,16 @@ import CSSH2
 import ForgeSupport
 import Synchronization
 
-/// A thread that sleeps in epoll and is the executor of the actor it serves.
+/// Provides a serial executor that runs on a single thread and sleeps in epoll.
 ///
-/// Everything the actor does runs on this thread, so libssh2 sessions held by the actor are entered
-/// by it only; the compiler checks that. Ends when `stop` was called.
+/// All of the owning actor's code runs on this thread, so the compiler guarantees that no other
+/// thread enters the actor's libssh2 sessions. The thread exits after `stop()` is called.
 final class EventLoop: SerialExecutor {
-  /// Handles the sockets that became ready; returns when it wants to be called at the latest.
+  /// Handles the sockets that became ready, and returns the latest time at which it must be called
+  /// again.
   typealias Handler = @Sendable (_ ready: [UInt64]) -> Wake
 
-  /// When the loop goes on without an event.
+  /// Specifies when the loop must wake up, even if no socket becomes ready.
   enum Wake: Sendable {
     case now
     case at(ContinuousClock.Instant)
@@ -42,7 +43,9 @@ final class EventLoop: SerialExecutor {
     unsafe cssh2_poller_close(&poller)
   }
 
-  /// Starts the thread; to be called once.
+  /// Starts the thread.
+  ///
+  /// Call this method only once.
   func start(_ handler: @escaping Handler) throws(SSHFault) {
     final class Start {
       let loop: EventLoop
@@ -66,13 +69,13 @@ final class EventLoop: SerialExecutor {
     }
   }
 
-  /// Lets the thread end after what it is doing.
+  /// Makes the thread exit after its current iteration.
   func stop() {
     mailbox.withLock { $0.isStopped = true }
     wake()
   }
 
-  /// Watches a socket, edge-triggered, until it is closed.
+  /// Watches a socket with edge-triggered epoll until the socket is closed.
   func watch(_ descriptor: Int32, as id: UInt64) throws(SSHFault) {
     var error = cssh2_error()
     var poller = poller
@@ -138,7 +141,7 @@ final class EventLoop: SerialExecutor {
     case .at(let instant):
       let left = ContinuousClock.now.duration(to: instant)
       guard left > .zero else { return 0 }
-      // Rounded up, so that the moment has passed when the loop wakes.
+      // Round up, so that the deadline has passed when the loop wakes.
       return Int32(clamping: left / .milliseconds(1) > 2e9 ? Int64(Int32.max) : ceilingMs(left))
     }
   }

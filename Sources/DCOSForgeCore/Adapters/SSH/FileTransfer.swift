@@ -3,29 +3,37 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// The node's side of a file transfer.
+/// Contains the shell scripts that run on the node during a file transfer.
 private enum Transfer {
   enum ExitCode {
     static let damaged: Int32 = 93
-    /// The path names a directory.
+    /// The script exits with this code if the path is a directory.
     static let directory: Int32 = 94
   }
 
-  /// The most bytes that a node may say to an upload: a line of one of the tools.
+  /// During an upload, the node may print at most this many bytes.
+  ///
+  /// Normally it prints no more than one tool's error line.
   static let answerLimit = 64 << 10
 
-  /// Puts a file in place as a whole or not at all; missing folders above it are made.
+  /// This script writes a file atomically, and creates any missing parent directories.
   ///
-  /// A symbolic link stays: the file that it names is replaced, as by `cp`. `-f` lets the kernel
-  /// follow it, which refuses one that another user put into a folder for all.
+  /// Its arguments are the path, the size and the mode. Its input is the content, followed by the
+  /// content's SHA-256 and a newline. `head -c` consumes exactly the content, so that the checksum
+  /// can follow it and the sender reads the content only once.
   ///
-  /// Takes: path, size, mode. Input: the content, then its SHA-256 and a newline. `head -c` takes
-  /// exactly the size off the stream, so that the checksum can follow without the content being
-  /// read twice. The temporary name is known before the file is there, and `wait`, unlike a program
-  /// in the foreground, ends with the signal (a shell loses one that strikes between `fork` and
-  /// `exec`): a hang-up at any time removes the file, and what still writes has no name to make it
-  /// again. Both traps remove it: a signal that strikes as the shell begins to exit ends it without
-  /// its `EXIT` trap.
+  /// A symbolic link is preserved and its target is replaced, as with `cp`. The `-f` test makes the
+  /// kernel follow the link, and the kernel refuses a link that another user has placed in a
+  /// world-writable directory.
+  ///
+  /// A SIGHUP at any time removes the temporary file, for these reasons:
+  ///
+  /// - The temporary name is known before the file exists.
+  /// - `head` runs in the background, because a signal interrupts `wait` but not a foreground
+  ///   program, and a shell loses a signal that arrives between `fork` and `exec`.
+  /// - `head` writes to an open descriptor, so it cannot recreate the file.
+  /// - Both traps remove the file, because a signal that arrives while the shell is exiting skips
+  ///   the `EXIT` trap.
   static let receive = """
     p=$1
     refuse() { echo "$1" >&2; exit 1; }
@@ -57,11 +65,12 @@ private enum Transfer {
     sync -- "$d" 2>/dev/null || sync
     """
 
-  /// Sends a line with a regular file's size and mode, its content, and its SHA-256 on the error
-  /// stream.
+  /// This script sends a regular file, whose path is its only argument.
   ///
-  /// Takes: path. A file that grows is read up to the size it had; one without a size, such as
-  /// those of `/proc`, cannot be read twice alike and goes without a checksum.
+  /// It prints a line with the size and mode and then the content to standard output, and the
+  /// SHA-256 to standard error. A growing file is read only up to its initial size. A file that
+  /// reports no size, such as one in `/proc`, may differ between two reads, so it is sent without a
+  /// checksum.
   static let send = """
     [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
@@ -80,13 +89,15 @@ extension CommandChannel {
       + (try ShellCommand.line(["sh", "-c", script, "sh"] + words))
   }
 
-  /// Writes a file on the node: to a temporary name in the same folder first, checked by SHA-256,
-  /// flushed to disk, then renamed.
+  /// Writes a file on the node atomically.
   ///
-  /// Missing folders are made (mode 0755). `progress` gets the bytes sent so far. The content is
-  /// read in chunks. Throws category `configuration` for a local file that cannot be read, `step`
-  /// with what the node said when it cannot be written, disposition `retry` when it arrived
-  /// damaged.
+  /// The content is read in chunks and goes to a temporary file in the same directory, which is
+  /// verified by SHA-256, synced and renamed. Missing directories are created with mode 0755.
+  /// `progress` receives the number of bytes sent so far.
+  ///
+  /// Throws a `configuration` error if the local file cannot be read, and a `step` error with the
+  /// node's message if the remote file cannot be written. The disposition is `retry` if the content
+  /// arrived corrupted.
   package func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -106,10 +117,10 @@ extension CommandChannel {
       code: outcome.status == .exited(Transfer.ExitCode.directory) ? .isDirectory : nil)
   }
 
-  /// Reads a regular file in pieces, checked by SHA-256 at the end.
+  /// Reads a regular file from the node in chunks, and verifies its SHA-256 at the end.
   ///
-  /// Throws category `step` with what the node said when it cannot be read, and ends as soon as the
-  /// node sends more than the size that it announced.
+  /// Throws a `step` error with the node's message if the file cannot be read. Also throws as soon
+  /// as the node sends more than the size that it announced.
   package func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -149,18 +160,17 @@ extension CommandChannel {
   }
 }
 
-/// A file on its way from a node, as the stream of ``CommandChannel/download(_:timeout:receive:)``
-/// brings it.
+/// Parses the output that a node sends during ``CommandChannel/download(_:timeout:receive:)``.
 struct IncomingFile: ~Copyable {
-  /// Why no more is taken.
+  /// This error is thrown when the node's output is malformed or too large.
   struct Refusal: Error {
     var reason: String
   }
 
   private static let saidLimit = 4096
-  /// Two numbers and a newline.
+  /// The header line contains only the size, the mode and a newline.
   private static let headLimit = 64
-  /// The most bytes of a file that announces none, as those of `/proc` and `/sys` do.
+  /// This byte limit applies to a file that reports a size of 0, as files in `/proc` and `/sys` do.
   static let unsizedLimit: Int64 = 16 << 20
 
   private(set) var file: RemoteFile?
@@ -169,12 +179,17 @@ struct IncomingFile: ~Copyable {
   private var hash = SHA256()
   private var count: Int64 = 0
 
-  /// What the node said on standard error: the checksum when all went well.
+  /// Returns the end of the node's standard error.
+  ///
+  /// After a successful transfer, this is the file's checksum.
   var said: String { SSHErrors.oneLine(String(decoding: errors, as: UTF8.self)) }
-  /// The checksum of what came.
+  /// Returns the SHA-256 of the content received so far.
   var sum: String { SHA256Sum(hash).description }
 
-  /// Takes a chunk in; gives the content that it holds.
+  /// Consumes a chunk of output.
+  ///
+  /// Returns the file's attributes and the content in the chunk, or nil if the chunk contains no
+  /// file content.
   mutating func take(_ chunk: OutputChunk) throws(Refusal) -> (RemoteFile, [UInt8])? {
     switch chunk {
     case .standardError(let bytes):
@@ -217,7 +232,7 @@ struct IncomingFile: ~Copyable {
 }
 
 extension SSHErrors {
-  /// The last lines of a text on one line.
+  /// Joins the last three lines of the text into a single line.
   static func oneLine(_ text: String) -> String {
     text.split(whereSeparator: \.isNewline).suffix(3).joined(separator: " / ")
   }

@@ -2,12 +2,12 @@ import ForgeModel
 import ForgeSupport
 import SystemPackage
 
-/// Reads what goes to a command's standard input, a chunk at a time.
+/// Reads the data for a remote command's standard input, one chunk at a time.
 final class InputReader {
-  /// What follows the content.
+  /// Specifies the data to send after the content.
   enum Trailer {
     case none
-    /// The content's SHA-256 in hexadecimal and a newline.
+    /// The content is followed by its SHA-256 in hexadecimal and a newline.
     case checksum
   }
 
@@ -21,7 +21,7 @@ final class InputReader {
   private var position: Int64 = 0
   private var hash = SHA256()
 
-  /// Reads a source; the bytes of `head` come before it.
+  /// Creates a reader that yields the bytes of `head` first, and then those of `source`.
   init(
     _ source: ByteSource, after head: [UInt8] = [], trailer: Trailer = .none,
     progress: (@Sendable (Int64) -> Void)? = nil
@@ -34,10 +34,10 @@ final class InputReader {
 
   deinit { try? file?.close() }
 
-  /// The next chunk.
+  /// Returns the next chunk.
   ///
-  /// Throws category `configuration` when the file cannot be read or has not the size or checksum
-  /// that was said; the checksum of what was sent does not follow then.
+  /// Throws a `configuration` error if the file cannot be read, or if it does not have the expected
+  /// size or checksum. In that case, the checksum trailer is never sent.
   func next() throws(ForgeError) -> InputChunk {
     var chunk = try read()
     position += Int64(chunk.count)

@@ -1,32 +1,36 @@
 import ForgeModel
 import ForgePorts
 
-/// A command to run over one channel.
+/// Describes a command to run over one SSH channel.
 struct CommandRequest: Sendable {
-  /// The framed command line.
+  /// The command line is already wrapped by ``RemoteCommand/framed(_:nonce:)``.
   var line: [UInt8]
-  /// The nonce of its frame.
+  /// This random string identifies the command's start and end markers in its output.
   var nonce: String
-  /// Whether it gets input; otherwise its standard input is at its end from the start.
+  /// If this is false, the command's standard input is empty.
   var hasInput = false
-  /// Whether the whole output is kept for the outcome.
+  /// If this is true, all output is kept and returned in the outcome.
   var collects = true
-  /// Whether an error shows the last of the output although it is not kept.
+  /// If this is true, error messages quote the end of the output, even though the output is not
+  /// otherwise kept.
   var quotesEnd = false
-  /// Whether output is handed out in chunks as it arrives.
+  /// If this is true, output is passed to the caller in chunks as it arrives.
   var streams = false
-  /// The most bytes that may arrive before it is ended; nil for any number.
+  /// The command is terminated if it prints more than this many bytes.
   ///
-  /// Where they are kept, one that is no UTF-8 counts three: it becomes U+FFFD.
+  /// Nil means no limit.
+  ///
+  /// In collected output, an invalid UTF-8 byte counts as three bytes, because it becomes U+FFFD.
   var limit: Int?
-  /// Whether ending it takes `sudo`.
+  /// This is true if killing the command requires `sudo`.
   var isPrivileged = false
-  /// Whether it is one of our own that must not wait behind others.
+  /// This is true for an internal command, such as a hang-up, which must not wait behind other
+  /// commands.
   var isControl = false
   var timeout: Duration
 }
 
-/// How a command ended and what was kept of its output.
+/// Contains a finished command's exit status and its collected output.
 struct CommandOutcome: Sendable {
   var status: CommandResult.Status
   var standardOutput: [UInt8]
@@ -34,37 +38,45 @@ struct CommandOutcome: Sendable {
   var delay = CommandResult.Delay()
 }
 
-/// The next piece of input; empty and last for its end.
+/// Contains a chunk of a command's standard input.
+///
+/// An empty chunk with `isLast` set marks the end of the input.
 struct InputChunk: Sendable {
   var bytes: [UInt8]
   var isLast: Bool
 }
 
-/// What a caller that waits for a command gets.
+/// Tells the caller of a running command that output has arrived, that more input is needed, or
+/// that the command has finished.
 enum OperationEvent: Sendable {
   case output([OutputChunk])
   case needsInput
   case finished(Result<CommandOutcome, ForgeError>)
 }
 
-/// One command on one connection, driven by ``Session``; never leaves the reactor's thread.
+/// Tracks one command on an SSH connection.
+///
+/// ``Session`` drives it, and it is used only on the reactor's thread.
 final class Operation {
   enum Phase {
     case queued, requesting, running, closing, done
   }
 
-  /// Output that nobody has fetched yet above which the channel is not read.
+  /// The channel is not read while this many bytes of output are waiting for the caller.
   static let pendingLimit = 256 * 1024
-  /// Bytes the kernel has not taken yet above which no further input is sent.
+  /// No more input is sent while this many bytes are waiting to be written to the socket.
   static let unsentLimit = 256 * 1024
   static let readSize = 32 * 1024
-  /// Reads of one stream in one go, so that other sessions get their turn.
+  /// Each step reads a stream at most this many times, so that other sessions get their turn.
   private static let readsPerStep = 16
-  /// How long after its hang-up a command is still listened to, unless its streams end before.
+  /// After a hang-up, a command's output is still read for this long, unless its streams end
+  /// earlier.
   ///
-  /// Bash says that a child was hung up, and dies of a closed stream before its traps have run.
+  /// Bash prints a message when a child receives SIGHUP. If the stream were already closed, that
+  /// write would kill bash before its traps had run.
   static let endingLimit: Duration = .seconds(2)
-  /// The same for a command that was ended because it printed too much: its traps get that time.
+  /// A command that was terminated for printing too much gets only this long to run its traps after
+  /// the hang-up.
   private static let floodEndingLimit: Duration = .milliseconds(200)
 
   let id: UInt64
@@ -81,22 +93,23 @@ final class Operation {
   private var errors: FrameReader
   private var standardOutput: [UInt8] = []
   private var standardError: [UInt8] = []
-  /// The last bytes of output that is not kept, for messages.
+  /// Contains the last bytes of output for error messages, even if the output is not collected.
   private var recent: [UInt8] = []
   private var pending: [OutputChunk] = []
   private var pendingCount = 0
-  /// How many bytes count for the limit.
+  /// Counts the output bytes toward the request's `limit`.
   private var received = 0
   private var waiter: CheckedContinuation<OperationEvent, Never>?
   private var outcome: Result<CommandOutcome, ForgeError>?
   private let signalGrace: Duration
   private var signal: (name: String, reportAt: ContinuousClock.Instant)?
 
-  /// Whether the caller knows the outcome, so that the operation may be forgotten.
+  /// This is true once the caller has received the outcome, after which the operation may be
+  /// discarded.
   private(set) var isDelivered: Bool
-  /// Whether the caller has given up on a command that may still run.
+  /// This is true if the caller has stopped waiting, although the command may still be running.
   private(set) var isAbandoned = false
-  /// When its hang-up went on its way; nil before.
+  /// This is the time at which the hang-up was sent, or nil if none has been sent.
   var hungUpAt: ContinuousClock.Instant?
   private var listeningTime = endingLimit
 
@@ -115,14 +128,14 @@ final class Operation {
     self.errors = FrameReader(nonce: request.nonce)
   }
 
-  /// The process group of the command, once it is known.
+  /// This is nil until the command's start marker has arrived.
   var processGroup: Int32? { output.processID ?? errors.processID }
-  /// Whether reading waits for the caller to fetch what is there.
+  /// This is true while reading is paused until the caller fetches the pending output.
   var isPaused: Bool {
     phase == .running && !isAbandoned && pendingCount >= Self.pendingLimit
   }
   var hasOutcome: Bool { outcome != nil }
-  /// When something is to be done although nothing arrives.
+  /// Returns the next time at which the operation needs attention, even if no data arrives.
   var nextDeadline: ContinuousClock.Instant? {
     if outcome == nil {
       return isPaused ? deadline : min(deadline, signal?.reportAt ?? deadline)
@@ -132,20 +145,20 @@ final class Operation {
 
   // MARK: The caller's side
 
-  /// Gives more input.
+  /// Queues the next chunk of standard input.
   func supply(_ chunk: InputChunk) {
     guard !isAbandoned else { return }
     input = chunk.bytes[...]
     inputIsComplete = chunk.isLast
   }
 
-  /// Resumes the continuation with the next event, at once or later.
+  /// Resumes the continuation as soon as the next event is available.
   func wait(_ continuation: CheckedContinuation<OperationEvent, Never>) {
     waiter = continuation
     offer()
   }
 
-  /// Gives the caller what there is to say.
+  /// Resumes the waiting caller if there is output, an outcome, or a need for more input.
   func offer() {
     guard let waiter else { return }
     let event: OperationEvent
@@ -172,7 +185,7 @@ final class Operation {
     offer()
   }
 
-  /// Ends the caller's wait although the command may go on.
+  /// Fails the operation for the caller immediately, although the remote command may keep running.
   func abandon(_ error: ForgeError) {
     guard outcome == nil else { return }
     isAbandoned = true
@@ -185,7 +198,7 @@ final class Operation {
 
   private static let tailLength = 400
 
-  /// The end of what was printed, for messages.
+  /// Returns the last lines of output, for use in error messages.
   var tail: String {
     let kept = standardError.isEmpty ? standardOutput : standardError
     let bytes = request.quotesEnd ? recent : kept
@@ -195,7 +208,9 @@ final class Operation {
 
   // MARK: The channel's side
 
-  /// Moves bytes while the command runs; returns whether anything moved.
+  /// Sends pending input and reads available output.
+  ///
+  /// Returns true if any progress was made.
   func step(_ transport: borrowing Transport, now: ContinuousClock.Instant) throws(SSHFault) -> Bool
   {
     guard phase == .running, let channel else { return false }
@@ -251,7 +266,7 @@ final class Operation {
     guard received > limit else { return }
     listeningTime = Self.floodEndingLimit
     abandon(.tooMuchOutput(limit, on: endpoint.node))
-    // A hang-up has none of its own.
+    // A hang-up command is never hung up itself, so close its channel directly.
     if request.isControl { phase = .closing }
   }
 
@@ -270,7 +285,8 @@ final class Operation {
     }
   }
 
-  /// Notices an end without the last marks: a signal that hit the shell, or no shell at all.
+  /// Detects a command that ended without printing its end markers, because a signal killed the
+  /// shell or no shell ran at all.
   private func checkEnd(
     _ transport: borrowing Transport, _ channel: ChannelHandle, now: ContinuousClock.Instant
   ) throws(SSHFault) {

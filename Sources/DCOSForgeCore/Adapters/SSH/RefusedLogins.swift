@@ -1,7 +1,9 @@
 import ForgeModel
 import ForgeSupport
 
-/// Repeats a refusal without connecting, so that polling earns no ``SSHPenalty``.
+/// Remembers refused logins, and repeats the error for a while without connecting.
+///
+/// This prevents polling from triggering an ``SSHPenalty``.
 final class RefusedLogins: Sendable {
   private enum Target: Hashable {
     case node(place: String, user: String, login: OperatorLogin?)
@@ -17,13 +19,14 @@ final class RefusedLogins: Sendable {
     let error: @Sendable (NodeEndpoint) -> ForgeError
   }
 
-  /// How long the first login through a jump host goes alone: its node may be down.
+  /// Other logins wait at most this long for the first login through a jump host, because that
+  /// login's node may be down.
   private let headStart: Duration
-  /// How long a refusal is repeated.
+  /// A refusal is remembered for this long.
   private let pause: Duration
 
   private let refusals = Locked<[Target: Refusal]>([:])
-  /// By jump host: when the other logins may follow the first.
+  /// Maps each jump host to the time at which other logins may follow the first one.
   private let openings = Locked<[String: ContinuousClock.Instant]>([:])
 
   init(headStart: Duration = .seconds(5), pause: Duration = SSHPenalty.pause) {
@@ -31,7 +34,9 @@ final class RefusedLogins: Sendable {
     self.pause = pause
   }
 
-  /// Returns when a login may be tried; throws the refusal that it would meet.
+  /// Waits until a login may be attempted.
+  ///
+  /// Throws the remembered error if the node or its jump host has recently refused a login.
   func admit(_ endpoint: NodeEndpoint) async throws(ForgeError) {
     let jumpHost = endpoint.login?.jumpHost
     let targets = [Target(endpoint)] + (jumpHost.map { [Target.jumpHost($0)] } ?? [])
@@ -52,7 +57,9 @@ final class RefusedLogins: Sendable {
     }
   }
 
-  /// Takes the end of a login that no jump host refused.
+  /// Records the result of a login that the jump host, if any, did not refuse.
+  ///
+  /// `error` is nil if the login succeeded.
   func note(_ endpoint: NodeEndpoint, error: ForgeError? = nil) {
     if let jumpHost = endpoint.login?.jumpHost { openings.withLock { $0[jumpHost] = .now } }
     guard let error, error.code == .loginRefused else { return }
@@ -60,10 +67,12 @@ final class RefusedLogins: Sendable {
     refusals.withLock { $0[Target(endpoint)] = refusal }
   }
 
-  /// Takes what `ssh` said about a jump host that it could not log in to.
+  /// Records that the login to a jump host failed.
+  ///
+  /// `said` is the error output of `ssh`.
   func noteJumpHost(of endpoint: NodeEndpoint, said: String) {
     let jumpHost = endpoint.login?.jumpHost
-    // It takes a second login to learn the cause.
+    // The pause is doubled, because finding the cause took a second failed login.
     let refusal = Refusal(expiry: .now + pause * 2) { OpenSSH.error(said, $0) }
     refusals.withLock { $0[jumpHost.map(Target.jumpHost) ?? Target(endpoint)] = refusal }
     if let jumpHost { openings.withLock { $0[jumpHost] = nil } }

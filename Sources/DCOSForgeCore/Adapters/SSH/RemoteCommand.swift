@@ -2,18 +2,22 @@ import CSSH2
 import ForgeModel
 import ForgeNodeProtocol
 
-/// How a command travels to the login shell of a node, which must understand POSIX `sh`.
+/// Builds the command lines that are sent to a node's login shell, which must be POSIX-compatible.
 package enum RemoteCommand {
-  /// The longest command line that is passed as an argument: Linux takes 131072 bytes in one.
+  /// A command line may have at most this many bytes, because Linux limits a single argument to
+  /// 131072 bytes.
   static let lengthLimit = 120_000
 
-  /// Puts a frame around a command: both streams begin and end with a mark, the first one on
-  /// standard output with the shell's process id, the last ones with the command's exit status.
+  /// Wraps a command so that it prints a start marker and an end marker on both standard output and
+  /// standard error.
   ///
-  /// What the node's start-up files print stands before the first mark. The marks, not the end of
-  /// the streams, report the end of the command, so neither a lost connection nor a child that
-  /// keeps the streams open can be mistaken for it. The command runs in a subshell, so that `exit`
-  /// and `exec` end only that. `eval` keeps a syntax error inside.
+  /// The start markers carry the shell's process ID, and the end markers carry the command's exit
+  /// status. Anything that the node's startup files print comes before the start marker.
+  ///
+  /// Only the end markers signal completion, not the end of the streams. A lost connection
+  /// therefore cannot be mistaken for completion, and a child that keeps the streams open cannot
+  /// delay it. The command runs in a subshell to contain `exit` and `exec`, and through `eval` to
+  /// contain syntax errors.
   static func framed(_ command: String, nonce: String) throws(ForgeError) -> String {
     let marker = "printf '\\036\(nonce) %s\\n'"
     let line =
@@ -29,21 +33,24 @@ package enum RemoteCommand {
     return line
   }
 
-  /// Who runs a script.
+  /// Specifies the shell that runs a script.
   enum Interpreter {
-    /// The login shell itself.
+    /// The script runs in the user's login shell.
     case loginShell
-    /// `bash`, as root: behind ``NodeEndpoint/sudo``.
+    /// The script runs in `bash` as root.
+    ///
+    /// `sudo` is the prefix from ``NodeEndpoint/sudo``.
     case rootBash(sudo: String)
   }
 
-  /// A command that takes a script of so many bytes from its standard input and runs it; and the
-  /// input that it expects.
+  /// Returns a command that reads a script from standard input and runs it, together with the input
+  /// to send.
   ///
-  /// The script `readsOn` what follows, or has `/dev/null` as its input.
+  /// If `readsOn` is true, the script can read any input that follows. Otherwise, its standard
+  /// input is `/dev/null`.
   ///
-  /// A script that did not arrive whole is not run: the nonce must follow it. `head -c` takes
-  /// exactly the script off the stream.
+  /// `head -c` consumes exactly the script, and the nonce must follow it. A truncated script is
+  /// therefore never run.
   static func scriptRunner(
     _ script: String, _ interpreter: Interpreter, nonce: String, readsOn: Bool = false
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
@@ -52,7 +59,7 @@ package enum RemoteCommand {
         .internalFault, "a script contains a NUL character", advice: "a shell cannot run it",
         disposition: .final)
     }
-    // The shell takes one short line by itself, byte by byte, faster than it starts a program.
+    // For one short line, the shell's byte-by-byte `read` is faster than starting `head`.
     let isLine = script.utf8.count <= 1024 && script.utf8.allSatisfy { 0x20...0x7E ~= $0 }
     let runner =
       (isLine ? "IFS= read -r s" : "s=$(head -c \(script.utf8.count))")
@@ -66,10 +73,10 @@ package enum RemoteCommand {
     return (command, Array("\(script)\(isLine ? "\n" : "")\(nonce)\n".utf8))
   }
 
-  /// Ends a command whose caller has given up: hang-up to its process group, after 1 s TERM, after
-  /// 5 s KILL.
+  /// Returns a command line that terminates an abandoned command's process group.
   ///
-  /// One signal at a time, so that a script can clean up in its trap.
+  /// It sends SIGHUP, then SIGTERM after 1 second, and SIGKILL after 5 seconds. The signals are
+  /// spaced out so that a script can clean up in its trap.
   static func hangUp(group: Int32, sudo: String) throws(ForgeError) -> String {
     let text =
       "kill -s HUP -- -\(group);kill -s CONT -- -\(group);"
@@ -78,7 +85,7 @@ package enum RemoteCommand {
     return sudo.isEmpty ? text : sudo + "sh -c " + (try ShellCommand.quoted(text))
   }
 
-  /// 128 random bits in hexadecimal.
+  /// Returns 128 random bits in hexadecimal.
   static func nonce() -> String {
     (0..<4).map { _ in
       let digits = String(UInt32.random(in: .min ... .max), radix: 16)
@@ -86,20 +93,22 @@ package enum RemoteCommand {
     }.joined()
   }
 
-  /// Signals by number, as Linux counts them, that a shell reports as 128 + number.
+  /// Maps Linux signal numbers to their names.
   private static let signals: [Int32: String] = [
     1: "HUP", 2: "INT", 3: "QUIT", 4: "ILL", 5: "TRAP", 6: "ABRT", 7: "BUS", 8: "FPE", 9: "KILL",
     10: "USR1", 11: "SEGV", 12: "USR2", 13: "PIPE", 14: "ALRM", 15: "TERM", 24: "XCPU", 25: "XFSZ",
     31: "SYS",
   ]
 
-  /// Reads a shell's exit status: shells report a death by signal as 128 + its number.
+  /// Interprets a shell's exit status.
+  ///
+  /// Shells report a command that was killed by a signal as 128 plus the signal number.
   static func status(_ number: Int32) -> CommandResult.Status {
     signals[number - 128].map { .signalled($0) } ?? .exited(number)
   }
 }
 
-/// Takes the frame of ``RemoteCommand/framed(_:nonce:)`` off one stream.
+/// Strips the start and end markers of ``RemoteCommand/framed(_:nonce:)`` from one output stream.
 package struct FrameReader {
   private enum State {
     case beforeHead, body, ended
@@ -108,11 +117,13 @@ package struct FrameReader {
   private let marker: [UInt8]
   private var state = State.beforeHead
   private var held: [UInt8] = []
-  /// What came before the first mark, at most 2 KiB: start-up files, or why there is no frame.
+  /// Contains up to 2 KiB of the output before the start marker.
+  ///
+  /// This comes from the shell's startup files, or explains why the command never started.
   private(set) var noise: [UInt8] = []
-  /// The number of the first mark.
+  /// This is the shell's process ID from the start marker.
   private(set) var processID: Int32?
-  /// The number of the last mark.
+  /// This is the exit status from the end marker.
   private(set) var status: Int32?
 
   private static let noiseLimit = 2048
@@ -120,13 +131,13 @@ package struct FrameReader {
 
   init(nonce: String) { self.marker = [0x1E] + Array(nonce.utf8) + [0x20] }
 
-  /// Whether the first mark has come, whatever its number.
+  /// This is true once the start marker has arrived, even if its process ID is invalid.
   var hasBegun: Bool { state != .beforeHead }
 
-  /// Whether the last mark has come.
+  /// This is true once the end marker has arrived.
   var hasEnded: Bool { state == .ended }
 
-  /// Takes the next bytes of the stream; returns those that belong to the command.
+  /// Consumes the next bytes of the stream, and returns those that the command itself printed.
   mutating func feed(_ bytes: [UInt8]) -> [UInt8] {
     if state == .ended { return [] }
     var rest = held.isEmpty ? bytes[...] : (held + bytes)[...]
@@ -143,7 +154,7 @@ package struct FrameReader {
       guard let end = number.firstIndex(of: 0x0A) else {
         take(rest[..<start], into: &body)
         if number.count == Self.numberLimit {
-          // Not a mark of ours after all.
+          // The number is too long, so this is not a real marker.
           take(rest[start...start], into: &body)
           rest = rest[(start + 1)...]
           continue
@@ -176,7 +187,8 @@ package struct FrameReader {
     }
   }
 
-  /// Where the last bytes begin that may be the first half of a mark; the end when none.
+  /// Returns the index at which an incomplete marker may begin at the end of `bytes`, or `endIndex`
+  /// if there is none.
   private func startOfPossibleMark(in bytes: ArraySlice<UInt8>) -> Int {
     let tail = bytes.suffix(marker.count - 1)
     guard let start = tail.lastIndex(of: marker[0]), marker.starts(with: tail[start...]) else {

@@ -1,16 +1,18 @@
 package import ForgeModel
 
-/// What OpenSSH's programs need to reach the nodes: the cluster's key, the planned host keys and
-/// nothing of what else lies on this machine.
+/// Generates the OpenSSH options for connecting to the nodes.
+///
+/// They select the cluster's key and the expected host keys, and exclude the workstation's other
+/// keys.
 package struct SSHClientConfig: Sendable {
   private let spec: ClusterSpec
-  /// The key and the host keys as ssh_config takes them.
+  /// This path and `knownHosts` are already quoted for ssh_config.
   private let userKey: String
   private let knownHosts: String
 
-  /// Makes a configuration; both paths must be absolute.
+  /// Both paths must be absolute.
   ///
-  /// Throws category `configuration` for a path that ssh_config cannot hold.
+  /// Throws a `configuration` error if a path cannot be expressed in ssh_config.
   package init(
     _ spec: ClusterSpec, userKeyPath: String, knownHostsPath: String
   ) throws(ForgeError) {
@@ -19,7 +21,7 @@ package struct SSHClientConfig: Sendable {
     knownHosts = try Self.quoted(knownHostsPath)
   }
 
-  /// A path as a value: in quotes, with what ssh would expand taken literally.
+  /// Quotes a path for ssh_config, and escapes the characters that ssh would otherwise expand.
   static func quoted(_ path: String) throws(ForgeError) -> String {
     guard !path.contains(where: \.isNewline), !path.contains("${"), !path.utf8.contains(0) else {
       throw ForgeError(
@@ -36,7 +38,7 @@ package struct SSHClientConfig: Sendable {
     return "\"\(text)\""
   }
 
-  /// The options for one node, in the order they are written.
+  /// Returns the ssh_config options for one node, in output order.
   private func options(_ node: NodeSpec) -> [(key: String, value: String)] {
     if let login = node.existing?.login {
       let settings: [(String, String?)] = [
@@ -57,8 +59,9 @@ package struct SSHClientConfig: Sendable {
     ] + (spec.jumpHost.map { [("ProxyCommand", Self.proxyCommand(through: $0))] } ?? [])
   }
 
-  /// A command line for the shell, in which ssh replaces `%h` and `%p` by the node's address and
-  /// port.
+  /// Returns a ProxyCommand that connects through the hypervisor.
+  ///
+  /// ssh replaces `%h` and `%p` with the node's address and port.
   private static func proxyCommand(through host: HypervisorHost) -> String {
     let words = (host.options + ["--", host.destination]).map { word in
       "'" + word.replacing("'", with: "'\\''").replacing("%", with: "%%") + "'"
@@ -66,10 +69,11 @@ package struct SSHClientConfig: Sendable {
     return "ssh -W %h:%p " + words.joined(separator: " ")
   }
 
-  /// An ssh_config with a block for each of the nodes, by name, full name and address.
+  /// Returns an ssh_config with one block per node, which matches the node's name, fully qualified
+  /// name and address.
   ///
-  /// No block matches other hosts, so that the text may be included in a configuration of one's
-  /// own.
+  /// No block matches any other host, so the text can be included in the operator's own
+  /// configuration.
   package func text(for nodes: [NodeSpec]) -> String {
     let blocks = nodes.map { node in
       (["Host \(node.name) \(node.name).\(spec.domain) \(node.address)"]
@@ -79,8 +83,9 @@ package struct SSHClientConfig: Sendable {
       + blocks.joined(separator: "\n")
   }
 
-  /// The words of a call of `ssh` for one node; `command` as ``RemoteCommand/commandLine(_:)``
-  /// makes it.
+  /// Returns the argument vector that runs `ssh` to one node.
+  ///
+  /// `command` must already be quoted for the node's shell.
   package func arguments(for node: NodeSpec, command: String?) -> [String] {
     if let login = node.existing?.login {
       return ["ssh"] + login.arguments + (command.map { [$0] } ?? [])
@@ -90,6 +95,6 @@ package struct SSHClientConfig: Sendable {
     return ["ssh"] + settings + [node.name.description] + rest
   }
 
-  /// A directory service's user name may have blanks.
+  /// Quotes a user name that contains spaces, as names from a directory service may.
   private static func word(_ text: String) -> String { text.contains(" ") ? "\"\(text)\"" : text }
 }

@@ -2,9 +2,8 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePorts
 
-/// One open SSH connection to a node.
+/// Represents an open libssh2 connection to a node.
 package final class SSHConnection: CommandChannel {
-  /// The other end.
   package let endpoint: NodeEndpoint
   private let reactor: SSHReactor
   private let session: UInt64
@@ -16,26 +15,30 @@ package final class SSHConnection: CommandChannel {
   }
 
   deinit {
-    // Dropped without `close`: the socket must not stay open.
+    // Close the socket even if `close()` was never called.
     let reactor = reactor
     let session = session
     Task { await reactor.forget(session) }
   }
 
-  /// Ends the connection; calls that still run throw.
+  /// Closes the connection.
   ///
-  /// Commands that were given up are hung up and may end first, for at most two seconds.
+  /// Any calls that are still running throw.
+  ///
+  /// Abandoned commands are hung up first, and get at most two seconds to exit.
   package func close() async {
     await reactor.awaitEnds(session)
     await reactor.close(session)
   }
 
-  /// Runs a command line in the login shell.
+  /// Runs a command line in the node's login shell.
   ///
-  /// Without `input` its standard input is at its end. `output` gets each chunk as it arrives,
-  /// called from the calling task; while it works, no more than 256 KiB are taken from the node.
-  /// Without `collects` the result's texts stay empty, and memory stays bounded whatever the
-  /// command prints. Throws category `internalFault` for a line longer than 100 kB after quoting.
+  /// If `input` is nil, standard input is empty. `output` is called from the calling task with each
+  /// chunk as it arrives. While it runs, at most 256 KiB more is read from the node. If `collects`
+  /// is false, the result contains no output, and memory use stays bounded.
+  ///
+  /// Throws a `configuration` error if the quoted command line exceeds
+  /// ``RemoteCommand/lengthLimit``.
   package func execute(
     _ command: String, input: ByteSource? = nil, timeout: Duration, collects: Bool = true,
     output: (@Sendable (OutputChunk) -> Void)? = nil

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeSupport
 import Glibc
 
-/// The errors of the SSH layer, in one place so that they read alike.
+/// Creates all errors of the SSH layer, so that their wording stays consistent.
 package enum SSHErrors {
   static func unreachable(
     _ node: NodeName, _ summary: String, observed: String = "", advice: String = "",
@@ -14,7 +14,7 @@ package enum SSHErrors {
   }
 
   static func cannotConnect(_ endpoint: NodeEndpoint, _ fault: SSHFault) -> ForgeError {
-    // Numbers of libssh2 are negative.
+    // libssh2's error codes are negative, so they cannot be confused with errno values.
     if fault.code == EMFILE || fault.code == ENFILE {
       return ForgeError(
         .internalFault, "out of file descriptors for a connection to \(endpoint.place)",
@@ -75,11 +75,14 @@ package enum SSHErrors {
       observed: "received: \(SSHPenalty.notice)", advice: SSHPenalty.advice, code: .sshThrottled)
   }
 
-  /// A key exchange that failed, explained by what the node offered.
+  /// Returns the error for a failed key exchange.
+  ///
+  /// `head` contains the first bytes that the server sent, which are used to explain the failure.
   static func handshakeFailed(
     _ endpoint: NodeEndpoint, _ fault: SSHFault, head: [UInt8]
   ) -> ForgeError {
-    // A forwarded socket takes every connection; the host then finds nobody to pass it to.
+    // A forwarded socket accepts every connection, and closes it without data if the hypervisor
+    // cannot reach the node.
     if endpoint.socket != nil, head.isEmpty {
       return cannotConnect(
         endpoint, SSHFault(code: 0, text: "not reachable from the hypervisor host"))
@@ -156,6 +159,6 @@ package enum SSHErrors {
 }
 
 extension NodeEndpoint {
-  /// Address and port as operators write them.
+  /// Returns the host name or `address:port` that identifies the endpoint in messages.
   var place: String { login?.host ?? "\(address):\(port)" }
 }

@@ -3,7 +3,9 @@ import ForgeModel
 import ForgeSupport
 import Synchronization
 
-/// Owns all SSH sessions; an actor whose executor is one thread that sleeps in epoll.
+/// Owns and drives all libssh2 sessions.
+///
+/// Its executor is a single thread that sleeps in epoll.
 actor SSHReactor {
   nonisolated let loop: EventLoop
   nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.asUnownedSerialExecutor() }
@@ -12,14 +14,16 @@ actor SSHReactor {
   private let settings: SSHSettings
   private let signer: SigningKey
   private(set) var sessions: [UInt64: Session] = [:]
-  /// Sessions with something to do before the thread sleeps.
+  /// These sessions have work to do before the thread sleeps.
   private var scheduled: [Session] = []
-  /// The connections that are being made.
+  /// Contains the IDs of the connections that occupy a handshake slot.
   private var slots: Set<UInt64> = []
-  /// Those that wait for a slot; the lowest number has waited longest.
+  /// Contains the IDs of the connections that are waiting for a handshake slot.
+  ///
+  /// The lowest ID has waited longest.
   private var queue = Heap<UInt64>()
   private(set) var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
-  /// No session has a deadline before this.
+  /// No session has a deadline earlier than this time.
   private var nextTick: ContinuousClock.Instant?
 
   init(settings: SSHSettings, signer: SigningKey) throws(SSHFault) {
@@ -34,7 +38,9 @@ actor SSHReactor {
 
   deinit { loop.stop() }
 
-  /// A number that no other session or command of this reactor has; never 0.
+  /// Returns an ID that is unique among this reactor's sessions and commands.
+  ///
+  /// It is never 0.
   nonisolated func makeID() -> UInt64 {
     lastID.wrappingAdd(1, ordering: .relaxed).newValue
   }
@@ -46,7 +52,8 @@ actor SSHReactor {
   ) async -> Result<Void, ForgeError> {
     await takeSlot(id)
     defer { releaseSlot(id) }
-    // A cancellation after this line arrives as a call of `close`, behind this one.
+    // A cancellation after this check arrives as a call to `close`, which is queued behind this
+    // call.
     if Task.isCancelled { return .failure(SSHErrors.cancelled(endpoint)) }
     let session: Session
     do throws(SSHFault) {
@@ -64,10 +71,10 @@ actor SSHReactor {
     }
   }
 
-  /// Waits for a slot, or until the caller is cancelled.
+  /// Waits for a handshake slot, or until the caller is canceled.
   ///
-  /// Nothing is open meanwhile: sshd's queue holds 128 connections, and it counts those that it has
-  /// taken against `MaxStartups` and `LoginGraceTime`.
+  /// No socket is open during the wait. sshd's listen queue takes only 128 connections, and those
+  /// that it has accepted count against `MaxStartups` and `LoginGraceTime`.
   private func takeSlot(_ id: UInt64) async {
     if slots.count < settings.handshakeLimit {
       slots.insert(id)
@@ -86,23 +93,27 @@ actor SSHReactor {
     }
   }
 
-  /// Waits until every command that was given up has ended, two seconds at most.
+  /// Waits at most two seconds for the session's abandoned commands to exit.
   func awaitEnds(_ id: UInt64) async {
     let limit = ContinuousClock.now + Operation.endingLimit
     while let session = sessions[id], session.awaitsEnds, ContinuousClock.now < limit {
-      // No child: the caller may be cancelled, and a cancelled sleep does not wait.
+      // The task is unstructured, because the caller may be canceled, and a canceled sleep returns
+      // immediately.
       await Task { try? await Task.sleep(for: .milliseconds(10)) }.value
     }
   }
 
-  /// Ends a session, as its error when it has none yet, and forgets it.
+  /// Closes a session.
+  ///
+  /// If `error` is given and the session has not failed yet, its pending calls fail with that
+  /// error.
   func close(_ id: UInt64, because error: ForgeError? = nil) {
     waiters.removeValue(forKey: id)?.resume()
     guard let session = sessions[id] else { return }
     if let error { session.fail(with: error) } else { session.close() }
   }
 
-  /// Forgets a session that nobody can use any more.
+  /// Closes a session that no caller can use anymore, and removes it from the reactor.
   func forget(_ id: UInt64) {
     close(id)
     sessions[id] = nil
@@ -124,7 +135,7 @@ actor SSHReactor {
     return await wait(for: operation, on: session)
   }
 
-  /// Waits for a command's next event, after giving it input.
+  /// Passes `input` to a command, if given, and waits for the command's next event.
   func next(_ operation: RunningCommand, input: InputChunk? = nil) async -> OperationEvent {
     guard let session = sessions[operation.session],
       let found = session.operation(operation.id)
@@ -161,7 +172,7 @@ actor SSHReactor {
     let now = ContinuousClock.now
     for id in ready {
       guard let session = sessions[id] else { continue }
-      // One that answers late counts again.
+      // A slow host that has lost its handshake slot occupies one again when it responds.
       if session.phase == .connecting { slots.insert(id) }
       session.socketIsReady()
       schedule(session)
@@ -188,7 +199,7 @@ actor SSHReactor {
     for session in sessions.values.sorted(by: { $0.id < $1.id }) {
       if let deadline = session.nextDeadline, now >= deadline {
         session.tick(now)
-        // Hosts that are off hold nobody up.
+        // Release the slot, so that hosts that are off do not delay other connections.
         if session.phase == .connecting { releaseSlot(session.id) }
         schedule(session)
       }
@@ -197,7 +208,7 @@ actor SSHReactor {
   }
 }
 
-/// Names a command that runs.
+/// Identifies a running command in calls to the reactor.
 struct RunningCommand: Sendable {
   var id: UInt64
   var session: UInt64

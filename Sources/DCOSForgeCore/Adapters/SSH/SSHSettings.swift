@@ -1,28 +1,36 @@
-/// The named limits of the SSH layer.
+/// Contains the timeouts and limits of libssh2 connections.
 package struct SSHSettings: Hashable, Sendable {
-  /// After so long without a byte from the node it is asked to answer (an SSH keepalive
-  /// request); less than 2 s has the effect of 2 s.
+  /// An SSH keepalive request is sent after the node has been silent for this long.
+  ///
+  /// Values below 2 seconds act as 2 seconds.
   package var keepaliveInterval: Duration = .seconds(10)
-  /// After so long without a byte from the node the connection counts as lost.
+  /// The connection counts as lost after the node has been silent for this long.
   ///
-  /// Generous, because an emulated machine under load may stall for many seconds.
+  /// The default is generous, because an emulated VM under load may stall for many seconds.
   package var silenceLimit: Duration = .seconds(60)
-  /// How long to wait, after a death by signal, for the connection to break: a node that shuts down
-  /// kills the commands first, and they must not count as results.
-  package var signalGrace: Duration = .seconds(1)
-  /// Connections that are being made at one time, up to their login; further ones wait,
-  /// which does not count against their time limits.
-  package var handshakeLimit = 64
-  /// Commands at work at one time on one connection; further ones wait.
-  package var commandLimit = 8
-  /// Channels on one connection: OpenSSH's `MaxSessions`, 10 by default, includes the one kept
-  /// ready.
-  package var channelLimit = 10
-  /// The most memory that libssh2 takes for one connection, in bytes; one that needs more fails.
+  /// After a command is killed by a signal, its result is delayed for this long in case the
+  /// connection breaks.
   ///
-  /// A window of 2 MiB is open for each channel; in small packets its bytes take many times that.
+  /// A node that shuts down kills its commands first, and those must not be reported as results.
+  package var signalGrace: Duration = .seconds(1)
+  /// At most this many connections may be connecting or logging in at once.
+  ///
+  /// Others wait, and the wait does not count against their timeouts.
+  package var handshakeLimit = 64
+  /// At most this many commands run concurrently on one connection.
+  ///
+  /// Others wait.
+  package var commandLimit = 8
+  /// At most this many channels are open on one connection, including the spare one.
+  ///
+  /// The default matches OpenSSH's `MaxSessions`.
+  package var channelLimit = 10
+  /// A connection fails if libssh2 needs more than this many bytes of memory for it.
+  ///
+  /// Each channel has a 2 MiB window, and data that arrives in small packets takes many times that
+  /// much memory.
   package var memoryLimit = 32 << 20
 
-  /// Makes the settings that suit OpenSSH's defaults.
+  /// Creates settings that suit OpenSSH's default configuration.
   package init() {}
 }

@@ -3,12 +3,12 @@ package import ForgeKeys
 package import ForgeModel
 package import ForgePorts
 
-/// The way onto real nodes: SSH by libssh2, one thread for all connections.
+/// Connects to real nodes with libssh2, using a single thread for all connections.
 package final class SSHShell: RemoteShell {
-  /// Gives the local socket that leads to a node's sshd.
+  /// Returns the path of a local socket that is forwarded to a node's sshd.
   package typealias Tunnel = @Sendable (NodeEndpoint) async throws(ForgeError) -> String
 
-  /// The library behind it, with its number.
+  /// Returns the name and version of the libssh2 library.
   package static var library: String {
     unsafe libssh2_version(0).map { unsafe "libssh2 " + String(cString: $0) } ?? "libssh2"
   }
@@ -17,10 +17,13 @@ package final class SSHShell: RemoteShell {
   private let tunnel: Tunnel?
   private let refused = RefusedLogins()
 
-  /// Starts the thread that serves all connections of this shell; it ends with the last of them.
+  /// Starts the thread that serves all connections of this shell.
   ///
-  /// `identity` is the key that logs in. Without a `way` nodes are reached by their addresses.
-  /// Throws category `internalFault` when the system gives no thread or no epoll.
+  /// The thread exits once the shell and its connections have been released.
+  ///
+  /// `identity` is the key used to log in. If `tunnel` is nil, nodes are reached directly at their
+  /// addresses. Throws an `internalFault` error if the thread or the epoll instance cannot be
+  /// created.
   package init(
     identity: KeyPair, settings: SSHSettings = SSHSettings(), tunnel: Tunnel? = nil
   ) throws(ForgeError) {
@@ -34,14 +37,15 @@ package final class SSHShell: RemoteShell {
     }
   }
 
-  /// Opens a connection whose host key is the planned one.
+  /// Opens a connection, and verifies that the node presents the expected host key.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
     try await open(endpoint, timeout: timeout)
   }
 
-  /// Opens a connection that also takes plain command lines.
+  /// Opens a connection and returns it as an ``SSHConnection``, which can also run plain command
+  /// lines.
   package func open(
     _ endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> SSHConnection {

@@ -1,15 +1,17 @@
 import ForgeKeys
 import ForgeModel
 
-/// What a server said before encryption began: its banner and the algorithms of its KEXINIT
-/// (RFC 4253 sections 4.2 and 7.1).
+/// Contains the banner and the KEXINIT algorithm lists that an SSH server sends before encryption
+/// begins (RFC 4253 sections 4.2 and 7.1).
 package struct ServerOffer: Equatable {
-  /// What the first bytes of a peer turned out to be.
+  /// Classifies the first bytes that a peer sent.
   enum Reading: Equatable {
     case offer(ServerOffer)
-    /// A banner, but no whole KEXINIT.
+    /// The peer sent an SSH banner, but no complete KEXINIT message.
     case banner(String)
-    /// Not SSH; printable text of its beginning.
+    /// The peer is not an SSH server.
+    ///
+    /// The value is the printable text at the start of its output.
     case other(String)
   }
 
@@ -19,7 +21,9 @@ package struct ServerOffer: Equatable {
   var ciphers: [String]
   var macs: [String]
 
-  /// Lines before the banner are allowed; a line longer than this is no banner.
+  /// A line that is longer than this many bytes is not a banner.
+  ///
+  /// Other lines may precede the banner.
   private static let lineLimit = 255
 
   static func read(_ bytes: [UInt8]) -> Reading {
@@ -55,7 +59,10 @@ package struct ServerOffer: Equatable {
     return String(decoding: text, as: UTF8.self).split(separator: " ").joined(separator: " ")
   }
 
-  /// The first algorithm choice in which server and we have nothing in common, in words.
+  /// Describes the first kind of algorithm for which the server and dcosforge have nothing in
+  /// common.
+  ///
+  /// This is nil if every kind has a match.
   var mismatch: (observed: String, advice: String)? {
     func none(_ offered: [String], _ ours: [String]) -> Bool {
       !ours.contains(where: offered.contains)
@@ -94,7 +101,7 @@ package struct ServerOffer: Equatable {
     names.isEmpty ? "none" : names.joined(separator: ", ")
   }
 
-  // What the shim asks libssh2 for.
+  // These lists repeat the algorithms that the C shim requests from libssh2.
   static let ourKeyExchanges = [
     "curve25519-sha256", "curve25519-sha256@libssh.org", "ecdh-sha2-nistp256",
     "ecdh-sha2-nistp384", "ecdh-sha2-nistp521", "diffie-hellman-group-exchange-sha256",

@@ -1,21 +1,26 @@
 import ForgeModel
 import ForgeSupport
 
-/// One connection to one node: its socket, its libssh2 session, its commands.
+/// Manages the socket, the libssh2 session and the commands of one connection to a node.
 ///
-/// A state machine that ``SSHReactor`` drives: ``pump(_:)`` does everything that can be done
-/// without waiting, ``tick(_:)`` what time demands. Never leaves the reactor's thread.
+/// ``SSHReactor`` drives this state machine, and it is used only on the reactor's thread.
+/// ``pump(_:)`` does all work that needs no waiting, and ``tick(_:)`` handles timeouts and
+/// keepalives.
 final class Session {
   enum Phase {
     case connecting, exchangingKeys, loggingIn, open, failed
   }
 
-  /// Bytes received in one go, so that other sessions get their turn.
+  /// A session receives at most about this many bytes per turn, so that other sessions get their
+  /// turn.
   private static let budget = 1 << 20
   private static let roundLimit = 64
-  /// A key exchange and login takes about 4 KiB; what sends more without finishing is no sshd.
+  /// A key exchange and login take about 4 KiB.
+  ///
+  /// A peer that sends more than this limit without finishing is not an sshd.
   private static let handshakeBytesLimit = 256 << 10
-  /// How long it keeps its slot while nothing answers at the address.
+  /// A session gives up its handshake slot if its TCP connection is not established within this
+  /// time.
   private static let patience = Duration.milliseconds(200)
 
   let id: UInt64
@@ -25,13 +30,15 @@ final class Session {
   private let signer: SigningKey
   private let connectTimeout: Duration
   private let connectDeadline: ContinuousClock.Instant
-  /// When its patience ends; nil afterwards.
+  /// If the session is still connecting at this time, it gives up its handshake slot.
+  ///
+  /// This is nil once that time has passed.
   private var slotDeadline: ContinuousClock.Instant?
 
   private(set) var phase: Phase
-  /// Why it failed; every later call throws it.
+  /// Once the session has failed, every later call throws this error.
   private(set) var failure: ForgeError?
-  /// Whether it waits for a turn of the reactor.
+  /// This is true while the session is queued for the reactor's next turn.
   var isScheduled = false
 
   private var connectWaiter: CheckedContinuation<Result<Void, ForgeError>, Never>?
@@ -43,9 +50,12 @@ final class Session {
   var spare: ChannelHandle?
   var discarded: [ChannelHandle] = []
   var isOpening = false
-  /// When sshd refused a further channel: the next try, unless one is given back before.
+  /// After sshd has refused another channel, this is the time of the next attempt and the current
+  /// backoff.
+  ///
+  /// Closing a channel clears it.
   var retryOpening: (at: ContinuousClock.Instant, pause: Duration)?
-  /// Whether sshd ever granted a channel.
+  /// This is true once sshd has granted at least one channel.
   var hasOpened = false
 
   init(
@@ -66,7 +76,7 @@ final class Session {
     self.lastPing = now
   }
 
-  // MARK: What callers ask
+  // MARK: Requests from callers
 
   func awaitOpen(_ continuation: CheckedContinuation<Result<Void, ForgeError>, Never>) {
     connectWaiter = continuation
@@ -87,7 +97,7 @@ final class Session {
     operation(id)?.abandon(SSHErrors.cancelled(endpoint))
   }
 
-  /// Ends the connection with courtesy.
+  /// Closes the connection, and sends an SSH disconnect message first if it is open.
   func close() {
     guard phase != .failed else { return }
     if phase == .open {
@@ -120,7 +130,7 @@ final class Session {
 
   // MARK: Time
 
-  /// When ``tick(_:)`` has something to do at the latest.
+  /// Returns the latest time at which ``tick(_:)`` must be called.
   var nextDeadline: ContinuousClock.Instant? {
     switch phase {
     case .failed: nil
@@ -149,7 +159,8 @@ final class Session {
       operation.abandon(
         SSHErrors.timedOut(endpoint, operation.request.timeout, tail: operation.tail))
     }
-    // A connection that is not read because callers are slow is not silent.
+    // If reading is paused for a slow caller, the lack of data does not mean that the node is
+    // silent.
     if operations.contains(where: \.isPaused) { lastHeard = now }
     if now >= lastHeard + settings.silenceLimit {
       fail(with: SSHErrors.silent(endpoint, settings.silenceLimit))
@@ -179,7 +190,9 @@ final class Session {
 
   // MARK: Bytes
 
-  /// Does all that can be done now; returns whether it stopped only to let others have a turn.
+  /// Does all work that needs no waiting.
+  ///
+  /// Returns true if work remains, and the session stopped only to let others have a turn.
   func pump(_ now: ContinuousClock.Instant) -> Bool {
     guard phase != .failed, phase != .connecting else { return false }
     var budget = Self.budget
@@ -195,7 +208,8 @@ final class Session {
       let moved: Bool
       do {
         moved = try advance(now)
-        // What arrived before a failing send is still worth reading.
+        // A failed send is recorded instead of thrown, so that data that has already arrived is
+        // still read.
         if ended == nil { do { try transport.flush() } catch { ended = error } }
       } catch {
         fail(error)
@@ -216,7 +230,9 @@ final class Session {
     return true
   }
 
-  /// Called when the socket became ready: the TCP connection has been made, or not.
+  /// Checks whether the pending TCP connection has succeeded.
+  ///
+  /// The reactor calls this method when the socket becomes ready.
   func socketIsReady() {
     guard phase == .connecting else { return }
     do {

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// The channels of a session: which command gets one, when one is opened, when it is given back.
+/// These methods open a session's SSH channels, assign them to commands, and close them.
 extension Session {
   var channelsInUse: Int {
     operations.count { $0.channel != nil } + discarded.count + (spare == nil ? 0 : 1)
@@ -20,10 +20,12 @@ extension Session {
     return hangUpAbandoned(now) || moved
   }
 
-  /// Gives the channel that is ready to the next command and sends its line.
+  /// Assigns the spare channel to the next queued command, and sends its exec request.
   ///
-  /// One request at a time: libssh2 1.10 takes the reply to one channel's request for a failure of
-  /// another's that also waits.
+  /// Returns true if any progress was made.
+  ///
+  /// Only one request is outstanding at a time, because libssh2 1.10 mistakes the reply to one
+  /// channel's request for the failure of another pending request.
   private func requestNext() throws(SSHFault) -> Bool {
     var moved = false
     if !operations.contains(where: { $0.phase == .requesting }), let channel = spare,
@@ -55,15 +57,13 @@ extension Session {
 
   private static let retryPauses = (first: Duration.milliseconds(20), longest: Duration.seconds(2))
 
-  /// Keeps one channel ready, so that the next command takes one round trip instead of two.
+  /// Keeps one spare channel open, so that the next command needs one round trip instead of two.
   ///
-  /// sshd may refuse: it allows fewer sessions than we think, or has not yet counted one down whose
-  /// channel is closed already. Then it is asked again, less and less often.
+  /// sshd may refuse, because it allows fewer sessions than expected, or because it still counts a
+  /// session whose channel has been closed. The request is then retried with exponential backoff.
   private func openChannel(_ now: ContinuousClock.Instant) throws(SSHFault) -> Bool {
-    guard
-      isOpening
-        || (spare == nil && channelsInUse < settings.channelLimit
-          && now >= retryOpening?.at ?? now)
+    let isRetryDue = now >= (retryOpening?.at ?? now)
+    guard isOpening || (spare == nil && channelsInUse < settings.channelLimit && isRetryDue)
     else { return false }
     isOpening = true
     do {
@@ -88,7 +88,7 @@ extension Session {
     return true
   }
 
-  /// Lets libssh2 read what arrives while no command does, such as the answer to a keepalive.
+  /// Lets libssh2 process incoming data, such as keepalive responses, while no command is reading.
   private func readIdle() throws(SSHFault) {
     guard let channel = spare, !operations.contains(where: { $0.phase == .requesting }) else {
       return
@@ -96,7 +96,7 @@ extension Session {
     if let bytes = try transport.read(channel, stream: 0, limit: Operation.readSize),
       bytes.isEmpty
     {
-      // sshd closed the channel that was kept ready.
+      // sshd closed the spare channel.
       spare = nil
       discarded.append(channel)
     }
@@ -120,7 +120,7 @@ extension Session {
     return moved
   }
 
-  /// Sends the hang-up for commands whose callers have given up, once their process group is known.
+  /// Sends SIGHUP to each abandoned command, once its process group is known.
   private func hangUpAbandoned(_ now: ContinuousClock.Instant) -> Bool {
     var moved = false
     for operation in operations
@@ -146,7 +146,8 @@ extension Session {
     return moved
   }
 
-  /// Whether a command that was given up has not ended, or its node does not know yet.
+  /// This is true while an abandoned command is still running, or while a hang-up has not been
+  /// completed.
   var awaitsEnds: Bool {
     phase == .open
       && operations.contains {
@@ -156,6 +157,8 @@ extension Session {
   }
 
   private static let hangUpTimeout: Duration = .seconds(30)
-  /// The most bytes that a node may answer to a hang-up: `kill`'s complaints.
+  /// A hang-up command may print at most this many bytes.
+  ///
+  /// Its only output is error messages from `kill`.
   private static let hangUpAnswerLimit = 64 << 10
 }

@@ -2,7 +2,9 @@ import CSSH2
 import ForgeModel
 import ForgeSupport
 
-/// What libssh2 (negative code) or the system (errno) said.
+/// Describes a low-level SSH failure.
+///
+/// A negative `code` comes from libssh2, and a positive one is an errno value.
 package struct SSHFault: Error, Hashable {
   var code: Int32
   var text: String
@@ -20,16 +22,19 @@ package struct SSHFault: Error, Hashable {
   }
 }
 
-/// An open libssh2 channel; it must end before its ``Transport``.
+/// Refers to an open libssh2 channel.
+///
+/// It must not outlive its ``Transport``.
 @safe struct ChannelHandle {
   fileprivate let raw: OpaquePointer
 }
 
-/// One TCP connection with its libssh2 session, non-blocking.
+/// Wraps a nonblocking TCP connection and its libssh2 session.
 ///
-/// `false` and `nil` results mean: not yet, call again when something has arrived.
+/// A result of `false` or `nil` means that the operation is not complete. Repeat the call when more
+/// data has arrived.
 @safe struct Transport: ~Copyable {
-  /// What a receive brought.
+  /// Describes the result of one read from the socket.
   enum Fill {
     case nothing
     case bytes(Int)
@@ -39,7 +44,9 @@ package struct SSHFault: Error, Hashable {
   private let raw: OpaquePointer
   let descriptor: Int32
 
-  /// Starts to connect; `inProgress` says whether the socket must first become ready.
+  /// Starts to connect.
+  ///
+  /// On return, `inProgress` is true if the caller must wait for the socket to become ready.
   init(
     to endpoint: NodeEndpoint, settings: SSHSettings, inProgress: inout Bool
   ) throws(SSHFault) {
@@ -72,14 +79,14 @@ package struct SSHFault: Error, Hashable {
 
   deinit { unsafe cssh2_session_free(raw) }
 
-  /// Closes the socket and frees everything libssh2 holds.
+  /// Closes the socket and frees all of libssh2's resources.
   ///
-  /// The transport must not be used any more, but for ``head`` and ``received``.
+  /// Afterward, only ``head`` and ``received`` may be used.
   func shut() { unsafe cssh2_session_shut(raw) }
 
   // MARK: Bytes
 
-  /// How the connecting ended.
+  /// Throws if the nonblocking connection attempt has failed.
   func checkConnected() throws(SSHFault) {
     var error = cssh2_error()
     guard unsafe cssh2_connect_result(descriptor, &error) == 0 else { throw SSHFault(error) }
@@ -100,14 +107,14 @@ package struct SSHFault: Error, Hashable {
     guard unsafe cssh2_flush(raw, &error) >= 0 else { throw SSHFault(error) }
   }
 
-  /// Bytes that the kernel has not taken yet.
+  /// Counts the buffered bytes that have not been written to the socket yet.
   var unsent: Int { unsafe cssh2_unsent(raw) }
-  /// Bytes that libssh2 has not taken yet.
+  /// Counts the received bytes that libssh2 has not consumed yet.
   var unread: Int { unsafe cssh2_unread(raw) }
   func acknowledgeQuickly() { unsafe cssh2_acknowledge_quickly(raw) }
-  /// All bytes received so far.
+  /// Counts all bytes received so far.
   var received: UInt64 { unsafe cssh2_received(raw) }
-  /// The first bytes received, at most 4096.
+  /// Returns the first bytes that were received, at most 4096.
   var head: [UInt8] {
     var count = 0
     let bytes = unsafe cssh2_head(raw, &count)
@@ -130,7 +137,7 @@ package struct SSHFault: Error, Hashable {
     try attempt { unsafe cssh2_handshake(raw, &$0) }
   }
 
-  /// The host's Ed25519 key; nil when it showed another kind.
+  /// Returns the server's Ed25519 host key, or nil if it presented another type of key.
   var hostKey: [UInt8]? {
     var key = [UInt8](repeating: 0, count: 32)
     return unsafe cssh2_host_key(raw, &key) == 0 ? key : nil
@@ -173,7 +180,9 @@ package struct SSHFault: Error, Hashable {
     try attempt { unsafe cssh2_channel_exec(raw, channel.raw, command, command.count, &$0) }
   }
 
-  /// At most `limit` bytes of a stream (0 output, 1 error); empty at its end, nil for not yet.
+  /// Reads at most `limit` bytes from standard output (stream 0) or standard error (stream 1).
+  ///
+  /// Returns an empty array at the end of the stream, and nil if no data is available yet.
   func read(
     _ channel: ChannelHandle, stream: Int32, limit: Int
   ) throws(SSHFault) -> [UInt8]? {
@@ -188,9 +197,9 @@ package struct SSHFault: Error, Hashable {
     return bytes
   }
 
-  /// How many bytes were taken; nil for not yet.
+  /// Writes to the channel and returns the number of bytes accepted.
   ///
-  /// After nil the next call must bring the same bytes.
+  /// Returns nil if the write would block. The next call must then pass the same bytes.
   func write(_ bytes: ArraySlice<UInt8>, to channel: ChannelHandle) throws(SSHFault) -> Int? {
     var error = cssh2_error()
     let put = unsafe bytes.withUnsafeBytes { buffer in
@@ -224,7 +233,9 @@ package struct SSHFault: Error, Hashable {
     return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
-  /// Closes and frees a channel; false when the node has not confirmed yet.
+  /// Closes and frees a channel.
+  ///
+  /// Returns false if the node has not confirmed the close yet.
   func free(_ channel: ChannelHandle) throws(SSHFault) -> Bool {
     try attempt { unsafe cssh2_channel_free(raw, channel.raw, &$0) }
   }

@@ -8,17 +8,22 @@ internal import FoundationEssentials
 internal import Glibc
 internal import SystemPackage
 
-/// Finds the contents that a run sends: local files as they are, remote ones downloaded once; each
-/// compared with the checksum that the cluster file gives.
+/// Provides the large input files of a run, such as the image and the installer.
+///
+/// Local files are used in place, and remote ones are downloaded once. Each is verified against its
+/// checksum in the cluster file.
 package struct Artifacts: Sendable {
   private let cache: String
   private let isReadOnly: Bool
   private let progress: @Sendable (String, Int64, Int64) -> Void
 
-  /// `cache` is for checksums and downloaded images; installers go to `downloads` beside it.
+  /// Checksums and downloaded images are stored in `cache`.
   ///
-  /// With `isReadOnly`, no file is created, moved or removed, so only what is at hand is fetched.
-  /// `progress` gets what is going on, the bytes that are there, and all bytes (0: not known).
+  /// Installers are stored in the `downloads` directory next to it.
+  ///
+  /// If `isReadOnly` is true, no file is created, moved or removed, so only files that are already
+  /// present can be fetched. `progress` receives a description of the activity, the bytes
+  /// transferred, and the total size, which is 0 if unknown.
   package init(
     cache: String, isReadOnly: Bool = false,
     progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
@@ -28,17 +33,19 @@ package struct Artifacts: Sendable {
     self.progress = progress
   }
 
-  /// What a checksum was computed of: any change of the file makes another record.
+  /// Identifies the version of a file whose checksum is cached.
   ///
-  /// A program can set back the time of the last modification, but not that of the last change.
+  /// Any change to the file invalidates the record.
+  ///
+  /// The ctime is included because a program can set back the mtime, but not the ctime.
   private struct Stamp: Codable, Hashable {
     var path: String
     var device: UInt64
     var inode: UInt64
     var size: Int64
-    /// Nanoseconds since 1970.
+    /// This is the mtime, in nanoseconds since 1970.
     var modified: Int64
-    /// Nanoseconds since 1970.
+    /// This is the ctime, in nanoseconds since 1970.
     var changed: Int64
     var sum = ""
 
@@ -56,9 +63,9 @@ package struct Artifacts: Sendable {
     }
   }
 
-  /// Brings one content to this machine, inspects it and proves its checksum.
+  /// Downloads the artifact if it is remote, checks its format, and verifies its checksum.
   ///
-  /// Throws category `configuration`.
+  /// Throws a `configuration` error if any of these fails.
   package func fetch(
     _ source: ArtifactSource, as artifact: Artifact
   ) async throws(ForgeError) -> LocalArtifact {
@@ -78,11 +85,12 @@ package struct Artifacts: Sendable {
         local.tags = archive.tags
         local.damage = archive.fault(artifact.name, on: source.place)
       }
-      // With the right checksum, another download would bring the same.
+      // Discard a damaged download only if it has no checksum. If its checksum matched, downloading
+      // it again would give the same file.
       if source.isRemote, source.sha256 == nil, let damage = local.damage { throw damage }
       return local
     } catch {
-      // The next run downloads it again.
+      // Remove the file, so that the next run downloads it again.
       if source.isRemote, !isReadOnly { try? FileManager.default.removeItem(atPath: path) }
       throw error
     }
@@ -105,9 +113,9 @@ package struct Artifacts: Sendable {
     return local
   }
 
-  /// The path of a source that is not remote.
+  /// Returns the file system path of a local source, which may be a `file://` URL.
   package static func localPath(_ source: ArtifactSource) -> String {
-    // RFC 8089: localhost is this machine, and %20 a blank.
+    // Parse it as a URL, because RFC 8089 allows `localhost` as the host and escapes such as %20.
     source.location.hasPrefix("file://")
       ? URL(string: source.location)?.path ?? source.location : source.location
   }
@@ -118,7 +126,9 @@ package struct Artifacts: Sendable {
     DirectoryInfo(path: FilePath(cache).removingLastComponent().string)
   }
 
-  /// Saving time is no reason to create a state directory, or to write into another user's.
+  /// Results are cached only in an existing state directory of the current user.
+  ///
+  /// Saving time does not justify creating one, or writing into another user's.
   private var mayKeepResults: Bool { !isReadOnly && stateDirectory.isOwn }
 
   private var recordPath: String { cache + "/checksums.json" }
@@ -130,7 +140,7 @@ package struct Artifacts: Sendable {
     let file: FileDescriptor
     var status = stat()
     do {
-      // Without `nonBlocking` a FIFO would let the run wait.
+      // Without `nonBlocking`, opening a FIFO would block the run.
       file = try FileDescriptor.open(
         FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
     } catch {
@@ -181,7 +191,7 @@ package struct Artifacts: Sendable {
     stamp.sum = sum.description
     known.removeAll { $0.path == path }
     known.append(stamp)
-    // Only saves time: without it the checksum is computed again.
+    // Errors are ignored, because the cache only saves computing the checksum again.
     if mayKeepResults, let json = try? JSONEncoder().encode(known),
       (try? PrivateFile.makeDirectory(cache)) != nil
     {
@@ -242,7 +252,8 @@ package struct Artifacts: Sendable {
 
   // MARK: downloads
 
-  /// The source itself, or its fallback while it has no file.
+  /// Returns the source's fallback URL if its local file does not exist, and the source itself
+  /// otherwise.
   package static func effective(_ source: ArtifactSource) -> ArtifactSource {
     guard let url = source.fallbackURL, !source.isRemote,
       (try? FileManager.default.attributesOfItem(atPath: localPath(source))) == nil
@@ -250,16 +261,18 @@ package struct Artifacts: Sendable {
     return ArtifactSource(url, sha256: source.sha256 ?? source.fallbackSHA256)
   }
 
-  /// Whether ``fetch(_:as:)`` would find the content on this machine.
+  /// Returns true if ``fetch(_:as:)`` would not need to download anything.
   package func isAtHand(_ source: ArtifactSource) -> Bool {
     let source = Self.effective(source)
     moveInstallers()
     return !source.isRemote || downloaded(source) != nil
   }
 
-  /// Whether only a download can show that a URL has another file than the cluster.
+  /// Returns true if the source's URL is not tied to one file, so that only a download can show
+  /// whether it differs from what the cluster uses.
   ///
-  /// The vendor has one installer for each version.
+  /// A checksum ties it to one file. So does a fallback URL at the vendor, who publishes one
+  /// installer for each version.
   package static func isUnpinned(_ source: ArtifactSource) -> Bool {
     let remote = effective(source)
     return remote.sha256 == nil
@@ -272,12 +285,16 @@ package struct Artifacts: Sendable {
       on: source.place, next: [.run("plan", to: "download it")])
   }
 
-  /// Unlike an image, an installer has no copy in the pool, and its server may be gone.
+  /// Installers are kept in this directory instead of the cache.
+  ///
+  /// Unlike an image, an installer has no copy in the pool, and its server may have disappeared.
   private var downloads: String {
     FilePath(cache).removingLastComponent().appending("downloads").string
   }
 
-  /// Releases up to 0.1.0 kept installers in the cache; one that cannot be moved is used there.
+  /// Moves installers out of the cache, where releases up to 0.1.0 stored them.
+  ///
+  /// An installer that cannot be moved is used in place.
   private func moveInstallers() {
     guard mayKeepResults else { return }
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
@@ -313,11 +330,12 @@ package struct Artifacts: Sendable {
   private func download(
     _ source: ArtifactSource, _ artifact: Artifact, to path: String, advice: String
   ) async throws(ForgeError) {
-    // 96dbb5d made it with the umask. The state directory above it is private.
+    // Release 96dbb5d created the cache with the default umask, so restrict it. The state directory
+    // above it is private.
     _ = unsafe chmod(cache, 0o700)
     stateDirectory.makeParentsForSudoUser()
     try PrivateFile.makeDirectory(FilePath(path).removingLastComponent().string)
-    // What killed runs of 96dbb5d and 52b4c04 left cannot be continued.
+    // Killed runs of releases 96dbb5d and 52b4c04 left `.part` files, which cannot be resumed.
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
     for name in names where name.hasSuffix(".part") {
       try? FileManager.default.removeItem(atPath: "\(cache)/\(name)")
@@ -326,7 +344,7 @@ package struct Artifacts: Sendable {
     try await download.run(advice: advice) { progress("downloading \(artifact.name)", $0, $1) }
   }
 
-  /// What to do when a download fails.
+  /// Returns the advice to show if the download fails.
   private static func advice(for source: ArtifactSource, _ artifact: Artifact) -> String {
     let copy =
       source.isRemote

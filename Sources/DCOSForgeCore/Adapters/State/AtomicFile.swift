@@ -4,12 +4,13 @@ internal import FoundationEssentials
 internal import Glibc
 package import SystemPackage
 
-/// A local file that is written under a temporary name, and gets its own when it is whole.
+/// Writes a local file under a temporary name, and renames it when it is complete.
 ///
-/// A symbolic link stays: the file that it names is replaced, as by `cp`. What is there and no
-/// regular file is refused. Without ``finish(mode:)`` nothing stays.
+/// A symbolic link is preserved and its target is replaced, as with `cp`. An existing path that is
+/// not a regular file is refused. Unless ``finish(mode:)`` is called, the temporary file is
+/// removed.
 package final class AtomicFile: Sendable {
-  /// Where it is written to meanwhile.
+  /// This descriptor refers to the temporary file.
   package let file: FileDescriptor
   private let path: String
   private let target: String
@@ -17,9 +18,9 @@ package final class AtomicFile: Sendable {
   private let written = Locked<Int64>(0)
   private let isOpen = Locked(true)
 
-  /// Opens the temporary file, with mode 0600 and in the same folder.
+  /// Creates the temporary file with mode 0600 in the destination's directory.
   ///
-  /// Throws category `configuration`, as the other functions do.
+  /// This initializer and all methods throw a `configuration` error on failure.
   package init(at path: String) throws(ForgeError) {
     self.path = path
     target = try Self.place(path)
@@ -38,7 +39,7 @@ package final class AtomicFile: Sendable {
 
   deinit { discard() }
 
-  /// Writes a piece; gives the number of bytes so far.
+  /// Appends the bytes, and returns the total number of bytes written so far.
   @discardableResult
   package func write(_ piece: [UInt8]) throws(ForgeError) -> Int64 {
     do {
@@ -52,9 +53,10 @@ package final class AtomicFile: Sendable {
     }
   }
 
-  /// Puts the file in place; gives the number of bytes that ``write(_:)`` took.
+  /// Renames the file into place, and returns the number of bytes that were passed to
+  /// ``write(_:)``.
   ///
-  /// It gets the permissions without those that this process gives to nobody.
+  /// The process's umask is applied to `mode`.
   @discardableResult
   package func finish(mode: UInt16) throws(ForgeError) -> Int64 {
     do {
@@ -69,7 +71,9 @@ package final class AtomicFile: Sendable {
     return written.withLock { $0 }
   }
 
-  /// Removes what came; does nothing after ``finish(mode:)``.
+  /// Removes the temporary file.
+  ///
+  /// This has no effect after ``finish(mode:)``.
   package func discard() {
     try? close()
     unsafe unlink(temporary)
@@ -83,10 +87,13 @@ package final class AtomicFile: Sendable {
     if wasOpen { try file.close() }
   }
 
-  /// The path that is to be replaced: a link's end; throws when it is no regular file.
+  /// Returns the path to replace, which is the link's target if `path` is a symbolic link.
+  ///
+  /// Throws if something other than a regular file exists there.
   package static func place(_ path: String) throws(ForgeError) -> String {
     var status = stat()
-    // The kernel follows the link, and refuses one that another user put into a folder for all.
+    // stat makes the kernel follow the link, and the kernel refuses a link that another user has
+    // placed in a world-writable directory.
     guard unsafe stat(path, &status) == 0 else {
       let fault = Errno(rawValue: errno)
       guard fault == .noSuchFileOrDirectory else { throw Self.fault(path, "\(fault)") }
@@ -101,7 +108,7 @@ package final class AtomicFile: Sendable {
     return URL(filePath: path).resolvingSymlinksInPath().path
   }
 
-  /// The permissions that this process gives to nobody, read once: reading them sets them.
+  /// The process's umask is read only once, because reading it requires changing it temporarily.
   private static let mask: mode_t = {
     let mask = umask(0o077)
     umask(mask)

@@ -13,11 +13,11 @@ extension BackupArchive {
     var missing: String?
   }
 
-  /// Verifies an archive, or the one with ZooKeeper's data in a directory that `up` wrote before
-  /// an upgrade.
+  /// Reads and verifies a backup archive.
   ///
-  /// Throws category `configuration` if it is corrupt, or no backup. With `only`, the other stores
-  /// need not load.
+  /// `path` may also be a backup directory that `up` wrote before an upgrade, in which case the
+  /// archive with ZooKeeper's data is used. Throws a `configuration` error if the archive is
+  /// corrupt or is not a backup. If `only` is not empty, damage to the other stores is ignored.
   package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
     -> BackupArchive
   {
@@ -65,7 +65,9 @@ extension BackupArchive {
     return Int64(status.st_size)
   }
 
-  /// Nil for an intact archive without ZooKeeper's data.
+  /// Verifies one archive.
+  ///
+  /// Returns nil if the archive is intact but contains no ZooKeeper data.
   private static func inspect(
     _ path: String, size: Int64, only: [BackupStore]
   ) async throws(ForgeError) -> BackupArchive? {
@@ -111,7 +113,10 @@ extension BackupArchive {
     return archive
   }
 
-  /// An archive of 52b4c04 has neither file; gzip's own checksum covers it.
+  /// Verifies the members against SHA256SUMS, and returns the manifest.
+  ///
+  /// Returns nil for an archive from release 52b4c04, which has neither MANIFEST.json nor
+  /// SHA256SUMS. gzip's own checksum protects such an archive.
   private static func verifyChecksums(
     _ contents: BackupContents, of tarball: Tarball
   ) throws(ForgeError) -> Manifest? {
@@ -127,7 +132,8 @@ extension BackupArchive {
     }
     var listed = ["SHA256SUMS": own]
     for line in contents.text(of: "SHA256SUMS").split(separator: "\n") {
-      // sha256sum marks a line whose name it has escaped, as tar's listing does.
+      // sha256sum starts a line with a backslash if it has escaped the name. tar's listing escapes
+      // names in the same way.
       let line = line.trimmingPrefix("\\")
       listed[String(line.dropFirst(64).trimmingPrefix("  ./"))] = String(line.prefix(64))
     }

@@ -2,14 +2,17 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// What two passes over a backup find: its members, then their checksums and databases.
+/// Scans a backup archive in two passes.
+///
+/// The first lists its members, and the second computes their checksums and checks the databases.
 final class BackupContents {
-  /// The limits that `docs/backup.md` states.
+  /// These limits are documented in `docs/backup.md`.
   private static let memberLimit = 10_000
   private static let fileLimit = ByteCount.gibibytes(16)
   private static let totalLimit = ByteCount.gibibytes(128)
 
-  /// The files that are parsed later, if they are no larger than ``documentLimit``.
+  /// These files are kept in memory for later parsing, if they are no larger than
+  /// ``documentLimit``.
   private static let documentNames: Set = [
     "MANIFEST.json", "SHA256SUMS", "packages", "var/lib/dcos/cluster-id", "apps.json", "pods.json",
     "jobs.json", "state.json", "slaves.json", "quota.json", "weights.json", "maintenance.json",
@@ -17,9 +20,9 @@ final class BackupContents {
   private static let documentLimit = 64 << 20
 
   private(set) var members: [String: Tarball.Member] = [:]
-  /// In bytes.
+  /// This is the total size of all members, in bytes.
   private(set) var size: Int64 = 0
-  /// The SHA-256 of each regular file.
+  /// Maps the name of each regular file to its SHA-256.
   private(set) var sums: [String: String] = [:]
   private(set) var documents: [String: [UInt8]] = [:]
   private(set) var zooKeeper = ZooKeeperData()
@@ -33,9 +36,11 @@ final class BackupContents {
       try add(member, of: archive)
       if member.type == "-" { files.append(member) }
     }
-    // 52b4c04, which wrote no manifest, archived the links among DC/OS's settings as links.
+    // Archives from release 52b4c04 have no manifest, and may contain symbolic links among DC/OS's
+    // settings.
     let link = members.values.filter { $0.type == "l" }.map(\.name).sorted().first { name in
-      members["MANIFEST.json"] != nil || !name.hasPrefix("opt/") && !name.hasPrefix("etc/")
+      let isSetting = name.hasPrefix("opt/") || name.hasPrefix("etc/")
+      return members["MANIFEST.json"] != nil || !isSetting
     }
     if let link { throw archive.corrupt("\(link.shortened(to: 200)) is a symbolic link") }
     try await archive.read(files, read)
@@ -78,14 +83,16 @@ final class BackupContents {
     hash = SHA256()
   }
 
-  /// Of a file of etcd or the IAM database; an archive need not have it.
+  /// Returns the integrity of an etcd or IAM database file.
+  ///
+  /// A file that is not in the archive counts as intact, because these files are optional.
   func soundness(of name: String) -> Soundness {
     sums[name] == nil ? .intact : dumps[name]?.soundness(as: name) ?? etcd.soundness
   }
 
   func text(of name: String) -> String { String(decoding: documents[name] ?? [], as: UTF8.self) }
 
-  /// Whether it has this directory, or something in it.
+  /// Returns true if the archive contains the directory or any member inside it.
   func has(directory: String) -> Bool {
     members[directory]?.type == "d" || members.keys.contains { $0.hasPrefix(directory + "/") }
   }

@@ -1,17 +1,19 @@
 import Dispatch
 import ForgeModel
 
-/// Runs work that may block for long on a thread of its own.
+/// Runs blocking work on a dedicated thread.
 ///
-/// On one CPU the cooperative pool has one thread, and the lease's heartbeat needs it.
+/// With a single CPU, the cooperative pool has only one thread, and the lease's heartbeat needs it.
 func blocking<Value: Sendable>(
   _ work: @escaping @Sendable () throws(ForgeError) -> Value
 ) async throws(ForgeError) -> Value {
-  // A simulation is not on the pool, and would take the wait for a deadlock.
+  // A simulation runs on its own executor, and would mistake waiting for another thread for a
+  // deadlock.
   let isOnPool = unsafe withUnsafeCurrentTask { unsafe $0?.unownedTaskExecutor == nil }
   guard isOnPool else { return try work() }
   let result: Result<Value, ForgeError> = await withCheckedContinuation { continuation in
-    // Unlike the global queue, a serial one gets a thread beyond the number of CPUs.
+    // Unlike the global queue, a serial queue gets a thread even if there are already as many as
+    // CPUs.
     DispatchQueue(label: "dcosforge.files").async {
       continuation.resume(returning: Result(catching: work))
     }

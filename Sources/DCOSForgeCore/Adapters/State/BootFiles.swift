@@ -3,7 +3,9 @@ internal import Glibc
 internal import Subprocess
 internal import SystemPackage
 
-/// The kernel and initrd of a direct boot, which can be read only for a local hypervisor.
+/// Checks the kernel and initrd files used for direct kernel boot.
+///
+/// They can be checked only if the hypervisor is local.
 package enum BootFiles {
   private enum Role: String {
     case kernel = "image.kernel"
@@ -17,7 +19,8 @@ package enum BootFiles {
   package static func faults(of spec: ClusterSpec) async -> [ForgeError] {
     let local = spec.hypervisors.filter(\.isLocal)
     guard !local.isEmpty else { return [] }
-    // A socket may lead to a container or another host.
+    // A URI with an explicit socket may lead to a container or another host, so the files need not
+    // exist locally.
     let mustExist = local.contains { !$0.uri.contains("socket=") }
     var faults: [ForgeError] = []
     for case (let role, let path?) in [
@@ -54,12 +57,14 @@ package enum BootFiles {
     } catch Errno.noSuchFileOrDirectory where mustExist {
       return fault("was not found")
     } catch {
-      // libvirt may read what this user may not.
+      // libvirt may be able to read a file that the current user cannot.
       return nil
     }
   }
 
-  /// What the file is instead; nil if it may be right.
+  /// Describes what the file actually is if it cannot serve as `role`.
+  ///
+  /// Returns nil if the file is plausible.
   private static func mismatch(of file: FileStructure, with role: Role) -> String? {
     let form = FileFormat(head: file.head)
     if [.empty, .zeros, .markup, .pointer, .qcow2].contains(form) { return form.rawValue }
@@ -67,18 +72,21 @@ package enum BootFiles {
     if decompressors[form] != nil || file.isCPIO {
       return "an initrd, or compressed"
     }
-    // Linux's Documentation/arch/arm64/booting.rst.
+    // The magic number is documented in Linux's Documentation/arch/arm64/booting.rst.
     return file.head.dropFirst(0x38).starts(with: "ARMd".utf8) ? "an arm64 kernel" : nil
   }
 
-  /// An initrd is any number of cpio archives, such as microcode, and then a compressed one.
+  /// Checks an initrd for damage.
+  ///
+  /// An initrd consists of any number of plain cpio archives, such as microcode, followed by a
+  /// compressed one.
   private static func damage(ofInitrd initrd: FileStructure) async throws -> FileStructure.Damage? {
     guard let offset = initrd.endOfCPIOArchives else { return .truncated }
     guard let program = decompressors[FileFormat(head: initrd.read(8, at: offset))] else {
       return nil
     }
     try initrd.file.seek(offset: Int64(offset), from: .start)
-    // The others ignore what follows their stream, such as a boot configuration.
+    // Only xz needs an option to ignore data after its stream, such as a boot configuration.
     let options = program == "xz" ? ["-t", "--single-stream"] : ["-t"]
     let result = try await Subprocess.run(
       .name(program), arguments: Arguments(options),

@@ -5,24 +5,26 @@ internal import FoundationEssentials
 internal import Glibc
 import SystemPackage
 
-/// The cluster file's bytes and where they come from.
+/// Contains the bytes of the cluster file and the location that they were read from.
 package struct ClusterFileInput: Sendable {
-  /// The name for findings.
+  /// This name identifies the file in errors and warnings.
   package var name: String
   package var bytes: [UInt8]
-  /// The absolute folder that relative paths in the file begin at.
+  /// Relative paths in the cluster file are resolved against this absolute directory.
   package var baseDirectory: String
-  /// Whether there is no file and the built-in cluster is meant.
+  /// This is true if no cluster file exists, and the built-in default cluster is used.
   package var isBuiltIn = false
-  /// Warnings about files beside it that are not read.
+  /// Contains warnings about similarly named files in the same directory, which are ignored.
   package var findings: [Finding] = []
 
-  /// The variable that names the file when the command line does not.
+  /// This environment variable names the cluster file if the command line does not.
   package static let variable = "DCOSFORGE_CONFIG"
 
-  /// Loads the file that is named, or that the environment names, or `dcosforge.yaml`.
+  /// Loads the cluster file from `path`, or else from `$DCOSFORGE_CONFIG`, or else from
+  /// `dcosforge.yaml`.
   ///
-  /// Only the last may be missing. `-` is standard input. Throws category `configuration`.
+  /// Only `dcosforge.yaml` may be missing, in which case the built-in cluster is used. The path `-`
+  /// means standard input. Throws a `configuration` error if the file cannot be read.
   package static func load(path: String?, environment: [String: String]) throws(ForgeError)
     -> ClusterFileInput
   {
@@ -35,7 +37,7 @@ package struct ClusterFileInput: Sendable {
     }
     let file = FilePath(locate(FilePath(directory).pushing(FilePath(name)).string))
     let near = path == nil && variable == nil ? NearFile.beside(file.string) : nil
-    // A link that leads nowhere is a file that cannot be read.
+    // A dangling symbolic link counts as an unreadable file, and not as a missing one.
     if let near, (try? FileManager.default.attributesOfItem(atPath: file.string)) == nil {
       if let other = near.first {
         throw ForgeError(
@@ -66,7 +68,9 @@ package struct ClusterFileInput: Sendable {
       .read(bytes, file: name, baseDirectory: baseDirectory, locate: Self.locate)
   }
 
-  /// Resolves `..` as text, like releases up to 0.1.0, or else through symbolic links.
+  /// Resolves `..` in the path lexically, as releases up to 0.1.0 do.
+  ///
+  /// If no file exists at the result, resolves the path through symbolic links instead.
   private static func locate(_ path: String) -> String {
     let normalized = path.normalizedPath
     guard normalized != path, !FileManager.default.fileExists(atPath: normalized),
@@ -76,7 +80,8 @@ package struct ClusterFileInput: Sendable {
     return unsafe String(cString: real)
   }
 
-  /// Reads at most a byte more than the reader accepts, so that it can say that this is too much.
+  /// Reads at most one byte more than the YAML reader accepts, so that the reader can report that
+  /// the file is too large.
   private static func read(_ descriptor: FileDescriptor, name: String) throws(ForgeError) -> [UInt8]
   {
     let limit = YAMLReader.Limits().bytes + 1

@@ -8,18 +8,24 @@ internal import FoundationEssentials
 internal import Glibc
 internal import SystemPackage
 
-/// The kernel's lock on a cluster's state: held by at most one run on this machine, freed by death.
+/// Holds a `flock` on a cluster's state directory.
+///
+/// At most one run on the workstation can hold the lock, and the kernel releases it when that
+/// process dies.
 package struct ClusterLock: ~Copyable {
-  /// What says this lock from every other: the same for two runs only when the one that has the
-  /// lock knows the other to be dead.
+  /// Identifies this lock.
   ///
-  /// A digest of the file as this kernel, since it was booted, knows it. Nothing in it is shared by
-  /// machines that were cloned, as their machine ids, paths and files are.
+  /// If a run finds a lease with its own origin, the run that took the lease must be dead, because
+  /// both cannot hold the same lock.
+  ///
+  /// The value is a digest of the kernel's boot ID and the lock file's device and inode. Unlike
+  /// machine IDs, paths and file contents, it is not shared by cloned machines.
   package let origin: String
   private let file: FileDescriptor
 
-  /// Takes the lock; waits for another run until the deadline, then throws category `locked`,
-  /// naming it.
+  /// Acquires the lock, and waits until `deadline` if another run holds it.
+  ///
+  /// After that, throws a `locked` error that names the holder.
   package init(
     _ directory: StateDirectory, holder: LockHolder, until deadline: Moment, clock: any ForgeClock
   ) async throws(ForgeError) {
@@ -46,11 +52,12 @@ package struct ClusterLock: ~Copyable {
       _ = ftruncate(file.rawValue, 0)
       try file.writeAll(toAbsoluteOffset: 0, "\(holder)\n".utf8)
     } catch {
-      // The lock holds without its note; only the other run's message is poorer.
+      // The lock works without the holder's description. Only another run's error message loses
+      // detail.
     }
   }
 
-  /// Throws if the file system of this file or directory cannot lock.
+  /// Throws if the file system that contains `path` does not support `flock`.
   static func checkSupport(at path: String) throws(ForgeError) {
     guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
     else { return }
@@ -76,24 +83,26 @@ package struct ClusterLock: ~Copyable {
       let boot = try? String(contentsOfFile: "/proc/sys/kernel/random/boot_id", encoding: .utf8),
       unsafe fstat(file.rawValue, &facts) == 0
     else {
-      return UUID().uuidString.lowercased()  // like no other: what others left is watched then
+      // A random origin matches no lease, so a leftover lease is watched until it expires.
+      return UUID().uuidString.lowercased()
     }
     return ClusterIdentity.uuid("lock", boot, "\(facts.st_dev)", "\(facts.st_ino)")
   }
 
-  /// Gives the lock back.
   package consuming func release() {}
 
   deinit {
-    // Said, not only closed: a program that is being started at this moment has a copy of the
-    // descriptor.
+    // Unlock explicitly, because a child process that is being spawned right now has a copy of the
+    // descriptor, and closing would not release the lock.
     _ = flock(file.rawValue, LOCK_UN)
     try? file.close()
   }
 }
 
 extension LockHolder: CustomStringConvertible {
-  /// This process, running a command; under sudo, the user is who called it.
+  /// Describes the current process as the holder of a lock.
+  ///
+  /// Under sudo, the user is the one who invoked sudo.
   package static func current(_ command: String, clock: any ForgeClock) -> LockHolder {
     let process = ProcessInfo.processInfo
     return LockHolder(
@@ -102,14 +111,14 @@ extension LockHolder: CustomStringConvertible {
       since: clock.wallMilliseconds)
   }
 
-  /// Such as `alice@desk, pid 4711, up since 2026-03-02T09:12:44.120Z`.
+  /// Returns text such as `alice@desk, pid 4711, up since 2026-03-02T09:12:44.120Z`.
   package var description: String {
     "\(user)@\(host), pid \(pid), \(command) since \(EventRecord.iso(since))".printable
   }
 }
 
 extension ForgeError {
-  /// The error of a run that finds the cluster held by another.
+  /// Returns the error for a cluster that another run has locked.
   package static func locked(by holder: String, on subject: String) -> ForgeError {
     ForgeError(
       .locked, "the cluster is locked by another run", on: subject, observed: holder,

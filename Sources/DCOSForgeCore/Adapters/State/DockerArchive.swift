@@ -4,7 +4,9 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import Subprocess
 
-/// What GNU tar finds in the output of `docker save`, compressed or not.
+/// Inspects the output of `docker save` with GNU tar.
+///
+/// The archive may be compressed.
 struct DockerArchive: Codable {
   private struct Image: Decodable {
     enum CodingKeys: String, CodingKey {
@@ -23,18 +25,23 @@ struct DockerArchive: Codable {
   private enum Member {
     case content(Data)
     case absent
-    /// Without damage if tar could not tell.
+    /// The damage is nil if tar's output does not show why the member could not be read.
     case unreadable(FileStructure.Damage?)
   }
 
   private var damage: FileStructure.Damage?
   private var hasImages = true
-  /// Nil unless the archive has exactly one image.
+  /// This is nil unless the archive contains exactly one image.
   private var architecture: String?
-  /// Nil without a manifest, which Docker writes from 1.10 on.
+  /// This is nil if the archive has no manifest.
+  ///
+  /// Docker 1.10 and later writes one.
   private(set) var tags: [String]?
 
-  /// `cache` keeps the result for a complete archive, because decompressing takes seconds.
+  /// Inspects the archive at `path`.
+  ///
+  /// The result for a complete archive is saved in the file `cache`, because decompressing it takes
+  /// seconds.
   init(_ path: String, cache: String, isReadOnly: Bool = false) async {
     if let bytes = try? PrivateFile.read(cache), let known: Self = Self.decode(Data(bytes)) {
       self = known
@@ -59,7 +66,8 @@ struct DockerArchive: Codable {
     }
   }
 
-  /// Why the bootstrap node could not load or run it.
+  /// Returns an error if the bootstrap node could not load or run the archive's image, and nil
+  /// otherwise.
   func fault(_ what: String, on place: String) -> ForgeError? {
     if let damage { return damage.error(what, on: place) }
     let seen: String
@@ -91,7 +99,7 @@ struct DockerArchive: Codable {
     let errors: String = result.standardError
     let damage = FileStructure.Damage(reportedIn: errors)
     guard damage == nil, errors.contains("Not found in archive") else { return .unreadable(damage) }
-    // `tar -C DIR -c .` writes names that Docker loads too.
+    // Retry with a `./` prefix, which `tar -C DIR -c .` writes and Docker also accepts.
     if name.hasPrefix("./") { return .absent }
     return await member("./" + name, of: path)
   }

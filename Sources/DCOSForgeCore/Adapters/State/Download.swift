@@ -8,15 +8,16 @@ internal import Glibc
 internal import Subprocess
 internal import SystemPackage
 
-/// Downloads a URL with curl, and continues where an earlier attempt or run stopped.
+/// Downloads a URL with curl, and resumes where an earlier attempt or run stopped.
 ///
-/// The bytes collect in `PATH.partial`, which is locked. curl inherits the lock, so the curl of a
-/// killed run is waited for. `PATH.headers` has the response that the first byte came with.
+/// The data is written to `PATH.partial`, which is locked. curl inherits the lock, so a new run
+/// waits for any curl that a killed run left behind. `PATH.headers` contains the headers of the
+/// response that delivered the first byte.
 struct Download: Sendable {
   let source: ArtifactSource
-  /// What errors call it.
+  /// This description names the file in error messages.
   let what: String
-  /// Where the whole file goes.
+  /// The file is renamed to this path once it is complete.
   let path: String
   let clock = SystemClock()
 
@@ -24,16 +25,20 @@ struct Download: Sendable {
   private var headersPath: String { path + ".headers" }
   private var isDone: Bool { FileManager.default.fileExists(atPath: path) }
 
-  /// How many attempts in a row may bring no new bytes.
+  /// The download fails after this many consecutive attempts that receive no new bytes.
   private static let attempts = 3
-  /// curl's exit codes for a transfer that broke off or stalled; see curl(1).
+  /// curl exits with these codes if a transfer was interrupted or has stalled.
+  ///
+  /// See curl(1).
   private static let interruptions: Set<Int32> = [18, 28, 52, 55, 56, 92]
-  /// curl's exit code for output that it cannot write.
+  /// curl exits with this code if it cannot write its output.
   private static let cannotWrite: Int32 = 23
-  /// curl's exit code for a server that answers a range with the whole file.
+  /// curl exits with this code if the server responds to a range request with the whole file.
   private static let cannotResume: Int32 = 33
 
-  /// Returns when the file is at ``path``; throws category `configuration`.
+  /// Downloads the file to ``path``, unless it already exists.
+  ///
+  /// Throws a `configuration` error on failure.
   func run(
     advice: String, progress: @escaping @Sendable (Int64, Int64) -> Void
   ) async throws(ForgeError) {
@@ -53,7 +58,8 @@ struct Download: Sendable {
       do { try await complete(file, advice: advice) } catch { return error }
       return nil
     }
-    // Another process may hold the descriptor from its fork to its exec.
+    // Unlock explicitly, because a child process may have a copy of the descriptor between its fork
+    // and its exec.
     _ = flock(file.rawValue, LOCK_UN)
     switch failure {
     case nil: return
@@ -85,7 +91,8 @@ struct Download: Sendable {
     var most = size(of: file)
     var fruitless = 0
     while true {
-      // Without either, nothing proves that the part is of the file that the server has now.
+      // Start over if there is no validator and no checksum, because the partial file may not match
+      // what the server has now.
       if validator == nil, source.sha256 == nil { try file.resize(to: 0) }
       let offset = try file.seek(offset: 0, from: .end)
       let length = header("content-length").flatMap { Int64($0) }
@@ -123,7 +130,9 @@ struct Download: Sendable {
     return unsafe fstat(file.rawValue, &status) == 0 ? Int64(status.st_size) : 0
   }
 
-  /// A header of the last response: redirects and a proxy's answer stand before it.
+  /// Returns a header of the final response.
+  ///
+  /// The headers file may also contain earlier responses from redirects and proxies.
   private func header(_ name: String) -> String? {
     let text = String(
       decoding: FileManager.default.contents(atPath: headersPath) ?? Data(), as: UTF8.self)
@@ -132,7 +141,8 @@ struct Download: Sendable {
       .map { String($0.dropFirst(name.count + 1).drop(while: \.isWhitespace)) }
   }
 
-  /// What `If-Range` takes: a strong entity tag, else the date (RFC 9110, section 13.1.5).
+  /// Returns the value for `If-Range`, which is a strong ETag or else the Last-Modified date (RFC
+  /// 9110, section 13.1.5).
   private var validator: String? {
     header("etag").flatMap { $0.hasPrefix("W/") ? nil : $0 } ?? header("last-modified")
   }
@@ -141,7 +151,10 @@ struct Download: Sendable {
     unkept(observed, room: DirectoryInfo(path: partial).room)
   }
 
-  /// curl does not say why it could not write.
+  /// Returns the error for a download that could not be saved.
+  ///
+  /// curl does not say why a write failed, so the free space in `room` is used to detect a full
+  /// disk.
   func unkept(_ observed: String, room: ByteCount?) -> ForgeError {
     let isFull = room.map { $0 < .mebibytes(1) } ?? false
     return ForgeError(
@@ -152,7 +165,9 @@ struct Download: Sendable {
         : "check the directory's owner and free space")
   }
 
-  /// One URL is one file (no globs), and a redirect does not leave https.
+  /// Returns curl's arguments for downloading from `offset`.
+  ///
+  /// URL globbing is disabled, and an https URL may redirect only to https.
   func curlArguments(from offset: Int64) -> [String] {
     let range =
       ["--continue-at", "\(offset)"] + (validator.map { ["--header", "If-Range: \($0)"] } ?? [])
@@ -164,7 +179,10 @@ struct Download: Sendable {
     ] + (offset == 0 ? ["--dump-header", headersPath] : range)
   }
 
-  /// The URL travels as standard input: it may hold a password, and arguments are public.
+  /// Returns a curl configuration that contains the URL.
+  ///
+  /// It is sent on standard input, because the URL may contain a password and other users can see
+  /// process arguments.
   var curlConfiguration: String {
     let quoted = source.location.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
     return "url = \"\(quoted.replacing("\n", with: ""))\"\n"

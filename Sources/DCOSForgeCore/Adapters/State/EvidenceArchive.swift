@@ -5,12 +5,11 @@ internal import FoundationEssentials
 internal import Subprocess
 internal import SystemPackage
 
-/// Puts evidence into one compressed archive, by this machine's `tar`.
+/// Packs an evidence bundle into a compressed archive with the local `tar`.
 package enum EvidenceArchive {
-  /// Writes the archive with mode 0600; it has its name only once it is whole, and replaces an
-  /// older one.
+  /// Writes the archive atomically with mode 0600, and replaces any existing file.
   ///
-  /// Throws category `configuration` when tar or gzip is missing or the file cannot be written.
+  /// Throws a `configuration` error if tar or gzip is missing, or if the file cannot be written.
   package static func write(
     _ bundle: EvidenceBundle, to path: String
   ) async throws(ForgeError) {
@@ -36,7 +35,7 @@ package enum EvidenceArchive {
     }
   }
 
-  /// Lays the files below a folder that only its owner can enter.
+  /// Writes the bundle's files and manifest into a directory that only its owner can access.
   private static func lay(_ bundle: EvidenceBundle, in directory: String) throws {
     let all = bundle.files.map { ($0.path, $0.text) } + [("MANIFEST.txt", bundle.manifest)]
     for (path, text) in all {
@@ -61,23 +60,25 @@ package enum EvidenceArchive {
 }
 
 extension StateDirectory {
-  /// How many archives of failed runs are kept.
+  /// The evidence archives of this many failed runs are kept.
   static let keptEvidence = 5
 
-  /// Bytes of the journal's end in which the last run is looked for.
+  /// The last run is searched for in this many bytes at the end of the journal.
   private static let lastRunLimit = 16 << 20
 
-  /// The folder for the evidence of failed runs.
+  /// The evidence archives of failed runs are stored in this directory.
   package var evidencePath: String { path + "/evidence" }
 
-  /// Writes the evidence of a failed run, removes all but the newest, and says the new one's path.
+  /// Saves the evidence of a failed run, deletes the oldest archives, and returns the new archive's
+  /// path.
   package func keep(_ bundle: EvidenceBundle) async throws(ForgeError) -> String {
     let files = FileManager.default
     try PrivateFile.makeDirectory(evidencePath)
     let path = "\(evidencePath)/\(bundle.name).tar.gz"
     try await EvidenceArchive.write(bundle, to: path)
     let names = (try? files.contentsOfDirectory(atPath: evidencePath)) ?? []
-    // Names hold the time; what a killed run left half-written goes too.
+    // The names contain the time, so they sort chronologically. Partial files from killed runs are
+    // removed too.
     let archives = names.filter { $0.hasPrefix("dcosforge-") && $0.hasSuffix(".tar.gz") }.sorted()
     let torn = names.filter { $0.hasPrefix(".dcosforge-") }
     for name in archives.dropLast(Self.keptEvidence) + torn {
@@ -86,7 +87,7 @@ extension StateDirectory {
     return path
   }
 
-  /// The journal's records of the last run, a line each.
+  /// Returns the journal records of the last run, one per line.
   package func lastRun() -> Result<String, ForgeError> {
     do throws(ForgeError) {
       guard let bytes = try PrivateFile.readEnd(of: journalPath, limit: Self.lastRunLimit) else {
@@ -100,7 +101,8 @@ extension StateDirectory {
     }
   }
 
-  /// The private keys of the cluster, which must not get out.
+  /// Returns the contents of the cluster's private key files, which must be redacted from all
+  /// output.
   package func secrets(user: KeyPair, _ keys: ClusterKeys) -> [String] {
     [user.privateKeyFile]
       + keys.hosts.sorted { $0.key < $1.key }.map(\.value.key.privateText)

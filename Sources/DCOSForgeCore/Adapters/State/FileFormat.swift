@@ -1,13 +1,13 @@
 import ForgeDCOS
 import ForgeModel
 
-/// A content that a run sends, to the hypervisor or to the bootstrap node.
+/// Identifies a large input file that a run uploads to the hypervisor or to the bootstrap node.
 package enum Artifact: Sendable {
   case image
   case installer
   case nginxArchive
 
-  /// What errors call it.
+  /// Error messages refer to the artifact by this name.
   var name: String {
     switch self {
     case .image: "the node image"
@@ -16,7 +16,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// The place in the cluster file that names it.
+  /// This key of the cluster file specifies the artifact's location.
   var key: String {
     switch self {
     case .image: "image.source"
@@ -25,12 +25,13 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// The place in the cluster file that has its checksum.
+  /// This key of the cluster file specifies the artifact's checksum.
   var checksumKey: String {
     self == .nginxArchive ? key + "_sha256" : key.replacing(".source", with: ".sha256")
   }
 
-  /// The end of the advice for one that cannot be had.
+  /// This text is appended to the advice if the artifact is unavailable, and says where else to get
+  /// a copy.
   var recovery: String {
     switch self {
     case .image: "; the pool directory of an existing cluster has a copy, base-*.qcow2"
@@ -40,7 +41,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// What it must be.
+  /// Describes the expected file format, for use in error messages.
   var wanted: String {
     switch self {
     case .image: "a qcow2 image"
@@ -49,7 +50,9 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// `docker load` unpacks three forms of compression by itself.
+  /// Returns true if the artifact may have this format.
+  ///
+  /// The nginx archive may be compressed, because `docker load` handles gzip, bzip2 and xz itself.
   func accepts(_ form: FileFormat) -> Bool {
     switch self {
     case .image: form == .qcow2
@@ -59,7 +62,7 @@ package enum Artifact: Sendable {
   }
 }
 
-/// What a file is, by its first bytes.
+/// Identifies the format of a file from its first bytes.
 enum FileFormat: String, CaseIterable {
   case empty = "empty"
   case zeros = "filled with zeros"
@@ -79,12 +82,15 @@ enum FileFormat: String, CaseIterable {
   case pointer = "a Git LFS pointer"
   case unknown = "in an unknown format"
 
-  /// How many bytes are looked at: an ISO image says what it is after 32 KiB.
+  /// This many bytes are needed to identify a file, because an ISO image's signature comes after 32
+  /// KiB.
   static let headLength = 34 << 10
 
-  /// The first that fits counts: an ISO image may begin as a disk does.
+  /// The first matching signature wins.
   ///
-  /// Sources: file(1)'s magic files; QEMU's docs/interop/qcow2.txt.
+  /// The order matters, because an ISO image may begin like a disk image.
+  ///
+  /// The signatures come from the magic files of file(1) and from QEMU's docs/interop/qcow2.txt.
   private static let signs: [(form: FileFormat, offset: Int, bytes: [UInt8])] = [
     (.disk, 0, [0x51, 0x46, 0x49, 0xFB, 0, 0, 0, 1]),  // qcow, version 1
     (.qcow2, 0, [0x51, 0x46, 0x49, 0xFB]),
@@ -105,7 +111,8 @@ enum FileFormat: String, CaseIterable {
     (.disk, 512, Array("EFI PART".utf8)),
   ]
 
-  /// Reads the form off the first ``headLength`` bytes, or all of a shorter file.
+  /// Identifies the format from the first ``headLength`` bytes of a file, or from all of a shorter
+  /// file.
   init(head: [UInt8]) {
     let sign = Self.signs.first { head.dropFirst($0.offset).starts(with: $0.bytes) }
     switch sign?.form {
@@ -124,22 +131,26 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// Bytes 8 to 15 say where the name of a backing file is; bit 2 of bytes 72 to 79, from version 3
-  /// on, that the data lie in a file of their own.
+  /// Returns true if a qcow2 image has a backing file or an external data file.
+  ///
+  /// Bytes 8 to 15 contain the offset of the backing file's name. From version 3 on, bit 2 of the
+  /// field at bytes 72 to 79 indicates an external data file.
   private static func needsAnotherFile(_ head: [UInt8]) -> Bool {
     let hasBacking = head.dropFirst(8).prefix(8).contains { $0 != 0 }
-    return hasBacking || head.count > 79 && head[7] >= 3 && head[79] & 4 != 0
+    let hasDataFile = head.count > 79 && head[7] >= 3 && head[79] & 4 != 0
+    return hasBacking || hasDataFile
   }
 
-  /// The size of the disk that a qcow2 image describes: bytes 24 to 31, the highest first; nil for
-  /// one that no disk has.
+  /// Returns the virtual size of a qcow2 image, which is the big-endian number at bytes 24 to 31.
+  ///
+  /// Returns nil if the header is too short or the size is impossibly large.
   static func virtualSize(ofImage head: [UInt8]) -> ByteCount? {
     guard head.count > 31 else { return nil }
     let size = head[24..<32].reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
     return Int64(exactly: size).map(ByteCount.init(bytes:))
   }
 
-  /// What unpacks it, whatever the suffix of its name.
+  /// Returns a shell command that unpacks this format, regardless of the file's extension.
   private var unpacker: String? {
     switch self {
     case .xz: "xz -d <FILE >NEW"
@@ -151,11 +162,12 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// What to do when an artifact has this form and must not.
+  /// Returns the advice for an artifact that has this format but should have a different one.
   func advice(for artifact: Artifact, from source: ArtifactSource) -> String {
     let download = source.isRemote ? "download it, " : ""
     let isPackage = source.location.lowercased().contains(/\.(box|ova|tgz|tar\.\w+)($|\?)/)
-    if artifact == .image, self == .tar || isPackage && unpacker != nil && self != .zip {
+    let isCompressedTar = isPackage && unpacker != nil && self != .zip
+    if artifact == .image, self == .tar || isCompressedTar {
       return "\(download)extract its disk with `tar -xf FILE`, convert that with `qemu-img convert "
         + "-O qcow2 DISK NEW` and set \(artifact.key) to NEW; it must have cloud-init"
     }

@@ -3,9 +3,10 @@ import ForgeModel
 import ForgeNodeProtocol
 internal import SystemPackage
 
-/// Follows a file's own tables to find damage without a checksum.
+/// Detects a damaged file without a checksum, by following the file's own headers and tables.
 ///
-/// Only evidence counts: a structure that is unknown or unreadable is not damaged.
+/// Damage is reported only if there is evidence for it. An unknown or unreadable structure does not
+/// count as damaged.
 struct FileStructure {
   enum Damage: String, Codable {
     case truncated
@@ -13,7 +14,9 @@ struct FileStructure {
     case encrypted
     case corrupt = "marked as corrupt"
 
-    /// Reads the messages of a decompressor, and then those of tar, which only sees its input end.
+    /// Recognizes damage in the error output of a decompressor or of tar.
+    ///
+    /// The decompressor's messages take precedence, because tar sees only that its input has ended.
     init?(reportedIn errors: String) {
       let signs: [(text: String, damage: Damage)] = [
         ("unexpected end of", .truncated), ("ends unexpectedly", .truncated),
@@ -42,7 +45,7 @@ struct FileStructure {
 
   let file: FileDescriptor
   let size: UInt64
-  /// The first ``FileFormat/headLength`` bytes.
+  /// Contains the first ``FileFormat/headLength`` bytes of the file.
   let head: [UInt8]
 
   var damage: Damage? {
@@ -74,7 +77,7 @@ struct FileStructure {
 
   private static let offsetMask: UInt64 = 0x00FF_FFFF_FFFF_FE00
 
-  /// The lowest byte of the incompatible features.
+  /// Returns the lowest byte of the qcow2 header's incompatible-features field.
   private var features: UInt8 { head[7] >= 3 ? head[79] : 0 }
 
   private var imageDamage: Damage? {
@@ -93,9 +96,9 @@ struct FileStructure {
     if lacks(length, at: top) || refcounts >= size { return true }
     let blocks = table(bigEndian(head[56..<60]) << bits, at: refcounts)
     if blocks.contains(where: { $0 & Self.offsetMask >= size }) { return true }
-    // Distinct clusters, so that no more is read than the file has.
+    // Deduplicate the L2 tables by cluster, so that the total read never exceeds the file's size.
     let tables = Set(table(length, at: top).map { (($0 & Self.offsetMask) >> bits) << bits })
-    // An extended entry is followed by the bitmap of its subclusters.
+    // An extended L2 entry is followed by the bitmap of its subclusters.
     let width = features & 16 != 0 ? 2 : 1
     return tables.subtracting([0]).sorted().contains { offset in
       let entries = table(1 << bits, at: offset)
@@ -106,7 +109,9 @@ struct FileStructure {
     }
   }
 
-  /// As for `qemu-img check`, the file may end within its last cluster or compressed sector.
+  /// Returns the offset that the file must reach for this L2 entry to be valid.
+  ///
+  /// As in `qemu-img check`, the file may end within its last cluster or compressed sector.
   private static func lastNeededByte(of entry: UInt64, clusterBits: UInt64) -> UInt64 {
     let isCompressed = entry & (1 << 62) != 0
     let isZero = entry & 1 != 0
@@ -117,7 +122,9 @@ struct FileStructure {
     return max(offset, (offset / 512 + furtherSectors) * 512)
   }
 
-  /// QEMU opens no image with a table above 32 MiB.
+  /// Reads a table of big-endian 64-bit entries.
+  ///
+  /// At most 32 MiB is read, because QEMU refuses images with larger tables.
   private func table(_ length: UInt64, at offset: UInt64) -> [UInt64] {
     let bytes = read(min(length, 32 << 20), at: offset)
     return unsafe bytes.withUnsafeBytes { raw in
@@ -136,7 +143,8 @@ struct FileStructure {
     return hasArchive && lacks(512, at: start) ? .truncated : tarDamage(from: start)
   }
 
-  /// Follows the headers to the block of zeros that ends an archive.
+  /// Follows the tar headers from `start` to the block of zeros that ends an archive, and returns
+  /// any damage found.
   private func tarDamage(from start: UInt64) -> Damage? {
     var offset = start
     var expectsHeader = false
@@ -149,7 +157,8 @@ struct FileStructure {
       guard let length = UInt64(String(decoding: digits, as: UTF8.self), radix: 8) else {
         return nil
       }
-      // A sparse file, or one whose size is in a pax header, is longer than its header says.
+      // Only a plain, nonempty file must be followed by a header. A sparse file, or one whose size
+      // is in a pax header, is longer than its header says.
       expectsHeader = header[156] == UInt8(ascii: "0") && length > 0
       offset += 512 + (length + 511) / 512 * 512
     } while !lacks(512, at: offset)
@@ -162,7 +171,8 @@ struct FileStructure {
 
   var isCPIO: Bool { head.starts(with: Self.cpioMagic) }
 
-  /// The offset after the leading archives and their padding; nil if one of them is truncated.
+  /// Returns the offset after the leading cpio archives and their padding, or nil if one of them is
+  /// truncated.
   var endOfCPIOArchives: UInt64? {
     var offset: UInt64 = 0
     while offset < size {
@@ -191,7 +201,7 @@ struct FileStructure {
   private var isKernelTruncated: Bool {
     guard isKernel, head[0x206] >= 4 else { return false }
     let setup = (UInt64(head[0x1F1]) + 1) * 512
-    // In units of 16 bytes, rounded up.
+    // The header gives the kernel's size in units of 16 bytes, rounded up.
     return setup + bigEndian(head[0x1F4..<0x1F8].reversed()) * 16 > size + 15
   }
 }

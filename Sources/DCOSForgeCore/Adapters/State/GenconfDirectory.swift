@@ -5,46 +5,48 @@ package import ForgePlanning
 internal import FoundationEssentials
 internal import SystemPackage
 
-/// The operator's folder with DC/OS's configuration and detect scripts.
+/// Reads the operator's `genconf/` directory, which contains the DC/OS configuration and the detect
+/// scripts.
 package struct GenconfDirectory: Sendable {
-  /// The folder's path.
   package let path: String
   private var cluster: ClusterSpec?
 
-  /// Names a folder; nothing is read yet.
   package init(path: String) { self.path = path }
 
-  /// The directory of a cluster, whose values replace the placeholders that `init` writes.
+  /// Refers to a cluster's genconf directory.
+  ///
+  /// When files are read, the cluster's values replace the placeholders that `init` writes.
   package init(of cluster: ClusterSpec, path: String? = nil) {
     self.path = path ?? cluster.dcos.genconf
     self.cluster = cluster
   }
 
-  /// The names the configuration may have here; DC/OS itself reads only the second.
+  /// The configuration file may have either of these names.
+  ///
+  /// DC/OS itself reads only `config.yaml`.
   static let configNames = ["cluster.yaml", "config.yaml"]
 
-  /// What else is sent along when it is there.
+  /// These files are also sent to the installer if they exist.
   static let optionalNames = [
     "ip-detect-public", "ip6-detect", "fault-domain-detect", "license.txt",
   ]
 
-  /// The largest file that is taken from the folder, in bytes.
+  /// A file in the directory may have at most this many bytes.
   static let sizeLimit = 16 << 20
 
-  /// What lies in the folder.
+  /// Contains the files that were read from a genconf directory.
   package struct Contents: Sendable {
-    /// The path of DC/OS's configuration.
     package var configPath: String
-    /// DC/OS's configuration.
+    /// Contains the bytes of `cluster.yaml` or `config.yaml`.
     package var config: [UInt8]
-    /// The files that matter beside it, by their name in `genconf/`.
+    /// Contains the other relevant files, keyed by their path relative to `genconf/`.
     package var files: [String: [UInt8]]
-    /// Whether `check_bins` holds a folder, which DC/OS cannot pack.
+    /// This is true if `check_bins` contains a subdirectory, which DC/OS cannot package.
     package var checkDirectoryHasSubdirectory: Bool
-    /// About files that are not read, or must not be there.
+    /// Contains findings about files that are ignored, or that must not be in the directory.
     package var warnings: [Finding] = []
 
-    /// As DC/OS's installer finds them.
+    /// Returns the files under the names that the DC/OS installer would see.
     package var asInstallerSees: GenconfContents {
       let pairs = files.map { ("genconf/" + $0.key, $0.value) } + [("genconf/config.yaml", config)]
       return GenconfContents(
@@ -52,14 +54,17 @@ package struct GenconfDirectory: Sendable {
         checkDirectoryHasSubdirectory: checkDirectoryHasSubdirectory)
     }
 
-    /// What DC/OS would say to it as the configuration of a planned cluster.
+    /// Evaluates the configuration for the given cluster in the same way as the DC/OS installer
+    /// would.
     package func evaluated(for cluster: ClusterSpec) -> EvaluatedGenconf {
       EvaluatedGenconf(
         config: config, file: configPath, contents: asInstallerSees, for: cluster)
     }
   }
 
-  /// Reads the folder for `up`; throws category `configuration` naming everything that is missing.
+  /// Reads the files that `up` needs.
+  ///
+  /// Throws a `configuration` error that lists every missing file.
   package func read() throws(ForgeError) -> GenconfFiles {
     var contents = try self.contents()
     guard let script = DetectScripts(contents.config).ipDetect(among: contents.asInstallerSees)
@@ -72,21 +77,25 @@ package struct GenconfDirectory: Sendable {
     return files
   }
 
-  /// A cluster's files with the parameters that follow from its nodes, not validated.
+  /// Reads a cluster's genconf files, and fills in the parameters that are derived from its nodes.
+  ///
+  /// The result is not validated.
   package static func filled(for cluster: ClusterSpec) throws(ForgeError) -> GenconfFiles {
     let files = try GenconfDirectory(of: cluster).read()
     return files.with(
       config: FilledGenconf(config: files.config, file: "", cluster: cluster).config)
   }
 
-  /// Whether there is no configuration, not even under a near name.
+  /// This is true if there is no configuration file, not even one with a similar name.
   package var isAbsent: Bool {
     Self.configNames.allSatisfy { !exists($0) && NearFile.beside(path + "/" + $0).isEmpty }
   }
 
-  /// Reads the folder for an evaluation, in which a missing `ip-detect` is DC/OS's to report.
+  /// Reads the directory for evaluation.
   ///
-  /// Throws category `configuration` when there is no configuration, or more than one.
+  /// A missing `ip-detect` is not an error here, because the evaluation reports it.
+  ///
+  /// Throws a `configuration` error unless there is exactly one configuration file.
   package func contents() throws(ForgeError) -> Contents {
     let faults = configFaults
     guard faults.isEmpty, let name = Self.configNames.first(where: exists) else {
@@ -119,7 +128,9 @@ package struct GenconfDirectory: Sendable {
       } + (files["check_bins/pkginfo.json"] == nil ? [] : [packageFileFinding]))
   }
 
-  /// Source: `make_custom_check_bins_package` in `gen/build_deploy/bash.py`.
+  /// Returns the finding for a `pkginfo.json` in `check_bins`.
+  ///
+  /// See `make_custom_check_bins_package` in DC/OS's `gen/build_deploy/bash.py`.
   private var packageFileFinding: Finding {
     Finding(
       id: "check-bins-pkginfo", severity: .error,
@@ -127,14 +138,16 @@ package struct GenconfDirectory: Sendable {
       hint: "remove it: DC/OS adds that file itself")
   }
 
-  /// The files whose names are near to those that are read.
+  /// Lists the files whose names resemble an expected file's name, each with that expected name.
   private var nearNames: [(name: String, wanted: String)] {
     (Self.configNames + ["ip-detect", "check_bins"]).flatMap { wanted in
       NearFile.beside(path + "/" + wanted).filter { !NumberedCopy.isCopy($0) }.map { ($0, wanted) }
     }
   }
 
-  /// The shipped files that the folder lacks: one configuration, whatever its name, is enough.
+  /// Returns the starter files that the directory lacks.
+  ///
+  /// A configuration file under either name counts as present.
   package var missing: [ShippedGenconf.File] {
     ShippedGenconf.starter.filter { file in
       let names = Self.configNames.contains(file.name) ? Self.configNames : [file.name]
@@ -163,8 +176,11 @@ package struct GenconfDirectory: Sendable {
     )
   }
 
-  /// Further files of the folder: the scripts that parameters name, and those that the text
-  /// mentions, which are among the inputs that nodes have recorded.
+  /// Returns the names of additional files that the configuration refers to.
+  ///
+  /// These are the scripts that its parameters name, and any file that its text mentions as
+  /// `genconf/NAME`. The latter are included because they are among the inputs that nodes have
+  /// recorded.
   private func named(in config: [UInt8]) -> [String] {
     let text = String(decoding: config, as: UTF8.self)
     let mentioned = ((try? names(under: "")) ?? []).filter { text.contains("genconf/\($0)") }
@@ -183,7 +199,7 @@ package struct GenconfDirectory: Sendable {
       && isDirectory
   }
 
-  /// The names in a folder, sorted; none when it is not there.
+  /// Returns the sorted names in a subdirectory, or an empty array if it does not exist.
   private func names(under directory: String) throws(ForgeError) -> [String] {
     guard directory.isEmpty || exists(directory) else { return [] }
     do {

@@ -6,19 +6,22 @@ import Glibc
 import Subprocess
 import SystemPackage
 
-/// The packages of an installer that is being recovered, in a directory next to its future file.
+/// Stores the packages of an installer that is being recovered, in a directory next to the future
+/// installer file.
 ///
-/// Each `ID.tar.xz` has an `ID.tar.xz.done` with the digest of its files and its own checksum, so
-/// the next run keeps exactly the packages that are complete and unchanged.
+/// Each `ID.tar.xz` has an `ID.tar.xz.done` file with the digest of the package's files and the
+/// archive's checksum. A later run therefore reuses exactly the packages that are complete and
+/// unchanged.
 package final class InstallerParts: Sendable {
-  /// Takes the next bytes of a tar archive.
+  /// Receives the next bytes of a tar archive.
   package typealias Writer = @Sendable ([UInt8]) async throws(ForgeError) -> Void
 
   package let directory: String
   private let path: String
   private let lock: FileDescriptor
 
-  /// Throws category `refused` if `path` exists, and `locked` if another run is writing it.
+  /// Throws a `refused` error if `path` already exists, and a `locked` error if another run is
+  /// writing it.
   package init(for path: String) throws(ForgeError) {
     self.path = path
     directory = path + ".dcosforge-partial"
@@ -50,10 +53,10 @@ package final class InstallerParts: Sendable {
 
   deinit { try? lock.close() }
 
-  /// Removes the directory if nothing is in it.
   package func removeIfEmpty() { unsafe rmdir(directory) }
 
-  /// The checksum of the package's archive, if an earlier run has completed it.
+  /// Returns the checksum of the package's archive if an earlier run has completed it, and nil
+  /// otherwise.
   package func finished(_ package: ComparedPackage) -> SHA256Sum? {
     let archive = "\(directory)/\(package.id.archivePath)"
     guard let note = try? String(contentsOfFile: archive + ".done", encoding: .utf8),
@@ -62,11 +65,12 @@ package final class InstallerParts: Sendable {
     return note == "\(package.digest) \(sum)" ? sum : nil
   }
 
-  /// Throws category `configuration` unless the parts and the file will fit side by side.
+  /// Throws a `configuration` error unless there is enough space for both the packages and the
+  /// assembled installer.
   package func checkSpace(for missing: [ComparedPackage], of all: [ComparedPackage])
     throws(ForgeError)
   {
-    // xz leaves about 40% of programs and Java archives.
+    // xz compresses programs and Java archives to about 40% of their size.
     let needed = ByteCount(bytes: (missing + all).reduce(0) { $0 + $1.size } / 5 * 2)
     guard let free = DirectoryInfo(path: directory).room, free < needed else { return }
     throw ForgeError(
@@ -75,7 +79,8 @@ package final class InstallerParts: Sendable {
       advice: "free up space, or name a file on another file system")
   }
 
-  /// Compresses the tar archive that `read` writes; returns the checksum of the result.
+  /// Compresses and stores the tar archive that `read` writes, and returns the checksum of the
+  /// compressed file.
   package func add(
     _ package: ComparedPackage, read: (@escaping Writer) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> SHA256Sum {
@@ -83,7 +88,7 @@ package final class InstallerParts: Sendable {
     do {
       try FileManager.default.createDirectory(
         atPath: "\(directory)/packages/\(package.id.name)", withIntermediateDirectories: true)
-      // The xz of a killed run may still write to the old one.
+      // Unlink the old file, because the xz process of a killed run may still be writing to it.
       try? FileManager.default.removeItem(atPath: archive)
       try await run("xz", ["-1", "--threads=0"], appendingTo: archive, read)
       let sum = try Artifacts.digest(ofFile: archive, what: "the package")
@@ -94,7 +99,8 @@ package final class InstallerParts: Sendable {
     }
   }
 
-  /// Writes the installer and removes the parts; returns its checksum and size.
+  /// Writes the installer, removes the stored packages, and returns the installer's checksum and
+  /// size.
   package func assemble(
     _ sums: [(id: PackageID, sum: SHA256Sum)], script: (_ payload: SHA256Sum) -> String
   ) async throws(ForgeError) -> (sum: SHA256Sum, size: ByteCount) {
@@ -111,7 +117,7 @@ package final class InstallerParts: Sendable {
         appendingTo: whole, durably: true)
       let sum = try Artifacts.digest(ofFile: whole, what: "the installer")
       let size = try FileManager.default.attributesOfItem(atPath: whole)[.size] as? UInt64 ?? 0
-      // Refuses to replace a file that has appeared meanwhile.
+      // moveItem refuses to replace a file that has appeared in the meantime.
       try FileManager.default.moveItem(atPath: whole, toPath: path)
       try? FileManager.default.removeItem(atPath: directory)
       return (sum, ByteCount(bytes: Int64(size)))
@@ -148,7 +154,8 @@ package final class InstallerParts: Sendable {
       try? await input.finish()
     }
     try Task.checkCancellation()
-    // Its own complaint, such as a full disk, explains a failure to write to it.
+    // Check the program's own error first. A cause such as a full disk also explains a failure to
+    // write to its input.
     guard result.terminationStatus.isSuccess else {
       let complaint = ReportText.tail(result.standardError, lines: 4)
       throw Self.unwritable(self.path, complaint.isEmpty ? "\(program) was killed" : complaint)

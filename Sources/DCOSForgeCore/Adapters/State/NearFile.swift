@@ -1,10 +1,12 @@
 internal import FoundationEssentials
 import SystemPackage
 
-/// Files that were probably meant to be one that is looked for.
+/// Finds files whose names are probably misspellings of an expected name.
 enum NearFile {
-  /// The names beside a path that differ from it only in letter case, separators or a usual
-  /// extension: `dcosforge.yml`, `Config.yaml.txt`, `ip_detect.sh`.
+  /// Returns the names in the same directory that differ from `path` only in case, separators or a
+  /// common extension.
+  ///
+  /// Examples are `dcosforge.yml`, `Config.yaml.txt` and `ip_detect.sh`.
   static func beside(_ path: String) -> [String] {
     let path = FilePath(path)
     guard let name = path.lastComponent?.string else { return [] }
@@ -15,7 +17,7 @@ enum NearFile {
     return (names ?? []).filter { $0 != name && essence(of: $0) == wanted }.sorted()
   }
 
-  /// Advice that begins with the near file, if there is one.
+  /// Returns `advice`, preceded by a "did you mean" suggestion if a similarly named file exists.
   static func advice(for path: String, else advice: String) -> String {
     beside(path).first.map { "did you mean \($0)? Otherwise: \(advice)" } ?? advice
   }

@@ -1,12 +1,15 @@
 package import ForgeModel
 internal import FoundationEssentials
 
-/// The copy that `--force` leaves of a file that it replaces, named as `cp --backup=numbered` does.
+/// Keeps a copy of a file that `--force` replaces, named in the style of `cp --backup=numbered`.
 package enum NumberedCopy {
-  /// Copies a regular file to `PATH.~N~`, unless it has this content already; returns that path.
+  /// Copies a regular file to `PATH.~N~` and returns the copy's path.
   ///
-  /// The copy of `check_bins/NAME` is `check_bins.NAME.~N~`: DC/OS packs and hashes all files of
-  /// that directory (`gen/build_deploy/bash.py`). Throws category `configuration`.
+  /// Returns nil if the file does not exist, or if it already equals `content`. Throws a
+  /// `configuration` error if the copy fails.
+  ///
+  /// The copy of `check_bins/NAME` is `check_bins.NAME.~N~`, because DC/OS packages and hashes
+  /// every file in that directory (`gen/build_deploy/bash.py`).
   package static func keep(_ path: String, unlessItIs content: [UInt8]?) throws(ForgeError)
     -> String?
   {

@@ -6,23 +6,22 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import Glibc
 
-/// The runs that a cluster's journal has.
+/// Contains the runs that are recorded in a cluster's journal.
 package struct RunHistory: Sendable {
-  /// How a run ended.
+  /// Describes how a run ended, or that it is still in progress.
   package enum Ending: Hashable, Sendable {
     case ended(ExitStatus)
-    /// It works at this moment.
     case running
-    /// Its process was killed, or the machine went down.
+    /// The run's process was killed, or the workstation went down.
     case killed
   }
 
-  /// In the order of their beginnings.
+  /// The runs are in the order in which they started.
   package let runs: [PastRun]
-  /// What the journal has beside them, in words: lines that could not be read, and a lost
-  /// beginning.
+  /// Contains messages about the parts of the journal that were not read, such as unreadable lines
+  /// or a skipped beginning.
   package let gaps: [String]
-  /// Whether a run holds the cluster.
+  /// This is true if a run held the cluster's lock when the journal was read.
   package let isHeld: Bool
 
   package init(_ events: [Event], gaps: [String] = [], isHeld: Bool = false) {
@@ -31,9 +30,9 @@ package struct RunHistory: Sendable {
     self.isHeld = isHeld
   }
 
-  /// The run of a number, or the last one.
+  /// Returns the run with the given number, or the latest run if `number` is nil.
   ///
-  /// Throws category `configuration` when there is none.
+  /// Throws a `configuration` error if there is no such run.
   package func run(_ number: Int?) throws(ForgeError) -> PastRun {
     guard let last = runs.last else {
       throw ForgeError(
@@ -54,17 +53,20 @@ package struct RunHistory: Sendable {
     return isHeld && run.number == runs.count ? .running : .killed
   }
 
-  /// The run before one with the same command that came to its end, to compare it with.
+  /// Returns the most recent finished run of the same command before `run`, for comparison.
   package func predecessor(of run: PastRun) -> PastRun? {
     runs.prefix(max(0, run.number - 1)).last { $0.command == run.command && $0.status != nil }
   }
 }
 
 extension RunHistory {
-  /// How many of the last runs count: older ones may have been of another cluster.
+  /// Estimates use only this many recent runs, because older ones may belong to a different
+  /// cluster.
   private static let counted = 10
 
-  /// How long a plan probably takes; nil where ``RunEstimate`` cannot say.
+  /// Estimates the plan's duration from recent runs.
+  ///
+  /// Returns nil if they do not allow an estimate.
   package func estimate(_ plan: Plan, _ limits: ParallelSpec) -> RunEstimate? {
     let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.counted)
     return RunEstimate(plan, limits, from: past.map(\.records))
@@ -74,15 +76,17 @@ extension RunHistory {
 extension StateDirectory {
   /// Reads the journal.
   ///
-  /// Throws category `configuration` when it cannot be trusted or read.
+  /// Throws a `configuration` error if the file cannot be read, or has an unsafe owner or
+  /// permissions.
   package func history() throws(ForgeError) -> RunHistory {
     var reader = JournalReader(path: journalPath)
     return try history(with: &reader)
   }
 
-  /// Reads the journal with a reader that can then read on.
+  /// Reads the journal with `reader`, which the caller can then use to follow new events.
   package func history(with reader: inout JournalReader) throws(ForgeError) -> RunHistory {
-    // First the lock: a run that ends meanwhile has written its end.
+    // Check the lock first, so that a run that finishes in the meantime has written its last event
+    // and is not reported as killed.
     let isHeld = isHeld
     let events = try reader.next()
     var gaps: [String] = []
@@ -98,9 +102,10 @@ extension StateDirectory {
     return RunHistory(events, gaps: gaps, isHeld: isHeld)
   }
 
-  /// Whether a run of this machine holds the cluster's lock.
+  /// Returns true if a run on this workstation holds the cluster's lock.
   ///
-  /// The kernel's list says it: to try the lock would keep out a run that begins at this moment.
+  /// This reads `/proc/locks`, because trying to take the lock could shut out a run that is
+  /// starting at the same moment.
   package var isHeld: Bool {
     var facts = stat()
     guard unsafe stat(path + "/lock", &facts) == 0,
@@ -113,7 +118,9 @@ extension StateDirectory {
 }
 
 extension PastRun {
-  /// How each step went that ended, as the run's own report had it, then those that were cut short.
+  /// Reconstructs the run's step records from its events.
+  ///
+  /// Finished steps come first, followed by the steps that were interrupted.
   package var records: [StepRecord] {
     var open: [StepID: (step: PlannedStep, started: Duration)] = [:]
     var records: [StepRecord] = []

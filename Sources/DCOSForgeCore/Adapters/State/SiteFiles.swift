@@ -4,17 +4,17 @@ import ForgeSupport
 import FoundationEssentials
 internal import SystemPackage
 
-/// Reads the certificates and scripts that the cluster file names.
+/// Reads the CA certificates and scripts that the cluster file names.
 package struct SiteFiles: Sendable {
-  /// The texts, by path.
+  /// Maps the path of each usable file to its contents.
   package private(set) var texts: [String: String] = [:]
-  /// One error of category `configuration` for each file that cannot be used.
+  /// Contains one `configuration` error for each file that cannot be used.
   package private(set) var errors: [ForgeError] = []
   private var doubts: [ForgeError] = []
-  /// When the last certificate of each file expires, in seconds since 1970.
+  /// Lists the latest expiry among each file's certificates, in seconds since 1970.
   private var expiries: [(path: String, seconds: Int64)] = []
 
-  /// The largest file, in bytes.
+  /// A file may have at most this many bytes.
   private static let sizeLimit = 1 << 20
 
   package init(_ site: SiteSpec) {
@@ -26,7 +26,9 @@ package struct SiteFiles: Sendable {
     }
   }
 
-  /// What is probably wrong with files that can be used, at a time in milliseconds since 1970.
+  /// Returns warnings about files that are usable but probably wrong.
+  ///
+  /// `now` is in milliseconds since 1970.
   package func warnings(at now: Int64) -> [ForgeError] {
     doubts
       + expiries.filter { $0.seconds < now / 1000 }.map {
@@ -49,7 +51,8 @@ package struct SiteFiles: Sendable {
     return text
   }
 
-  /// Only the certificates go to nodes, whatever else the file holds.
+  /// Returns only the PEM certificates in the file, so that nothing else in it is sent to the
+  /// nodes.
   private mutating func certificates(at path: String) throws(ForgeError) -> String {
     func fault(_ summary: String, _ cause: Cause) -> ForgeError {
       ForgeError(.configuration, summary, on: path, observed: cause.text, advice: cause.advice)
@@ -57,7 +60,7 @@ package struct SiteFiles: Sendable {
     let begin = "-----BEGIN CERTIFICATE-----"
     let end = "-----END CERTIFICATE-----"
     let bytes = try Self.bytes(at: path, "the CA certificate")
-    // A comment may be in any encoding.
+    // Invalid UTF-8 is tolerated, because a comment may be in any encoding.
     let text = Self.text(bytes) ?? String(decoding: bytes, as: UTF8.self)
     let parts = text.split(separator: begin, omittingEmptySubsequences: false).dropFirst()
     guard !parts.isEmpty else {
@@ -91,7 +94,9 @@ package struct SiteFiles: Sendable {
 
   private typealias Cause = (text: String, advice: String)
 
-  /// `form` is openssl's option for the file's encoding.
+  /// Describes an object that is not a PEM certificate, with a command to convert it.
+  ///
+  /// `form` is the openssl option for the file's encoding.
   private static func cause(_ object: DERObject, form: String) -> Cause {
     let (name, command) =
       switch object {
@@ -102,7 +107,7 @@ package struct SiteFiles: Sendable {
     return ("it is \(name)", "convert it with `openssl \(command) -in FILE -out NEW`")
   }
 
-  /// What a text has in place of a certificate.
+  /// Describes what the text contains instead of a usable certificate.
   private static func cause(in text: String) -> Cause {
     if text.contains("BEGIN PKCS7") { return cause(.pkcs7, form: "") }
     if text.contains("BEGIN TRUSTED CERTIFICATE") {
@@ -129,7 +134,9 @@ package struct SiteFiles: Sendable {
     return (hiddenCharacter(in: text) { !$0.isASCII } ?? lost, "export it again")
   }
 
-  /// The first character of a kind that cannot be seen or looks like ASCII, comment lines aside.
+  /// Describes the first character that matches `isWanted` and is invisible or resembles ASCII.
+  ///
+  /// Comment lines are skipped.
   private static func hiddenCharacter(in text: String, where isWanted: (Unicode.Scalar) -> Bool)
     -> String?
   {
@@ -141,7 +148,9 @@ package struct SiteFiles: Sendable {
     return nil
   }
 
-  /// The text without byte order mark and carriage returns; nil when it is not UTF-8.
+  /// Decodes UTF-8 text, removes any byte order mark, and converts CRLF to LF.
+  ///
+  /// Returns nil if the bytes are not valid UTF-8.
   private static func text(_ bytes: [UInt8]) -> String? {
     let plain = bytes.trimmingPrefix(SavedText.byteOrderMark).replacing([0x0D, 0x0A], with: [0x0A])
     return String(validating: plain, as: UTF8.self)

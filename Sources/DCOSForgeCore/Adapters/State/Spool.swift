@@ -2,20 +2,22 @@ package import ForgeModel
 internal import FoundationEssentials
 package import SystemPackage
 
-/// Bytes that are read several times, such as by each node: on disk, in a file without a name that
-/// is gone with the process.
+/// Buffers bytes that must be read several times, such as once for each node.
+///
+/// They are stored in an unlinked temporary file, which disappears when the process exits.
 package final class Spool: Sendable {
-  /// Where they are written to and read from.
   package let file: FileDescriptor
 
   private static let pieceSize = 256 * 1024
 
-  /// Where it lies: `$TMPDIR`, else `/var/tmp`, which is no memory.
+  /// Returns `$TMPDIR`, or else `/var/tmp`, which is on disk and not in memory.
   package static var directory: String {
     ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"
   }
 
-  /// Makes an empty one; throws category `configuration`, as the other functions do.
+  /// Creates an empty spool.
+  ///
+  /// This initializer and all methods throw a `configuration` error on failure.
   package init() throws(ForgeError) {
     let directory = Self.directory
     let path = "\(directory)/dcosforge-\(UUID())"
@@ -31,7 +33,6 @@ package final class Spool: Sendable {
 
   deinit { try? file.close() }
 
-  /// Adds bytes.
   package func write(_ bytes: [UInt8]) throws(ForgeError) {
     do {
       try file.writeAll(bytes)
@@ -40,7 +41,7 @@ package final class Spool: Sendable {
     }
   }
 
-  /// Adds all that a descriptor gives until its end.
+  /// Appends everything that can be read from `source`, up to the end of the file.
   package func take(_ source: FileDescriptor) throws(ForgeError) {
     while true {
       let piece: [UInt8]
@@ -56,7 +57,9 @@ package final class Spool: Sendable {
     }
   }
 
-  /// What it holds, from its beginning; it must outlive its readers.
+  /// Returns a source that reads the spool from its beginning.
+  ///
+  /// The spool must outlive all readers of that source.
   package func content() throws(ForgeError) -> ByteSource {
     do {
       return .file(

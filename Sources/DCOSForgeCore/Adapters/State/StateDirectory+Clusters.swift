@@ -2,15 +2,17 @@ import ForgeKeys
 package import ForgeModel
 internal import FoundationEssentials
 
-/// Clusters of one name on different hypervisors share a state directory, but no wipe: each has
-/// generations of its own.
+/// These methods distinguish clusters that have the same name on different hypervisors.
+///
+/// Such clusters share a state directory, but each has its own generations, so that a wipe of one
+/// does not affect the other.
 extension StateDirectory {
-  /// A hypervisor on which a cluster of this name was changed.
+  /// Records a hypervisor on which a cluster with this name has been changed.
   private struct Entry {
-    /// Counted from 1.
+    /// Clusters with the same name are numbered from 1.
     var cluster: Int
     var uri: String
-    /// What is the same under every URI of that hypervisor.
+    /// Identifies the hypervisor independently of the URI that is used to reach it.
     var host: String
   }
 
@@ -27,7 +29,9 @@ extension StateDirectory {
     }
   }
 
-  /// The directory for the cluster on these hypervisors; for the first cluster if none is recorded.
+  /// Returns the state directory for the cluster on the hypervisors of `spec`.
+  ///
+  /// If none of them is recorded, returns that of the first cluster.
   package func selecting(_ spec: ClusterSpec) throws(ForgeError) -> StateDirectory {
     var directory = self
     let uris = spec.hypervisors.map(\.uri)
@@ -35,16 +39,18 @@ extension StateDirectory {
     return directory
   }
 
-  /// The URIs of the cluster that are not recorded yet.
+  /// Returns the cluster's hypervisor URIs that have not been recorded yet.
   package func unrecorded(of spec: ClusterSpec) throws(ForgeError) -> [String] {
     let known = Set(try entries().map(\.uri))
     return spec.hypervisors.map(\.uri).filter { !known.contains($0) }
   }
 
-  /// Records the cluster's new URIs, given the name of each one's host.
+  /// Records the cluster's new hypervisors.
   ///
-  /// A cluster that shares no hypervisor with a recorded one starts with a copy of the first one's
-  /// generations, which it has used so far.
+  /// `hostNames` maps each URI to its host's name.
+  ///
+  /// A cluster that shares no hypervisor with a recorded one gets a copy of the first cluster's
+  /// generations, because it has been using those so far.
   package func record(_ hostNames: [String: String], of spec: ClusterSpec) throws(ForgeError) {
     guard !hostNames.isEmpty else { return }
     let old = try entries()

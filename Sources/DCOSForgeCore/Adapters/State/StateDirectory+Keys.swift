@@ -4,10 +4,11 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension StateDirectory {
-  /// The cluster's keys; missing ones are made and kept.
+  /// Returns the cluster's keys, and creates and saves any that are missing.
   ///
-  /// No key is made in place of one that the nodes in `sparing` may already have. The
-  /// `oldHostKeys` are those of VMs that a wipe has yet to remove; known_hosts lists them too.
+  /// No key is saved in place of one that a node in `sparing` may already have. `oldHostKeys`
+  /// contains the keys of VMs that a wipe has not removed yet, which are also written to
+  /// known_hosts.
   package func keys(
     for spec: ClusterSpec, sparing: Set<NodeName> = [], oldHostKeys: [NodeName: [UInt8]] = [:]
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -35,24 +36,28 @@ extension StateDirectory {
     }
   }
 
-  /// The cluster's keys as they are, for commands that change nothing.
+  /// Reads the cluster's keys without saving any, for commands that change nothing.
   ///
-  /// Missing ones get a placeholder, and their nodes are listed in ``ClusterKeys/missing``.
+  /// Missing keys are replaced by placeholders, and their nodes are listed in
+  /// ``ClusterKeys/missing``.
   package func readKeys(
     for spec: ClusterSpec
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     try keys(for: spec) { _ in false }
   }
 
-  /// Keeps a user key that is about to be given to a VM, unless there is one.
+  /// Saves a user key that is about to be given to a VM, unless a user key has already been saved.
   package func save(userKey: KeyPair) throws(ForgeError) {
     guard try text(of: userKeyPath) == nil else { return }
     try PrivateFile.write(userKey.privateKeyFile.utf8, to: userKeyPath, replacing: false)
   }
 
-  /// A node's file that cannot be used costs that node its key.
+  /// Loads the keys, and generates any that are missing.
   ///
-  /// `saves` says whether a node's missing host key is kept; for nil, the user key.
+  /// A node whose key file is unusable gets an error instead of a key.
+  ///
+  /// `saves` decides whether a node's newly generated host key is saved. It is called with nil for
+  /// the user key.
   private func keys(
     for spec: ClusterSpec, saves: (NodeName?) -> Bool
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -102,7 +107,8 @@ extension StateDirectory {
     return (user, all)
   }
 
-  /// Removes what is garbled of nodes: it counts as lost from then on.
+  /// Deletes the nodes' corrupt generation and host key files, so that they count as missing from
+  /// then on.
   package func removeGarbled(of nodes: [NodeSpec]) throws(ForgeError) {
     for node in nodes.map(\.name) {
       if let text = try text(of: generationPath(node)), Self.count(text) == nil {
@@ -118,16 +124,16 @@ extension StateDirectory {
     }
   }
 
-  /// Counts the generation of nodes up, past that of the machines that stand: the next ones are
-  /// others.
+  /// Advances each node to a generation beyond that of its existing VM, which `standing` gives.
   ///
-  /// All of them count, or none: one file with all counts decides, by its rename, after the new
-  /// host keys are on the disk. Each node's own count follows it.
+  /// The change is atomic across all nodes. The new host keys are saved first. Renaming a single
+  /// file with all new generations then commits the change, after which each node's own generation
+  /// file is updated.
   package func retire(_ standing: [NodeName: Int]) throws(ForgeError) {
     try Self.deciding.withLock { (_) throws(ForgeError) in try decide(standing) }
   }
 
-  /// One decision at a time: `adopt` retires several nodes at once.
+  /// This lock serializes generation changes, because `adopt` retires several nodes concurrently.
   private static let deciding = Locked(())
 
   private func decide(_ standing: [NodeName: Int]) throws(ForgeError) {
@@ -151,7 +157,7 @@ extension StateDirectory {
     try settle()
   }
 
-  /// Gives each node the count that was decided for it.
+  /// Copies the committed generations into each node's own file, and then removes the commit file.
   private func settle() throws(ForgeError) {
     let decided = try decided()
     for node in decided.keys.sorted() {
@@ -161,9 +167,11 @@ extension StateDirectory {
     try? FileManager.default.removeItem(atPath: decisionPath)
   }
 
-  /// The counts that were decided together and are not yet each node's own.
+  /// Returns the generations that have been committed, but may not have been copied to each node's
+  /// own file yet.
   ///
-  /// Nothing follows a decision before they are: one that is garbled was not taken.
+  /// A corrupt commit file is treated as never committed. This is safe because nothing acts on a
+  /// change before the nodes' own files are updated.
   private func decided() throws(ForgeError) -> [NodeName: Int] {
     var counts: [NodeName: Int] = [:]
     for line in try text(of: decisionPath)?.split(separator: "\n") ?? [] {
@@ -176,7 +184,7 @@ extension StateDirectory {
     return counts
   }
 
-  /// Returns nodes to earlier generations, whose host keys are still here.
+  /// Resets nodes to earlier generations, whose host keys are still in the state directory.
   package func restore(generations: [NodeName: Int]) throws(ForgeError) {
     try make()
     try settle()
@@ -185,15 +193,17 @@ extension StateDirectory {
     }
   }
 
-  /// Takes over what a node's machine has: the host key is on the disk before the count is.
+  /// Saves the host key and generation of a node's existing VM.
+  ///
+  /// The key is written first, so that a saved generation always has its key.
   package func adopt(_ key: KeyPair, of node: NodeName, generation: Int) throws(ForgeError) {
     try make()
     try PrivateFile.write(key.privateKeyFile.utf8, to: hostKeyPath(node, generation))
     try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
   }
 
-  /// The host key that is kept for a node's machine of a generation; nil without one that can be
-  /// read.
+  /// Returns the saved host key for a generation of the node, or nil if it is missing or
+  /// unreadable.
   package func hostKey(of node: NodeName, generation: Int) -> KeyPair? {
     try? key(at: hostKeyPath(node, generation))
   }
@@ -212,7 +222,9 @@ extension StateDirectory {
     return max(own, decided ?? 1)
   }
 
-  /// A generation as it is written; nil for anything else.
+  /// Parses a generation number.
+  ///
+  /// Returns nil unless the text is a valid generation in canonical form.
   private static func count(_ text: some StringProtocol) -> Int? {
     let digits = text.hasSuffix("\n") ? text.dropLast() : text[...]
     guard let count = Int(digits), String(count) == digits,

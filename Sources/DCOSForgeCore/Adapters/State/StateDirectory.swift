@@ -3,22 +3,24 @@ package import ForgeModel
 import ForgeSupport
 import Foundation
 
-/// The folder on this machine that holds a cluster's keys, journal and lock.
+/// Represents the local directory that contains a cluster's keys, journal and lock.
 ///
-/// What is true of the cluster is asked from the world; this folder holds what the world cannot
-/// give back (private keys, history, backups) and a cache. `docs/formats.md` lists its files.
+/// The cluster's actual state is always read from the hypervisors and the nodes. This directory
+/// contains only what they cannot provide (private keys, history and backups), plus a cache.
+/// `docs/formats.md` lists its files.
 package struct StateDirectory: Sendable {
-  /// The folder's path.
   package let path: String
-  /// Which of the clusters of this name it is for, counted from 1.
+  /// Selects one of the clusters that share this name on different hypervisors.
+  ///
+  /// They are numbered from 1.
   var cluster = 1
 
-  /// The directory with the nodes' generations.
+  /// The nodes' generation files are stored in this directory.
   var generationsPath: String { path + (cluster == 1 ? "/hosts" : "/generations-\(cluster)") }
 
-  /// Names the folder of a cluster below `root`; it need not be there.
+  /// Refers to the cluster's directory under `root`, which does not need to exist.
   ///
-  /// Throws category `configuration` when it is there and cannot be trusted.
+  /// Throws a `configuration` error if it exists and other users could tamper with it.
   package init(root: String, cluster: String) throws(ForgeError) {
     guard !root.isEmpty else {
       throw ForgeError(
@@ -29,14 +31,16 @@ package struct StateDirectory: Sendable {
     try PrivateFile.checkDirectory(path)
   }
 
-  /// Makes the folder with mode 0700 unless it is there.
+  /// Creates the directory with mode 0700 if it does not exist.
   func make() throws(ForgeError) {
     DirectoryInfo(path: path).makeParentsForSudoUser()
     try PrivateFile.makeDirectory(path + "/hosts")
     if cluster > 1 { try PrivateFile.makeDirectory(generationsPath) }
   }
 
-  /// Throws what would stop a run from creating or locking the directory; creates nothing.
+  /// Throws the error that would prevent a run from creating or locking the directory.
+  ///
+  /// Nothing is created.
   package func checkUsable() throws(ForgeError) {
     let directory = DirectoryInfo(path: path)
     if let obstacle = directory.obstacleToWriting(.mebibytes(1)) {
@@ -45,14 +49,16 @@ package struct StateDirectory: Sendable {
         advice: "correct that, run as its owner, or choose another directory with --state-dir")
     }
     try PrivateFile.checkParent(directory.nearest)
-    // NFS locks a directory without asking its server, so a file is the better test.
+    // Prefer to test a file, because NFS grants a lock on a directory without contacting the
+    // server.
     let hasKey = FileManager.default.fileExists(atPath: userKeyPath)
     try ClusterLock.checkSupport(at: hasKey ? userKeyPath : directory.nearest)
   }
 
-  /// `$DCOSFORGE_STATE_DIR`, else `$XDG_STATE_HOME/dcosforge`, else `~/.local/state/dcosforge`.
+  /// Returns `$DCOSFORGE_STATE_DIR`, or else `$XDG_STATE_HOME/dcosforge`, or else
+  /// `~/.local/state/dcosforge`.
   ///
-  /// Throws category `configuration` when none of them is set.
+  /// Throws a `configuration` error if neither of those variables nor `HOME` is set.
   package static func defaultRoot(environment: [String: String]) throws(ForgeError) -> String {
     if let root = environment["DCOSFORGE_STATE_DIR"], !root.isEmpty {
       return root.expandingHome(environment)
@@ -66,16 +72,12 @@ package struct StateDirectory: Sendable {
     return home + "/.local/state/dcosforge"
   }
 
-  /// Where the journal is.
   package var journalPath: String { path + "/journal.ndjson" }
-  /// Where the page about the cluster is.
   package var reportPath: String { path + "/report.html" }
-  /// Where the user's private key is.
+  /// This file contains the private key that logs in to the nodes.
   package var userKeyPath: String { path + "/id_ed25519" }
-  /// Where the nodes' public host keys are, in known_hosts form.
   package var knownHostsPath: String { path + "/known_hosts" }
-  /// Where backups are, a folder each.
   package var backupsPath: String { path + "/backups" }
-  /// Where downloaded images and checksums are kept.
+  /// Downloaded images and checksums are cached in this directory.
   package var cachePath: String { path + "/cache" }
 }

@@ -4,19 +4,20 @@ import ForgeSupport
 import Glibc
 import Subprocess
 
-/// A tar archive, gzipped or not, that is read through GNU tar; nothing is written to disk.
+/// Reads a plain or gzipped tar archive through GNU tar, without writing anything to disk.
 struct Tarball {
   struct Member {
-    /// The first letter of its mode: `-` for a regular file, `d`, `l` and so on.
+    /// This is the first character of the mode in tar's listing, such as `-` for a regular file,
+    /// `d` for a directory or `l` for a link.
     var type: Character
     var size: Int64
-    /// Without a leading `./` or trailing `/`.
+    /// The name has no leading `./` and no trailing `/`.
     var name: String
   }
 
   let path: String
 
-  /// Whether it begins with a tar header, whatever its name says.
+  /// This is true if the file begins with an uncompressed tar header, regardless of its extension.
   var isPlain: Bool {
     let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return false }
@@ -25,7 +26,9 @@ struct Tarball {
     return unsafe pread(descriptor, &magic, 5, 257) == 5 && magic.elementsEqual("ustar".utf8)
   }
 
-  /// Calls `each` as the headers come, so that throwing there ends the reading at once.
+  /// Calls `each` for every member as it is listed.
+  ///
+  /// If `each` throws, reading stops immediately.
   func list(_ each: (Member) throws(ForgeError) -> Void) async throws(ForgeError) {
     var pending: [UInt8] = []
     try await run(["-tv", "--numeric-owner", "--quoting-style=c"]) { (piece) throws(ForgeError) in
@@ -36,20 +39,22 @@ struct Tarball {
     }
   }
 
-  /// Reads a line such as `-rw------- 0/0 37 2026-01-01 00:00 "./name"`.
+  /// Parses a line of tar's listing, such as `-rw------- 0/0 37 2026-01-01 00:00 "./name"`.
   private func member(_ line: String) throws(ForgeError) -> Member {
     let words = line.split(separator: " ")
     let quoted = line.split(separator: "\"")
     guard let type = line.first, words.count > 3, quoted.count > 1,
-      // A device has its numbers in the place of the size.
+      // For a device, tar prints the major and minor numbers instead of a size.
       let size = type == "-" ? Int64(words[2]) : 0
     else { throw corrupt("unexpected member: \(line.shortened(to: 200))") }
     let name = quoted[1].trimmingPrefix("./")
     return Member(type: type, size: size, name: String(name.dropLast(name.hasSuffix("/") ? 1 : 0)))
   }
 
-  /// Hands on the contents of the regular files, which must be `files`; each gets at least one
-  /// piece.
+  /// Passes the contents of the regular files to `each` in chunks, with at least one chunk per
+  /// file.
+  ///
+  /// `files` must list exactly the archive's regular files, in order.
   func read(
     _ files: [Member], _ each: (Member, ArraySlice<UInt8>, _ isLast: Bool) -> Void
   ) async throws(ForgeError) {
@@ -82,7 +87,7 @@ struct Tarball {
     do {
       let result = try await Subprocess.run(
         .name("tar"), arguments: Arguments(options + ["--force-local", "-f", path]),
-        // In a UTF-8 locale, tar prints names that are not ASCII as they are.
+        // In a UTF-8 locale, tar prints non-ASCII names without escaping them.
         environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C.UTF-8", "LANGUAGE": ""]),
         input: .none, output: .sequence, error: .string(limit: 1 << 20)
       ) { process in
@@ -97,7 +102,8 @@ struct Tarball {
       }
       if result.terminationStatus.isSuccess { return }
       complaint = ReportText.tail(result.standardError, lines: 4)
-      // Status 2 is GNU tar's verdict on an archive, unless it could not read it or start gzip.
+      // GNU tar exits with 2 for a corrupt archive, but also if it could not read the file or start
+      // gzip.
       let isOwnFault = ["Cannot exec", "Cannot open", "Cannot read"].contains {
         complaint.contains($0)
       }

@@ -2,9 +2,11 @@ import ForgeModel
 internal import FoundationEssentials
 internal import Glibc
 
-/// What libvirt does not report of its host.
+/// These methods read facts about the local host that libvirt does not report.
 extension Workstation {
-  /// This machine's network interfaces, by name; empty if the kernel does not list them.
+  /// Returns the workstation's network interfaces, keyed by name.
+  ///
+  /// The result is empty if they cannot be listed.
   static func currentInterfaces() -> [String: Interface] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard unsafe getifaddrs(&list) == 0 else { return [:] }
@@ -27,7 +29,10 @@ extension Workstation {
     return interfaces
   }
 
-  /// What a libvirt daemon would miss in the file system below `root`.
+  /// Detects missing programs, missing devices and occupied ports that would break a local libvirt
+  /// daemon.
+  ///
+  /// All paths are read relative to `root`.
   static func hostDefects(below root: String = "") -> Set<HostDefect> {
     func text(_ path: String) -> String? {
       try? String(contentsOfFile: root + path, encoding: .utf8)
@@ -37,7 +42,8 @@ extension Workstation {
       _ = unsafe stat(root + path, &facts)
       return facts
     }
-    // The daemon has systemd's PATH; that of a Debian user lacks sbin.
+    // Search systemd's PATH, which the daemon uses. A Debian user's PATH lacks the sbin
+    // directories.
     let search =
       "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:"
       + (ProcessInfo.processInfo.environment["PATH"] ?? "")
@@ -49,7 +55,7 @@ extension Workstation {
     func listens(_ table: String, _ port: Int) -> Bool {
       wildcardPorts(in: text("/proc/net/\(table)") ?? "").contains(port)
     }
-    // Usually only root can read it.
+    // This is usually nil for users other than root, who cannot read qemu.conf.
     let logsToFiles = text("/etc/libvirt/qemu.conf")?.contains(/(?m)^\s*stdio_handler\s*=\s*.file/)
     let found: [HostDefect: Bool] = [
       .noQEMUImg: lacks("qemu-img"), .noDnsmasq: lacks("dnsmasq"),
@@ -63,10 +69,10 @@ extension Workstation {
     return Set(found.filter(\.value).keys)
   }
 
-  /// Major 10, minor 200.
+  /// `/dev/net/tun` has major number 10 and minor number 200.
   private static let tunDevice: dev_t = 0x0AC8
 
-  /// The ports that are bound on all addresses, in a table such as `/proc/net/tcp`.
+  /// Returns the ports that are bound to the wildcard address in a table such as `/proc/net/tcp`.
   private static func wildcardPorts(in table: String) -> [Int] {
     table.split(separator: "\n").compactMap { line in
       let local = line.split(separator: " ", maxSplits: 2).dropFirst().first?.split(separator: ":")

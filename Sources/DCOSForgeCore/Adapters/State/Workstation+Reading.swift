@@ -4,7 +4,9 @@ internal import Glibc
 internal import Subprocess
 
 extension Workstation {
-  /// What this machine is now, without its clock.
+  /// Reads the workstation's programs, routes and network interfaces.
+  ///
+  /// Clock synchronization is not checked.
   package static func current() async -> Workstation {
     var missing: Set<Program> = []
     for program in Program.allCases {
@@ -19,7 +21,8 @@ extension Workstation {
     return workstation
   }
 
-  /// The same with what only `doctor` asks: its defects as a host, and its clock.
+  /// Returns ``current()`` plus the facts that only `doctor` needs: host defects, NAT rules and
+  /// clock synchronization.
   package static func examined() async -> Workstation {
     var workstation = await current()
     workstation.hostDefects = hostDefects()
@@ -28,7 +31,8 @@ extension Workstation {
     return await workstation.withClock()
   }
 
-  /// Several seed images are built there at once.
+  /// Returns an error unless the temporary directory has room for several seed images, which are
+  /// built concurrently.
   private static func temporaryDirectoryFault() -> ForgeError? {
     let path = FileManager.default.temporaryDirectory.path
     return DirectoryInfo(path: path).obstacleToWriting(.mebibytes(4)).map {
@@ -39,7 +43,9 @@ extension Workstation {
     }
   }
 
-  /// Only root can list them.
+  /// Returns the iptables and nftables NAT rules.
+  ///
+  /// Returns nil unless the process runs as root, because only root can list them.
   private static func natRules() async -> String? {
     let listings = [["iptables", "-w", "-t", "nat", "-S"], ["nft", "-t", "list", "ruleset"]]
     var rules: String?
@@ -53,7 +59,8 @@ extension Workstation {
     return rules
   }
 
-  /// The same with whether its clock is synchronized.
+  /// Returns a copy that also records whether the clock is synchronized, according to
+  /// `timedatectl`.
   package func withClock() async -> Workstation {
     var workstation = self
     let answer = try? await Subprocess.run(
@@ -68,13 +75,15 @@ extension Workstation {
   }
 }
 
-/// A place in this machine's file system, which need not be there yet.
+/// Inspects a path on the workstation's file system.
+///
+/// The path does not need to exist yet.
 package struct DirectoryInfo {
   let path: String
 
   package init(path: String) { self.path = path }
 
-  /// The folders from the top to the last one that is there.
+  /// Lists the existing directories along the path, from the root down.
   private var ancestors: [String] {
     var directories = ["/"]
     for part in path.split(separator: "/") {
@@ -87,18 +96,18 @@ package struct DirectoryInfo {
 
   var nearest: String { ancestors.last ?? "/" }
 
-  /// The parts of the path that do not exist yet.
+  /// Lists the path components that do not exist yet.
   private var missing: [String] {
     path.split(separator: "/").dropFirst(ancestors.count - 1).map(String.init)
   }
 
-  /// The path without symbolic links.
+  /// Returns the path with symbolic links resolved.
   package var resolved: String {
     let real = URL(filePath: nearest).resolvingSymlinksInPath().path
     return "/" + (real.split(separator: "/").map(String.init) + missing).joined(separator: "/")
   }
 
-  /// Why not even root could create files there.
+  /// Returns the reason why not even root could create files at the path, or nil if there is none.
   package var defect: String? {
     var file = stat()
     var system = statvfs()
@@ -115,13 +124,16 @@ package struct DirectoryInfo {
     return "\(nearest) is on a read-only file system"
   }
 
-  /// Whether the directory exists and belongs to the user of this process.
+  /// This is true if the directory exists and is owned by the current user.
   var isOwn: Bool {
     var facts = stat()
     return unsafe stat(path, &facts) == 0 && facts.st_uid == geteuid()
   }
 
-  /// Under `sudo -E`, a `~/.local` that root creates would lock the user out of their own home.
+  /// Under sudo, creates the missing parent directories and gives them to the invoking user.
+  ///
+  /// Otherwise, `sudo -E` could create a root-owned `~/.local` and lock the user out of part of
+  /// their own home directory.
   func makeParentsForSudoUser() {
     var facts = stat()
     var parent = nearest
@@ -135,24 +147,28 @@ package struct DirectoryInfo {
     }
   }
 
-  /// Why this process could not write that much there.
+  /// Returns the reason why this process could not write `size` bytes at the path, or nil if it
+  /// could.
   func obstacleToWriting(_ size: ByteCount) -> String? {
     if let defect { return defect }
     guard isWritable else { return "it is not writable" }
     return room.map { $0 < size } == true ? "its file system is full" : nil
   }
 
-  /// Why libvirt could not create a pool there, if it runs on this machine.
+  /// Returns the reason why a local libvirt could not create a pool at the path.
+  ///
+  /// Returns nil if it could, or if the hypervisor is remote.
   package func obstacleToPool(of hypervisor: HypervisorSpec) -> String? {
     guard hypervisor.isLocal else { return nil }
     let isDenied = hypervisor.isSession && !isWritable
     return defect ?? (isDenied ? "qemu:///session runs as this user, who cannot write there" : nil)
   }
 
-  /// Whether this process could write there.
+  /// This is true if this process can write to the path, or to its nearest existing ancestor.
   package var isWritable: Bool { unsafe access(nearest, W_OK | X_OK) == 0 }
 
-  /// What an ordinary user could still write there; nil when the system does not say.
+  /// Returns the free space that is available to unprivileged users, or nil if it cannot be
+  /// determined.
   package var room: ByteCount? {
     var facts = statvfs()
     guard unsafe statvfs(nearest, &facts) == 0 else { return nil }
@@ -161,8 +177,10 @@ package struct DirectoryInfo {
     return ByteCount(bytes: isTooMuch ? .max : Int64(clamping: bytes))
   }
 
-  /// The first folder on the way there whose mode keeps the account out, and whether it has an
-  /// access control list, which may let it in; nil when it may reach the place.
+  /// Returns the first directory along the path whose mode denies access to the account, or nil if
+  /// there is none.
+  ///
+  /// `hasList` is true if that directory has an access control list, which may grant access anyway.
   package func barrier(for account: HostFacts.Account) -> (directory: String, hasList: Bool)? {
     guard account.user != 0 else { return nil }
     for directory in ancestors + DirectoryInfo(path: resolved).ancestors {
@@ -173,8 +191,9 @@ package struct DirectoryInfo {
     return nil
   }
 
-  /// Nil unless the file is there and its mode keeps the account from reading or writing; then
-  /// whether it has an access control list.
+  /// Returns nil unless the file exists and its mode denies reading or writing to the account.
+  ///
+  /// Otherwise, returns whether the file has an access control list, which may grant access anyway.
   package func deniesReadingOrWriting(to account: HostFacts.Account) -> Bool? {
     var facts = stat()
     guard account.user != 0, unsafe stat(path, &facts) == 0,
@@ -183,17 +202,21 @@ package struct DirectoryInfo {
     return Self.hasList(path)
   }
 
-  /// The three bits of a mode that apply; libvirt gives QEMU all groups of its user.
+  /// Returns the three permission bits that apply to the account.
+  ///
+  /// Supplementary groups count, because libvirt gives QEMU all groups of its user.
   private static func rights(of account: HostFacts.Account, _ facts: stat) -> mode_t {
     if facts.st_uid == account.user { return facts.st_mode >> 6 & 7 }
-    return facts.st_mode >> (groups(of: account).contains(facts.st_gid) ? 3 : 0) & 7
+    let isInGroup = groups(of: account).contains(facts.st_gid)
+    return (facts.st_mode >> (isInGroup ? 3 : 0)) & 7
   }
 
   static func groups(of account: HostFacts.Account) -> [gid_t] {
     let own = gid_t(clamping: account.group)
     var groups = Array(repeating: own, count: 256)
     var count = Int32(groups.count)
-    // On Debian `kvm` is the user's primary group, and libvirt reports another (virGetGroupList).
+    // Start from the primary group in passwd, as virGetGroupList does. On Debian that group is
+    // `kvm`, but libvirt reports another.
     if let user = unsafe getpwuid(uid_t(clamping: account.user))?.pointee {
       _ = unsafe getgrouplist(user.pw_name, user.pw_gid, &groups, &count)
     }

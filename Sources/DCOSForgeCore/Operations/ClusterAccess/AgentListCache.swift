@@ -3,23 +3,29 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Rate-limited cache of the Mesos agent list, shared by concurrent drains: the list is O(nodes).
+/// Caches the Mesos agent list and limits how often it is fetched.
+///
+/// Concurrent drains share one cache, because the list's size is O(nodes).
 struct AgentListCache: Sendable {
   private struct State {
     var isFetching = false
     var latest: (list: AgentsReport, requested: Moment)?
   }
 
-  /// A list costs the leader, and us, time in proportion to its length.
+  /// Returns how long to wait before fetching the list again.
+  ///
+  /// The delay grows with the number of agents, as does the cost for the leader and for dcosforge.
   private static func minimumAge(of list: AgentsReport) -> Duration {
     .seconds(1) + .milliseconds(40) * (list.agents?.count ?? 0)
   }
 
   private let state = Locked(State())
 
-  /// The latest list that was requested at `earliest` or later; nil while there is none.
+  /// Returns the latest list that was requested at or after `earliest`, or nil if there is none
+  /// yet.
   ///
-  /// Calls `fetch` unless the latest list is enough, or too recent to be requested again.
+  /// Calls `fetch`, unless the cached list satisfies `isEnough`, the last request is too recent, or
+  /// a fetch is already in progress.
   func latest(
     since earliest: Moment, _ clock: any ForgeClock, isEnough: (AgentsReport) -> Bool,
     fetch: () async throws(ForgeError) -> AgentsReport
@@ -40,7 +46,7 @@ struct AgentListCache: Sendable {
       list = try await fetch()
     } catch {
       guard error.category != .interrupted else { throw error }
-      // Cached too, so that all waiting drains report the same cause.
+      // Cache the failure too, so that all waiting drains report the same cause.
       list = AgentsReport(agents: nil, source: error.description)
     }
     state.withLock { $0.latest = (list, now) }

@@ -3,28 +3,31 @@ package import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// The lease on a cluster: held by at most one run of all machines, for as long as it renews it.
+/// Acquires and renews the lease on a cluster.
 ///
-/// `docs/architecture.md` says how, and why so.
+/// At most one run across all workstations holds the lease, and only for as long as it keeps
+/// renewing it. `docs/architecture.md` explains the protocol.
 package struct ClusterLease: Sendable {
-  /// The time between two renewals.
   package static let renewalInterval = Duration.seconds(5)
-  /// A run that could not renew for so long starts nothing until it can.
+  /// A run that has failed to renew its lease for this long starts no new operations until a
+  /// renewal succeeds.
   static let lateLimit = Duration.seconds(15)
-  /// Releases up to f3c29dd take over a lease that nobody renewed for so long.
+  /// dcosforge releases up to f3c29dd take over a lease that has not been renewed for this long.
   static let earliestTakeover = Duration.seconds(20)
-  /// A run that could not renew for so long stops itself.
+  /// A run that has failed to renew its lease for this long stops itself.
   package static let holdLimit = Duration.seconds(60)
-  /// A lease that nobody renewed for so long is dead; longer than ``holdLimit``, so that its run
-  /// has stopped.
+  /// A lease that has not been renewed for this long may be taken over.
+  ///
+  /// This is longer than ``holdLimit``, so its holder has stopped by then.
   package static let deathLimit = Duration.seconds(65)
-  /// How far another machine's clock may be ahead before its heartbeat is doubted.
+  /// A heartbeat still counts as fresh if its timestamp is at most this far in the future.
   package static let clockTolerance = Duration.seconds(5)
-  /// The time between two looks at another's lease, and between two attempts to renew.
+  /// Another run's lease is polled at this interval, and a failed renewal is retried at the same
+  /// interval.
   package static let lookInterval = Duration.seconds(1)
-  /// How often a call is made whose connection breaks.
+  /// A call whose connection breaks is attempted at most this many times.
   static let attempts = 3
-  /// How often a run that finds the lease free or dead may find another run faster.
+  /// A run gives up after losing the race for a free or expired lease this many times.
   static let contestLimit = 5
 
   private let mine: Lease
@@ -33,17 +36,15 @@ package struct ClusterLease: Sendable {
   private let report: @Sendable (String) -> Void
   private var freesSpace = false
 
-  /// Makes the lease of one run; nothing is asked yet.
+  /// Prepares the lease for one run, without contacting the store.
   ///
-  /// - Parameters:
-  ///   - cluster: The cluster's name.
-  ///   - uuid: What distinguishes the lease from others: random, lower case with hyphens.
-  ///   - holder: The run.
-  ///   - origin: That of the kernel lock that the run has: what another lease of it left behind is
-  ///     dead.
-  ///   - store: A connection that nothing else keeps busy.
-  ///   - clock: A clock that goes on while the machine sleeps.
-  ///   - report: Gets what the operator should know, while it happens.
+  /// - `uuid` must be random, in lowercase with hyphens. It distinguishes this lease from others.
+  /// - `holder` describes the run.
+  /// - `origin` identifies the local `ClusterLock` that the run holds. Any existing lease with the
+  ///   same origin was left by a dead run.
+  /// - `store` must use a connection that nothing else keeps busy.
+  /// - `clock` must keep running while the workstation is suspended.
+  /// - `report` receives messages for the operator as things happen.
   package init(
     _ cluster: String, uuid: String, holder: LockHolder, origin: String,
     on store: any LeaseStore, clock: any ForgeClock,
@@ -57,16 +58,19 @@ package struct ClusterLease: Sendable {
     self.report = report
   }
 
-  /// Runs the body while the lease is held, and gives it back whatever the body came to.
+  /// Runs `body` while holding the lease, and releases the lease whether or not `body` succeeds.
   ///
-  /// Waits for another run until the deadline, then throws category `locked`, naming it. When the
-  /// lease is lost the body is cancelled and awaited, and category `locked` is thrown; when it
-  /// could not be renewed in time, category `hypervisor`. While a renewal is late, the body waits
-  /// at its ``LeaseFence``.
+  /// If another run holds the lease, this waits until `deadline`, and then throws a `locked` error
+  /// that names the holder.
+  ///
+  /// While a renewal is overdue, `body` waits at its ``LeaseFence``. If the lease is lost, `body`
+  /// is canceled and awaited, and a `locked` error is thrown. If the lease cannot be renewed in
+  /// time, the error's category is `hypervisor` instead.
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    // Another hypervisor's late lease must not hold up the calls for this one.
+    // Clear the fences, so that an overdue lease on another hypervisor does not block the calls for
+    // this lease.
     let fences = LeaseFence.all
     return try await LeaseFence.$all.withValue([]) {
       let start = try await acquire(until: deadline)
@@ -81,9 +85,9 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Runs the body while all of these are held; they are taken one after the other.
+  /// Runs `body` while holding all of the leases, which are acquired in order.
   ///
-  /// Runs that take several must take them in the same order.
+  /// All runs must acquire the leases in the same order.
   package static func hold<Value: Sendable>(
     _ leases: some Collection<ClusterLease> & Sendable, until deadline: Moment,
     _ body: @escaping @Sendable () async throws -> Value
@@ -93,9 +97,10 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// The same with the leases that the policy requires, at least one.
+  /// Runs `body` while holding the leases that `policy` requires, which is always at least one.
   ///
-  /// The body gets the errors of the hosts that were skipped, and must not use those hosts.
+  /// `body` receives the errors of the hypervisors that were skipped, and must not use those
+  /// hypervisors.
   package static func hold<Value: Sendable>(
     _ leases: [(host: String, lease: ClusterLease)], _ policy: LeasePolicy, until deadline: Moment,
     _ body: @escaping @Sendable ([String: ForgeError]) async throws -> Value
@@ -121,9 +126,12 @@ package struct ClusterLease: Sendable {
     return try await hold(from: 0, skipped: [:])
   }
 
-  // MARK: taking it
+  // MARK: Acquiring the lease
 
-  /// Takes the lease; it was certainly not yet there at the moment of the result.
+  /// Acquires the lease.
+  ///
+  /// The returned time is from just before the lease was created, so the lease's age is never
+  /// underestimated.
   private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
     for _ in 1...Self.contestLimit {
       if let dead = try await deadLease(until: deadline) {
@@ -149,19 +157,24 @@ package struct ClusterLease: Sendable {
       observed: "lost to other runs \(Self.contestLimit) times", next: [.retry()])
   }
 
-  /// Waits until the lease is free, which is nil, or its holder dead; throws category `locked` when
-  /// the holder still runs after the deadline.
+  /// Waits until the lease is free or its holder is dead.
+  ///
+  /// Returns nil in the first case, and the dead holder's lease in the second.
+  ///
+  /// Throws a `locked` error if the holder is still running at the deadline.
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
     var holderRuns = false
-    // An answer that was long on its way proves nothing about the time after the question.
+    // Measure from when each query was sent, because a delayed response says nothing about the time
+    // after that.
     var asked = clock.now
     while let found = try await read() {
       if found.origin == mine.origin { return found }
       if let last = seen, (last.lease.uuid, last.lease.beat) == (found.uuid, found.beat) {
         if asked.since(last.at) >= Self.deathLimit { return found }
       } else {
-        // A count that moved shows that it runs; at first there are only the clocks to go by.
+        // A changed heartbeat count shows that the holder is running. On the first read, only the
+        // timestamp can show this.
         let wasSeen = seen != nil
         holderRuns = wasSeen || looksFresh(found)
         seen = (found, clock.now)
@@ -186,7 +199,9 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Puts the lease there; false when somebody else was faster.
+  /// Creates the lease.
+  ///
+  /// Returns false if another run created one first.
   private func create() async throws(ForgeError) -> Bool {
     var lease = mine
     lease.renewed = clock.wallMilliseconds
@@ -194,7 +209,8 @@ package struct ClusterLease: Sendable {
       try await store.createLease(lease)
       return true
     } catch {
-      // The world knows what a call came to that was refused, or whose connection broke.
+      // The call was refused or its connection broke, so read the lease to find out whether it took
+      // effect.
       let refusal = error
       do throws(ForgeError) {
         let found = try await read()
@@ -208,13 +224,14 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  // MARK: keeping it
+  // MARK: Renewing the lease
 
-  /// The last renewal that succeeded, and what the attempts since then came to.
+  /// Records the time of the last successful renewal, and the error of the latest failed attempt
+  /// since then.
   private struct Renewal {
     var at: Moment
     var failure: ForgeError?
-    /// False while libvirt has had no space for it.
+    /// This is false while libvirt has had no disk space to store the lease.
     var exists = true
   }
 
@@ -232,7 +249,7 @@ package struct ClusterLease: Sendable {
         try await renew(last)
         return nil
       }
-      // Apart from the renewals, so that one that hangs holds up nobody.
+      // The watchdog is a separate task, so that it still works if a renewal hangs.
       group.addTask {
         try await watch(last)
         return nil
@@ -245,7 +262,9 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Renews until it is cancelled; throws when the lease is another's.
+  /// Renews the lease until the task is canceled.
+  ///
+  /// Throws if another run has taken the lease over.
   private func renew(_ last: Locked<Renewal>) async throws(ForgeError) {
     var lease = mine
     var previous = last.withLock(\.at)
@@ -260,7 +279,8 @@ package struct ClusterLease: Sendable {
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         exists = try await save(lease, exists: exists)
-        // After a longer gap a takeover may be under way, which only the next renewal shows.
+        // After a longer gap, another run may be taking the lease over. Only the next renewal can
+        // rule that out, so this one does not count.
         if clock.now.since(previous) < Self.earliestTakeover {
           last.withLock { $0 = Renewal(at: start, exists: exists) }
         }
@@ -272,7 +292,9 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Renews the lease, or creates it as soon as there is space; returns whether it exists.
+  /// Renews the lease, or tries to create it if libvirt previously had no space.
+  ///
+  /// Returns true if the lease exists afterward.
   private func save(_ lease: Lease, exists: Bool) async throws(ForgeError) -> Bool {
     do throws(ForgeError) {
       if exists {
@@ -283,7 +305,8 @@ package struct ClusterLease: Sendable {
       return true
     } catch {
       guard !exists || error.needs(.freeSpace) else { throw error }
-      // Other runs read libvirt's memory, which may have the heartbeat that it could not save.
+      // Other runs read the lease from libvirt's memory, which may contain the new heartbeat even
+      // though saving it failed.
       let found = try await store.lease(of: mine.cluster)
       if let found, found.uuid != lease.uuid { throw await lost() }
       guard !exists || found?.beat == lease.beat else { throw error }
@@ -301,7 +324,9 @@ package struct ClusterLease: Sendable {
       disposition: .final)
   }
 
-  /// Waits until it is cancelled; throws when the last renewal is too long ago.
+  /// Monitors the renewals until the task is canceled.
+  ///
+  /// Throws if the last successful one is older than ``holdLimit``.
   private func watch(_ last: Locked<Renewal>) async throws(ForgeError) {
     var wasLate = false
     while true {
@@ -331,10 +356,11 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  // MARK: giving it back
+  // MARK: Releasing the lease
 
-  /// Removes the lease, also in a cancelled task; what cannot be removed is dead for others after
-  /// ``deathLimit``.
+  /// Removes the lease, even in a canceled task.
+  ///
+  /// If that fails, other runs can take the lease over after ``deathLimit``.
   private func release() async {
     do throws(ForgeError) {
       try await insisting { () async throws(ForgeError) in
@@ -345,7 +371,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  // MARK: parts
+  // MARK: Helpers
 
   private func read() async throws(ForgeError) -> Lease? {
     try await insisting { () async throws(ForgeError) in
@@ -353,7 +379,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Makes a call again whose connection broke.
+  /// Runs `call`, and retries it if its connection breaks.
   private func insisting<Value: Sendable>(
     _ call: @Sendable () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
@@ -365,7 +391,8 @@ package struct ClusterLease: Sendable {
         guard error.disposition == .retry, attempt < Self.attempts else { throw error }
       }
       attempt += 1
-      try? await clock.sleep(for: Self.lookInterval)  // none in a cancelled task
+      // A canceled task retries without a pause.
+      try? await clock.sleep(for: Self.lookInterval)
     }
   }
 

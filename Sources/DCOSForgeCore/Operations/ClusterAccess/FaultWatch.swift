@@ -6,25 +6,27 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// Ends a wait once a node shows a fault that waiting cannot cure.
+/// Ends a wait early if a node shows a known fault that waiting cannot fix.
 package struct FaultWatch {
   private let spec: ClusterSpec
   private let connections: NodeConnections
   private let clock: any ForgeClock
   private var lastCheck: Moment
   private var lastCode: FaultCode?
-  /// Those that have logged a fatal line; the first may come from a start before a repair.
+  /// These components have logged a fatal error once.
+  ///
+  /// A second one is required, because the first may come from a start that preceded a repair.
   private var failedOnce: Set<HealthCause> = []
 
   private static let interval = Duration.seconds(30)
-  /// Bounds the cost of a check while many agents are starting.
+  /// This limit bounds the cost of a check while many agents are starting.
   private static let journalsPerCheck = 5
-  /// These must show in two checks in a row.
+  /// These faults end the wait if they appear in two consecutive checks.
   private static let states: Set<FaultCode> = [
     .machineGone, .machineOff, .machinePaused, .machineCrashed, .linkDown, .vmDetached, .readOnly,
     .ioError, .replicatedLogLost,
   ]
-  /// Known faults with which a service fails on every start.
+  /// These are the IDs of the known faults that make a service fail on every start.
   private static let fatal: Set = [
     "zookeeper-data", "agent-checkpoint", "agent-gone", "agent-incompatible", "agent-reservations",
     "agent-resources-checkpoint",
@@ -37,7 +39,10 @@ package struct FaultWatch {
     lastCheck = clock.now
   }
 
-  /// The result of a check whose condition is not met; an early end keeps the timeout's exit code.
+  /// Returns the poll result for a condition that is not met yet.
+  ///
+  /// The result is a failure if a node shows a fatal fault. That error has the category `timeout`,
+  /// so that the exit code is the same as if the wait had run out.
   package mutating func pending<Value>(
     _ status: String, _ timeout: ForgeError, failing: [HealthCause]
   ) async -> PollResult<Value> {
@@ -59,12 +64,15 @@ package struct FaultWatch {
       else { continue }
       return .failed(Self.error(fault, on: suspect.node.description, observed: timeout.observed))
     }
-    // A line that was logged while the journals were read must not count twice.
+    // Update the time again, so that a line that was logged while the journals were being read does
+    // not count twice.
     lastCheck = clock.now
     return .pending(status, timeout)
   }
 
-  /// Only lines written during the wait count: earlier ones may predate a repair.
+  /// Searches the component's journal for a fatal known fault.
+  ///
+  /// Only lines written after `since` count, because earlier ones may predate a repair.
   private func fatalFault(of suspect: HealthCause, since: Moment) async -> KnownFault? {
     guard let node = spec.node(suspect.node) else { return nil }
     let request = LogRequest(

@@ -5,9 +5,11 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// What the hypervisors say of an unhealthy cluster as a whole.
+/// These methods ask the hypervisors why a cluster as a whole is unhealthy, such as because it has
+/// not been created yet.
 extension HealthReader {
-  /// Adds whether the cluster exists yet, and which run is changing it.
+  /// Records in `health` whether the cluster has been created yet, and which run is currently
+  /// changing it.
   func addLifecycle(to health: inout ClusterHealth, _ domains: [DomainRecord]) async {
     let identity = ClusterIdentity(spec)
     let metadata = identity.owned(among: domains).map(\.metadata)
@@ -27,7 +29,8 @@ extension HealthReader {
       health.isNew = true
       health.obstacle = notCreated(beside: domains)
     }
-    // The health gate clears the agents' marks, and the quorum gate those of the masters.
+    // The health gate clears the pending installation in the agents' metadata, and the quorum gate
+    // clears it in the masters'.
     let members = metadata.filter { $0.role != .bootstrap }
     let last = members.contains(where: \.role.isAgent) ? members.filter(\.role.isAgent) : members
     if Set(metadata.map(\.generation)).count == 1 {
@@ -45,7 +48,9 @@ extension HealthReader {
       next: (isBuiltIn ? [select] : []) + [.run("up", to: "create them")], disposition: .final)
   }
 
-  /// Nil also for the lease that a killed run has left.
+  /// Returns the run that currently holds the lease.
+  ///
+  /// Returns nil if there is no lease, or only a stale one from a killed run.
   private func leaseHolder() async -> LockHolder? {
     guard let name = context.hypervisors.names.first,
       let lease = try? await context.hypervisors.named(name).lease(of: spec.name)

@@ -12,30 +12,36 @@ package struct HealthReader: Sendable {
   package let spec: ClusterSpec
   package let context: ForgeContext
   package let connections: NodeConnections
-  /// For one node, connecting and responding together.
+  /// This timeout covers both connecting to one node and receiving its response.
   private var nodeTimeout: Duration
-  /// Whether DC/OS's own checks are run afresh, as gates need; gates skip host capacity.
+  /// If this is true, DC/OS's own checks are run again on each node, as gates require.
+  ///
+  /// Gates do not read host capacity.
   private let runsChecks: Bool
-  /// Whether the masters ping each other, which takes one to two seconds.
+  /// If this is true, the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
-  /// Whether there is no cluster file.
+  /// This is true if there is no cluster file and the built-in default cluster is used.
   package var isBuiltIn = false
-  /// Nil for gates: a run has compared the keys already.
+  /// This is nil in a reader for gates, because the run has already verified the keys.
   private var keys: ClusterKeys?
-  /// The last domain listing and the lookups derived from it: it seldom changes.
+  /// Caches the last domain listing and the lookups derived from it, because the listing seldom
+  /// changes.
   private let lastListing =
     Locked<(domains: [DomainRecord], errors: String, [NodeName: VMLookup])?>(nil)
 
-  /// The share of a node's timeout for connecting, in percent: an unreachable node costs no more.
+  /// Connecting may use this percentage of a node's timeout, which bounds the delay that an
+  /// unreachable node causes.
   private static let connectShare = 60
-  /// The share of the remaining time for probing, in percent; the rest is for the response.
+  /// The probes on a node may use this percentage of the remaining time.
+  ///
+  /// The rest is left for the response.
   private static let probeShare: Int64 = 75
-  /// The ages at which a healthy node's observation is reused, in milliseconds.
+  /// A healthy node's observation is reused while its age in milliseconds is in this range.
   private static let reusableAges: ClosedRange<Int64> = 0...120_000
-  /// The least time that a gate gives a node, DC/OS's own checks included.
+  /// A gate allows each node at least this much time, which includes DC/OS's own checks.
   private static let gateTimeout = Duration.seconds(45)
 
-  /// A reader with connections of its own, for the commands that report health.
+  /// Creates a reader with its own connections, for the commands that report health.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, nodeTimeout: Duration?
   ) {
@@ -47,7 +53,9 @@ package struct HealthReader: Sendable {
     self.keys = keys
   }
 
-  /// A reader for the gates of a run, which also runs DC/OS's own checks.
+  /// Creates a reader for the gates of a run.
+  ///
+  /// By default, it also runs DC/OS's own checks.
   package init(
     gating spec: ClusterSpec, context: ForgeContext, connections: NodeConnections,
     runsChecks: Bool = true
@@ -59,33 +67,41 @@ package struct HealthReader: Sendable {
     self.runsChecks = runsChecks
   }
 
-  /// Queries every node; whatever does not respond is unknown.
+  /// Queries every node.
+  ///
+  /// Anything that does not respond is reported as unknown.
   package func read() async -> ClusterHealth {
     var observations: [NodeName: NodeObservation] = [:]
     return await complete(&observations)
   }
 
-  /// As ``read()``, then waits for services that timed out until they count as hung.
+  /// Queries every node like ``read()``.
+  ///
+  /// If a service times out, this reads again with a longer timeout, after which the service counts
+  /// as hung.
   package func readPatiently() async -> ClusterHealth {
     let health = await read()
     let isSlow = health.nodes.contains { node in
       node.components.contains { $0.state == .unknown && $0.codes.contains(.probeTimeout) }
     }
     guard isSlow, nodeTimeout < Self.gateTimeout else { return health }
-    // All nodes again: the leader may have changed.
+    // Query all nodes again, because the leader may have changed.
     var reader = self
     reader.nodeTimeout = Self.gateTimeout
     return await reader.read()
   }
 
-  /// Queries the nodes that are not in `healthy`, and leaves in it those that are healthy now.
+  /// Queries only the nodes that have no recent observation in `healthy`.
+  ///
+  /// On return, `healthy` contains the observations of the nodes that are healthy now.
   package func read(reusing healthy: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let now = context.clock.wallMilliseconds
     var observations = healthy.filter { _, observation in
       observation.exchange.map { Self.reusableAges.contains(now - $0.received) } ?? false
     }
     let health = await complete(&observations)
-    // Only the leader's report shows that an agent has registered.
+    // Query the leader again while an agent is unhealthy, because only the leader's report shows
+    // that an agent has registered.
     let awaitsAgent = health.nodes.contains { $0[.mesosAgent]?.state.isGood == false }
     for node in health.nodes where !node.state.isGood || node.leadsMesos && awaitsAgent {
       observations[node.node] = nil
@@ -94,7 +110,9 @@ package struct HealthReader: Sendable {
     return health
   }
 
-  /// The replicas of the masters that answered in `round`; none if all of those are to go.
+  /// Reads the replicas on the masters that responded in `round`.
+  ///
+  /// The result is empty if all of those masters are being removed.
   package func replicas(
     after round: QuorumRound, removing going: [NodeName]
   ) async -> [NodeName: Replicas] {
@@ -105,7 +123,7 @@ package struct HealthReader: Sendable {
       .read().replicas
   }
 
-  /// Queries the nodes that have no observation, and evaluates all.
+  /// Queries the nodes that have no entry in `observations`, and evaluates the health of all nodes.
   private func complete(_ observations: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let due = spec.nodes.filter { observations[$0.name] == nil }
     let paths = PathPlan(spec, hour: Int(context.clock.wallMilliseconds / 3_600_000))
@@ -185,7 +203,9 @@ package struct HealthReader: Sendable {
     return (report, exchange)
   }
 
-  /// The node's report; a partial one if the node times out.
+  /// Sends the health request and returns the node's report.
+  ///
+  /// If the node times out, returns a partial report from the output received so far.
   private func send(
     _ request: HealthRequest, to node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> (HealthReport, CommandResult.Delay) {
@@ -205,10 +225,11 @@ package struct HealthReader: Sendable {
 
   // MARK: hypervisors
 
-  /// The state of a node's VM, with its domain if this cluster manages it.
+  /// Contains the state of a node's VM, and its domain if this cluster manages it.
   private typealias VMLookup = (machine: NodeObservation.Machine, record: DomainRecord?)
 
-  /// The domains of the reachable hypervisors, and the errors of the others.
+  /// Returns the domains of the reachable hypervisors, and the error messages of the unreachable
+  /// ones.
   private func listDomains() async -> ([DomainRecord], errors: String) {
     let results = await context.hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)
@@ -235,7 +256,7 @@ package struct HealthReader: Sendable {
       return switch identity.place(of: node, among: domains[node.name, default: []]) {
       case .ours(let record, _): (node.name, (.domain(record.state), record))
       case .foreign: (node.name, (.foreign, nil))
-      // It may be on an unreachable hypervisor.
+      // If any hypervisor is unreachable, the VM may be on that one.
       case .empty: (node.name, (errors.isEmpty ? .absent : .unknown(errors), nil))
       }
     }
@@ -244,9 +265,9 @@ package struct HealthReader: Sendable {
     return vms
   }
 
-  /// Returns the state of the hosts, by hypervisor.
+  /// Returns the state of each hypervisor's network and pool, keyed by hypervisor name.
   ///
-  /// A host whose VMs all answer is asked only if it should forward their packets.
+  /// A hypervisor whose VMs all respond is queried only if it is expected to forward their packets.
   private func reviewHosts<Reading>(
     _ vms: [DomainRecord], after outcomes: [NodeName: Result<Reading, ForgeError>]
   ) async -> [String: HostReview] {
@@ -275,7 +296,9 @@ package struct HealthReader: Sendable {
     }.compactMapValues { try? $0.get() }
   }
 
-  /// What the loss of one of several hosts would do; nil if a host is unreachable.
+  /// Describes how the cluster would fare if one of its hypervisors failed.
+  ///
+  /// Returns nil if there is only one hypervisor, or if any is unreachable.
   private func hostFailureTolerance(_ domains: [DomainRecord]) async -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let hosts = await context.hypervisors.onEach { (_, hypervisor) async throws(ForgeError) in
@@ -290,7 +313,7 @@ package struct HealthReader: Sendable {
       .survival(of: spec)
   }
 
-  /// The addresses that the hypervisor knows for a running VM that SSH cannot reach.
+  /// Returns the addresses that the hypervisor knows for a running VM that SSH cannot reach.
   private func otherAddresses(
     of record: DomainRecord?, _ observation: NodeObservation
   ) async -> [IPv4Address] {

@@ -4,9 +4,9 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The cluster's domains and volumes, cached for the steps of one run.
+/// Caches the cluster's domains and volumes for the steps of one run.
 ///
-/// A listing is O(nodes), so one listing per step would make a run quadratic.
+/// A listing costs O(nodes), so listing once per step would make a run quadratic.
 package struct HypervisorInventory: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
@@ -20,7 +20,7 @@ package struct HypervisorInventory: Sendable {
     maximumAge = .seconds(1) + .milliseconds(20) * blueprint.wanted.spec.nodes.count
   }
 
-  /// The domains on any hypervisor that carry the node's name or its ownership metadata.
+  /// Returns the domains on any hypervisor that have the node's name or its ownership metadata.
   package func domains(of node: NodeName) async throws(ForgeError) -> [DomainRecord] {
     let domains = try await domainLists.value(
       for: node, on: "", maximumAge: maximumAge, context.clock
@@ -30,7 +30,10 @@ package struct HypervisorInventory: Sendable {
     return domains[node, default: []]
   }
 
-  /// The cluster's pool on a hypervisor, up to date for this node; nil while the pool is inactive.
+  /// Returns the contents of the cluster's pool on a hypervisor, including all changes to this
+  /// node.
+  ///
+  /// Returns nil while the pool is inactive.
   package func pool(
     on hypervisor: String, for node: NodeName
   ) async throws(ForgeError) -> PoolListing? {
@@ -42,18 +45,20 @@ package struct HypervisorInventory: Sendable {
     }
   }
 
-  /// Records that a node's domain or volumes may have changed; nil for objects that nodes share.
+  /// Records that a node's domain or volumes may have changed.
+  ///
+  /// Pass nil after changing an object that nodes share.
   package func invalidate(_ node: NodeName?) {
     domainLists.invalidate(node)
     poolLists.invalidate(node)
   }
 }
 
-/// The contents of the cluster's pool on one hypervisor.
+/// Lists the volumes in the cluster's pool on one hypervisor.
 package struct PoolListing: Sendable {
-  /// All complete volumes.
+  /// Partially uploaded volumes are not included.
   package let volumes: Set<String>
-  /// The volumes of prepared layers.
+  /// This subset of ``volumes`` contains the prepared layers.
   package let layers: Set<String>
 
   package init(_ volumes: [String]) {
@@ -62,10 +67,11 @@ package struct PoolListing: Sendable {
   }
 }
 
-/// The latest listing of each hypervisor, invalidated per node.
+/// Caches the latest listing from each hypervisor, and tracks its validity separately for each
+/// node.
 private struct ListingCache<Value: Sendable>: Sendable {
   private struct State {
-    /// A logical clock that orders requests and invalidations.
+    /// This logical clock orders requests and invalidations.
     var sequence = 0
     var latest: [String: (value: Value, sequence: Int, requested: Moment)] = [:]
     var nodeInvalidations: [NodeName: Int] = [:]
@@ -85,7 +91,10 @@ private struct ListingCache<Value: Sendable>: Sendable {
     }
   }
 
-  /// The latest listing, unless it predates the node's last change or is too old.
+  /// Returns the cached listing.
+  ///
+  /// Calls `fetch` instead if the listing predates the node's last change, or is older than
+  /// `maximumAge`.
   func value(
     for node: NodeName, on hypervisor: String, maximumAge: Duration, _ clock: any ForgeClock,
     fetch: () async throws(ForgeError) -> Value

@@ -3,11 +3,15 @@ import ForgePlanning
 import ForgePorts
 
 extension Hypervisors {
-  /// Tells the copies that a migration left from a VM's own disks, which a shared pool lists too.
+  /// Sets `supersededOn` for each kept disk that is a stale copy left by a VM migration.
   ///
-  /// libvirt reports no identity of a file. So a kept disk is read before and after the VM's: if it
-  /// has not changed and yet differs from that one, it looks like another file. NFS caches times,
-  /// so the gate wants a ``PoolProbe`` before anything is done to it.
+  /// Such a copy must be distinguished from the VM's own disk, which a shared pool also lists on
+  /// the other host, but libvirt does not report a file's identity. The kept disk is therefore read
+  /// before and after the VM's disk. If it is unchanged and yet differs from the VM's disk, it
+  /// appears to be a separate file.
+  ///
+  /// NFS caches timestamps, so the loss gate still requires a ``PoolProbe`` before it touches such
+  /// a disk.
   func comparingCopies(
     in all: [String: Result<ObservedHypervisor, ForgeError>], of identity: ClusterIdentity
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
@@ -32,7 +36,7 @@ extension Hypervisors {
   }
 }
 
-/// The files that the cluster's VMs write to, by name.
+/// Indexes the disk files that the cluster's VMs write to, by file name.
 private struct AttachedDisks {
   private var users: [String: [(vm: DomainRecord, file: VolumeRecord?)]] = [:]
 
@@ -51,7 +55,8 @@ private struct AttachedDisks {
       vm.metadata?.node == disk.node, vm.hypervisor != disk.id.hypervisor,
       let own = file?.modified, let copy = disk.volume.modified
     else { return nil }
-    // A newer copy is from an aborted migration while the VM runs; otherwise it may be the node.
+    // If the VM is running, a newer copy comes from an aborted migration. If the VM is off, a newer
+    // copy may contain the node's current data.
     return copy < own || copy > own && vm.state.isOn ? vm.hypervisor : nil
   }
 }

@@ -2,18 +2,22 @@ package import ForgeModel
 import ForgePorts
 
 extension Hypervisors {
-  /// The addresses under which the host knows a machine.
+  /// Returns the addresses that the VM's hypervisor knows for it.
   package func addresses(of domain: DomainRecord) async throws(ForgeError) -> [IPv4Address] {
     try await named(domain.hypervisor).addresses(uuid: domain.uuid)
   }
 
-  /// The last lines of the serial console's log of a machine; empty when they cannot be had.
+  /// Returns the last lines of a VM's serial console log.
+  ///
+  /// The result is empty if the log cannot be read.
   package func consoleTail(of domain: DomainRecord?, lines: Int) async -> String {
     guard let domain, let hypervisor = try? named(domain.hypervisor) else { return "" }
     return await hypervisor.consoleTail(uuid: domain.uuid, lines: lines)
   }
 
-  /// What is in the pools with that UUID; nil while one does not run, or where there is none.
+  /// Lists the volumes of the pool with this UUID across all hypervisors.
+  ///
+  /// Returns nil if the pool is inactive on any hypervisor, or exists on none.
   package func volumes(inPool uuid: String) async throws(ForgeError) -> [String]? {
     var volumes: [String]?
     for name in names {

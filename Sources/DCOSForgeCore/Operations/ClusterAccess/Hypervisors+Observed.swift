@@ -5,7 +5,9 @@ package import ForgePlanning
 package import ForgePorts
 
 extension Hypervisors {
-  /// The objects of each, a broken connection tried again after a pause that follows from the seed.
+  /// Reads the networks, pools and domains of every hypervisor.
+  ///
+  /// If a connection breaks, the read is retried after a delay whose jitter is derived from `seed`.
   package func observed(
     for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64, forRemoval: Bool = false
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
@@ -36,7 +38,8 @@ extension Hypervisor {
           storage = try await self.storage(as: name, of: identity, forRemoval: true)
         }
         let networks = try await networks()
-        // After the domains: the memory of a machine that powers itself off meanwhile is free.
+        // Read the host after the domains, so that the memory of a VM that powers off in between
+        // counts as free.
         var found = ObservedHypervisor(
           host: try await host(), networks: networks, pools: storage.pools,
           poolContents: storage.contents,
@@ -58,12 +61,14 @@ extension Hypervisor {
 
   /// Reads the cluster's pools, and all domains with their backing chains.
   ///
-  /// The cluster's own disks are backed only by its images and layers, which matters only
-  /// `forRemoval`; leaving them out saves a call for each.
+  /// The chains of the cluster's own disks are read only if `forRemoval` is true. They contain only
+  /// its images and layers, which matter only for a removal, and skipping them saves one call per
+  /// disk.
   func storage(
     as name: String, of identity: ClusterIdentity, forRemoval: Bool
   ) async throws(ForgeError) -> HypervisorStorage {
-    // Before the list: libvirt stops a pool whose directory is gone.
+    // Scan before listing the pools, because the scan makes libvirt stop a pool whose directory is
+    // missing.
     let contents = try await poolContents(uuid: identity.poolUUID)
     var found = HypervisorStorage(
       contents: contents, pools: try await pools(),
@@ -73,7 +78,7 @@ extension Hypervisor {
     let named = identity.dataPools(among: found.domains, volumes: found.contents?.all ?? [])
     for (index, pool) in found.pools.enumerated() where named.contains(pool.name) {
       guard let contents = try await poolContents(uuid: pool.uuid) else {
-        // This scan may be the one that stopped it.
+        // The scan itself may have stopped the pool, so the earlier listing can be out of date.
         found.pools[index].isActive = false
         continue
       }
@@ -90,13 +95,15 @@ extension Hypervisor {
     return found
   }
 
-  /// It counts as an inactive pool whose contents are known.
+  /// If the cluster's pool has a directory but no definition, adds it to `found` as an inactive
+  /// pool whose contents are known.
   private func addUndefinedPool(
     to found: inout HypervisorStorage, as name: String, of identity: ClusterIdentity
   ) async throws(ForgeError) {
     (found.directory, found.foreignFiles) = try await undefinedPool(
       as: name, of: identity, pools: found.pools, domains: found.domains)
-    // The scan has stopped a transient pool that a killed run left.
+    // List the pools again, because the scan stops any transient pool that a killed run left
+    // behind.
     if found.pools.contains(where: { $0.uuid == identity.poolUUID }) {
       found.pools = try await pools()
     }
@@ -152,18 +159,20 @@ extension Hypervisor {
   }
 }
 
-/// The part of an `ObservedHypervisor` that says who uses which file.
+/// Contains the parts of an `ObservedHypervisor` that show which domain uses which file.
 struct HypervisorStorage {
   var contents: PoolContents?
   var pools: [PoolRecord]
   var domains: [DomainRecord]
   var dataPools: [String: Set<String>] = [:]
   var files: [String: VolumeRecord] = [:]
-  /// Set while the cluster's pool is not defined.
+  /// This is set only if the cluster's pool has a directory but no definition.
   var directory: PoolDirectory?
   var foreignFiles: [String] = []
 
-  /// Only a running guest's XML lists its whole backing chain; the pools know the rest.
+  /// Adds file records, and uses them to complete each disk's backing chain.
+  ///
+  /// Only a running guest's XML lists the whole chain.
   fileprivate mutating func add(_ more: [String: VolumeRecord]) {
     files.merge(more) { $1 }
     let files = files

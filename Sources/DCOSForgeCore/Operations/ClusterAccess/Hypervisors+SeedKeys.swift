@@ -4,7 +4,9 @@ import ForgePorts
 internal import FoundationEssentials
 
 extension Hypervisors {
-  /// Reads `ObservedCluster.seedKeys`; VMs with the same list take one download.
+  /// Reads the authorized SSH keys from the VMs' seed images, for `ObservedCluster.seedKeys`.
+  ///
+  /// VMs with the same list of keys need only one download.
   func seedKeys(_ observed: ObservedCluster, _ blueprint: Blueprint) async -> [String: [String]] {
     let identity = blueprint.identity
     let ssh = blueprint.wanted.spec.ssh
@@ -15,14 +17,17 @@ extension Hypervisors {
         let seed = try? await named(vm.record.hypervisor).downloadVolume(
           identity.volumes(of: vm).seed, in: identity.poolName, limit: PoolDirectory.downloadLimit)
       else { continue }
-      // By its own digest, because a lost seed is rebuilt from a later cluster file.
+      // Store the list under its own digest and not the VM's, because a lost seed image is rebuilt
+      // from a later cluster file.
       let keys = Self.listedKeys(in: seed)
       lists[Blueprint.loginPart(ssh, keys: keys)] = keys
     }
     return lists
   }
 
-  /// The user data is JSON with one key on each line, the cluster's first.
+  /// Extracts the authorized keys from a seed image, except for the cluster's own key.
+  ///
+  /// The user data is JSON with one key per line, and the cluster's key comes first.
   private static func listedKeys(in seed: [UInt8]) -> [String] {
     let lines = seed.split(separator: UInt8(ascii: "\n")).map {
       $0.drop { $0 == UInt8(ascii: " ") }

@@ -2,12 +2,13 @@ package import ForgeModel
 package import ForgePlanning
 package import ForgePorts
 
-/// Tells a changed host key from that of an unfinished wipe's old VM, and from the keys of another
-/// state directory.
+/// Wraps a shell to explain host key mismatches.
 ///
-/// The hypervisors are asked once, and only after a failure: commands such as `exec` need none.
+/// It distinguishes a key that has really changed from the key of an unfinished wipe's old VM, and
+/// from keys that belong to another state directory. The hypervisors are queried at most once, and
+/// only after a failure, because commands such as `exec` do not otherwise need them.
 package actor KeyCheckingShell: RemoteShell {
-  /// What the hypervisors say about the nodes' keys.
+  /// Contains the possible causes of host key mismatches, as read from the hypervisors.
   package struct Findings: Sendable {
     package var inaccessibleNodes: [NodeName: ForgeError] = [:]
     package var wipes: [UnfinishedWipe] = []
@@ -21,17 +22,17 @@ package actor KeyCheckingShell: RemoteShell {
   private let report: @Sendable (UnfinishedWipe) -> Void
   private let lookUp: @Sendable () async -> Findings
   private var findings: Findings?
-  /// Nil until the first lookup begins.
+  /// This is nil until the first lookup starts.
   private var waiters: [CheckedContinuation<Findings, Never>]?
   private var reported: Set<NodeName> = []
 
-  /// - Parameters:
-  ///   - base: The shell that connects.
-  ///   - keys: Those of the state directory.
-  ///   - reachesOldVMs: False for plans and runs, whose guards must not count on a VM that is about
-  ///     to be removed.
-  ///   - report: Gets each unfinished wipe that a connection meets, once.
-  ///   - lookUp: Asks the hypervisors.
+  /// Wraps `base`, which opens the actual connections.
+  ///
+  /// - `keys` are the keys in the state directory.
+  /// - `reachesOldVMs` must be false for plans and runs, whose safety checks must not rely on a VM
+  ///   that is about to be removed.
+  /// - `report` is called once for each unfinished wipe that a connection encounters.
+  /// - `lookUp` queries the hypervisors.
   package init(
     _ base: any RemoteShell, keys: ClusterKeys, reachesOldVMs: Bool,
     report: @escaping @Sendable (UnfinishedWipe) -> Void,

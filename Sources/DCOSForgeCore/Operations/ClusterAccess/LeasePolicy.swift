@@ -1,8 +1,10 @@
-/// The leases that a command can do without.
+/// Specifies when a command may run without holding the lease on every hypervisor.
 package struct LeasePolicy: Sendable {
-  /// Whether it runs on the reachable hypervisors alone.
+  /// If this is true, the command skips unreachable hypervisors and runs on the others.
   package let skipsUnreachable: Bool
-  /// Whether it runs where libvirt has no space to save the lease.
+  /// This is true for commands that free disk space.
+  ///
+  /// They run even if libvirt has no space to store the lease.
   package let freesSpace: Bool
 
   package init(skipsUnreachable: Bool = false, freesSpace: Bool = false) {
@@ -10,7 +12,10 @@ package struct LeasePolicy: Sendable {
     self.freesSpace = freesSpace
   }
 
-  /// What `repair` creates is planned from `Observer.observe`, which needs every hypervisor.
+  /// Creates the policy for a command.
+  ///
+  /// `repair` can safely skip unreachable hypervisors, because anything that it creates is planned
+  /// from `Observer.observe`, which requires every hypervisor.
   package init(command: String) {
     self.init(
       skipsUnreachable: ["start", "stop", "restart", "backup", "restore", "disks", "repair"]

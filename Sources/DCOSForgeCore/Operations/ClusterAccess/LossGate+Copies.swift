@@ -5,17 +5,21 @@ import ForgePorts
 import ForgeSupport
 
 extension LossGate {
-  /// Why a volume may be the very file that a VM on another host uses; nil if it is not.
+  /// Returns a refusal if the volume may be the same file that a VM on another hypervisor uses
+  /// through a shared pool.
+  ///
+  /// Returns nil if the volume is not such a file.
   package func sharedPoolRefusal(_ volume: VolumeID) async throws(ForgeError) -> ForgeError? {
     guard context.hypervisors.names.count > 1 else { return nil }
     return try await probe.refusal(volume)
   }
 }
 
-/// Proves that two hosts' pools are different directories, by creating one volume name in both.
+/// Verifies that the pools of two hypervisors are different directories, by creating a volume with
+/// the same name in both.
 ///
-/// NFS clients cache times and listings, but the server decides an exclusive create (libvirt
-/// `storage_util.c`, `storageBackendCreateRaw`: `O_EXCL`).
+/// NFS clients cache timestamps and listings, but an exclusive create is decided by the server.
+/// libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
 struct PoolProbe: Sendable {
   private typealias Users = [String: [(vm: DomainRecord, path: String)]]
 
@@ -27,7 +31,7 @@ struct PoolProbe: Sendable {
 
   private let identity: ClusterIdentity
   private let context: ForgeContext
-  /// By file name.
+  /// Caches the VMs that use each file, keyed by file name.
   private let users = Locked<Users?>(nil)
   private let proven = Locked<Set<Set<Pool>>>([])
   private let isBusy = Locked(false)
@@ -38,7 +42,7 @@ struct PoolProbe: Sendable {
   }
 
   fileprivate func refusal(_ volume: VolumeID) async throws(ForgeError) -> ForgeError? {
-    // Concurrent steps would delete each other's probe.
+    // Probes run one at a time, because concurrent steps would delete each other's probe volume.
     while isBusy.withLock({ exchange(&$0, with: true) }) {
       do { try await context.clock.sleep(for: .milliseconds(50)) } catch { throw .stopped }
     }
@@ -87,7 +91,8 @@ struct PoolProbe: Sendable {
   private func prove(_ first: Pool, isNot second: Pool) async throws(ForgeError) {
     guard !proven.withLock({ $0.contains([first, second]) }) else { return }
     do throws(ForgeError) {
-      // One of the two may be full: then it is not the file system that took the other's probe.
+      // One of the pools may be full. If the other one accepts the probe volume, they cannot be on
+      // the same file system.
       var source = first
       var target = second
       try await remove(from: [first, second])
@@ -113,7 +118,9 @@ struct PoolProbe: Sendable {
     proven.withLock { _ = $0.insert([first, second]) }
   }
 
-  /// False if the pool is full.
+  /// Creates the probe volume.
+  ///
+  /// Returns false if the pool is full.
   private func create(in pool: Pool) async throws(ForgeError) -> Bool {
     let volume = VolumeDefinition(
       name: identity.probeVolume, capacity: ByteCount(bytes: 0), format: .raw)

@@ -3,14 +3,15 @@ package import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Defining, attaching and starting can harm as removing can.
+/// These methods check for address conflicts and shared disks before they define, start or resize a
+/// VM, because those operations can do as much harm as a removal.
 extension LossGate {
   package func define(_ domain: DomainDefinition, on host: String) async throws(ForgeError) {
     try await check(domain, on: host)
     try await context.hypervisors.named(host).defineDomain(domain)
   }
 
-  /// Starts a VM that this step has defined.
+  /// Starts a VM that the current step has just defined.
   package func start(_ domain: DomainDefinition, on host: String) async throws(ForgeError) {
     try await check(domain, on: host)
     try await context.hypervisors.named(host).startDomain(uuid: domain.uuid)
@@ -38,7 +39,7 @@ extension LossGate {
     }
   }
 
-  /// Starts or resumes an existing VM, with its network link up.
+  /// Starts or resumes an existing VM, and restores its network link if necessary.
   package func start(_ vm: DomainRecord) async throws(ForgeError) {
     if vm.state != .running || vm.isDisconnected {
       try await usage.checkNetwork { $0.refusal(starting: vm) }
@@ -54,7 +55,7 @@ extension LossGate {
     try await hypervisor.startDomain(uuid: vm.uuid)
   }
 
-  /// Changes the size of a VM that is off, and attaches the data disks that it lacks.
+  /// Resizes a stopped VM, and attaches any data disks that it lacks.
   package func resize(
     _ vm: DomainRecord, to domain: DomainDefinition, parts: Set<MachinePart>
   ) async throws(ForgeError) {
@@ -65,7 +66,9 @@ extension LossGate {
     try await context.hypervisors.named(vm.hypervisor).resizeDomain(to: domain, parts: parts)
   }
 
-  /// Grows a disk of a VM if it is smaller; false if there is no such volume.
+  /// Grows a VM's disk if it is smaller than `volume` specifies.
+  ///
+  /// Returns false if the volume does not exist.
   package func grow(
     _ volume: VolumeDefinition, in pool: String, on host: String, of domain: DomainDefinition
   ) async throws(ForgeError) -> Bool {
@@ -78,7 +81,9 @@ extension LossGate {
     return try await hypervisor.growVolume(volume, in: pool)
   }
 
-  /// The disks that a volume backs, or would back if it were created.
+  /// Returns the disks that use the volume as a backing file.
+  ///
+  /// The volume itself does not need to exist.
   package func overlays(of volume: VolumeID) async throws(ForgeError) -> [String] {
     let disks = try await usage.readDisks(on: volume.hypervisor, forRemoval: true)
     return disks.overlays(of: disks.path(of: volume))

@@ -1,11 +1,12 @@
 import ForgeModel
 import ForgePorts
 
-/// The output of a command so far.
+/// Tracks the output of one command that runs through OpenSSH, and extracts its result from the
+/// start and end markers.
 struct FramedCommand {
   let request: CommandRequest
   var result: Result<CommandOutcome, ForgeError>?
-  /// From the start of `ssh` to that of the command.
+  /// This is the time from launching `ssh` until the remote command started.
   var loginTime = Duration.zero
   private let endpoint: NodeEndpoint
   private var frames: (output: FrameReader, error: FrameReader)
@@ -22,21 +23,25 @@ struct FramedCommand {
   var processID: Int32? { frames.output.processID }
   var hasStarted: Bool { frames.output.hasBegun }
 
-  /// The end of what the command printed, where that may be shown.
+  /// Returns the end of the command's output for use in error messages.
+  ///
+  /// Standard output is included only if the request allows it.
   var tail: String { SSHErrors.oneLine(String(decoding: recent, as: UTF8.self)) }
 
-  /// What `ssh` said before the command started; nil once it has.
+  /// Returns the error output of `ssh` itself, or nil once the remote command has started.
   var diagnostics: String? {
     hasStarted ? nil : String(decoding: frames.error.noise, as: UTF8.self)
   }
 
-  /// All that the node's shell printed in place of a result.
+  /// Returns what the node's shell printed, for the error message when a command ends without an
+  /// exit status.
   var complaint: String {
     let noise = frames.output.noise + [0x0A] + frames.error.noise + [0x0A] + recent
     return SSHErrors.oneLine(String(decoding: noise, as: UTF8.self))
   }
 
-  /// The part of a chunk that belongs to the command.
+  /// Consumes a chunk of output from `ssh`, and returns the part that the remote command itself
+  /// printed, if any.
   mutating func take(_ chunk: OutputChunk) throws(ForgeError) -> OutputChunk? {
     let (body, isError): ([UInt8], Bool)
     switch chunk {
@@ -53,7 +58,8 @@ struct FramedCommand {
     if request.collects {
       if isError { kept.error += body } else { kept.output += body }
     }
-    // The standard output of a task may hold secrets.
+    // The standard output of a task may contain secrets, so it is kept for error messages only on
+    // request.
     if request.quotesEnd || isError { recent = (recent + body.suffix(400)).suffix(400) }
     if frames.output.hasEnded, frames.error.hasEnded, let status = frames.output.status {
       result = .success(
@@ -61,6 +67,7 @@ struct FramedCommand {
           status: RemoteCommand.status(status), standardOutput: kept.output,
           standardError: kept.error))
     }
-    return body.isEmpty ? nil : isError ? .standardError(body) : .standardOutput(body)
+    guard !body.isEmpty else { return nil }
+    return isError ? .standardError(body) : .standardOutput(body)
   }
 }

@@ -1,23 +1,27 @@
 package import ForgeModel
 
-/// How to log in to the other nodes of a cluster, given the login to one of them.
+/// Guesses how to log in to the other nodes of a cluster, based on the login to one of them.
 ///
-/// Mesos knows nodes by address, so the settings of an alias do not apply to them. Those settings,
-/// and the user and port of the command line, are a guess: the operator's ssh_config comes first.
+/// Mesos identifies nodes by address, so the ssh_config settings for the first node's host alias do
+/// not apply to the others. Those settings, and the user and port from the command line, are only a
+/// guess. Settings that the operator's ssh_config has for a node take precedence.
 package struct LoginGuess: Sendable {
-  /// With the whole guess, and without a host.
+  /// This login contains all of the guessed settings.
+  ///
+  /// Its host is empty.
   package private(set) var common: OperatorLogin
-  /// Without any guess.
+  /// This login contains none of the guessed settings.
   private var plain: OperatorLogin
-  /// What the ssh_config sets for every host.
+  /// Contains the settings that the ssh_config applies to every host.
   private let general: [String: [String]]
-  /// The alias's keys after the first; a cluster file names only one.
+  /// Lists the host alias's identity files after the first one, because a login in a cluster file
+  /// can name only one.
   private var otherKeys: [String] = []
 
-  /// How many `ssh -G` run at once.
+  /// At most this many `ssh -G` processes run concurrently.
   private static let width = 8
 
-  /// Throws category `configuration` if `ssh` rejects its configuration.
+  /// Throws a `configuration` error if `ssh` rejects its configuration.
   package init(from login: OperatorLogin) async throws(ForgeError) {
     var common = login
     var plain = login
@@ -49,7 +53,9 @@ package struct LoginGuess: Sendable {
     self.general = general
   }
 
-  /// `ssh -G` prints a path with its tokens, and `ssh -i` looks for that file (ssh_config(5)).
+  /// Expands the `%` tokens of ssh_config(5) in a path.
+  ///
+  /// `ssh -G` prints them unexpanded, and `ssh -i` would look for a file with that literal name.
   private static func expand(
     _ path: String, for login: OperatorLogin, _ settings: [String: [String]]
   ) -> String {
@@ -60,13 +66,17 @@ package struct LoginGuess: Sendable {
     return path.replacing(/%./) { tokens[$0.0].flatMap(\.self) ?? String($0.0) }
   }
 
-  /// Sets a jump host that the operator has named; the first node may be that host itself.
+  /// Sets the jump host that the operator has specified for all nodes.
+  ///
+  /// The first node may itself be that jump host.
   package mutating func route(through jumpHost: String) {
     common.jumpHost = jumpHost
     plain.jumpHost = jumpHost
   }
 
-  /// For each host the logins to try, in order; a user or port that it has stays.
+  /// Returns the logins to try for each host, in order.
+  ///
+  /// A user or port that a host already specifies is preserved.
   package func logins(to hosts: [OperatorLogin]) async -> [[OperatorLogin]] {
     var all: [[OperatorLogin]] = []
     await withTaskGroup(of: (Int, [OperatorLogin]).self) { group in

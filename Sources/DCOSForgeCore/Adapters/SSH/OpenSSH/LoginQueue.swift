@@ -1,7 +1,7 @@
-/// Limits the logins that go on at once.
+/// Limits the number of concurrent OpenSSH logins.
 ///
-/// Each costs this host some 30 ms of CPU, and the sshd of a jump host drops some connections while
-/// ten have not logged in (`MaxStartups`).
+/// Each login costs about 30 ms of CPU time on the workstation, and a jump host's sshd starts
+/// dropping connections when ten are unauthenticated (`MaxStartups`).
 actor LoginQueue {
   private static let fewest = 6
   private static let usual = 16
@@ -11,10 +11,12 @@ actor LoginQueue {
   private var mayGrow = true
   private var running = 0
   private var waiting: [CheckedContinuation<Void, Never>] = []
-  /// A moving average of the logins that succeeded.
+  /// This is a moving average of the duration of successful logins.
   private var average = Duration.zero
 
-  /// Waits for a slot; returns how long to keep it, so that a node that is down holds nobody up.
+  /// Waits for a free slot, and returns the longest time for which the caller should keep it.
+  ///
+  /// The limit prevents a node that is down from blocking other logins.
   func enter() async -> Duration {
     if running < limit {
       running += 1
@@ -32,7 +34,9 @@ actor LoginQueue {
     }
   }
 
-  /// While logins are quick, more of them hide the network's latency.
+  /// Records a successful login.
+  ///
+  /// While direct logins are fast, the concurrency limit grows to hide network latency.
   func noteLogin(taking time: Duration, throughJumpHost: Bool) {
     average = average == .zero ? time : (average * 7 + time) / 8
     guard mayGrow, !throughJumpHost else { return }

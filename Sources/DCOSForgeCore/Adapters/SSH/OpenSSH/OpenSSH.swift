@@ -4,9 +4,11 @@ import FoundationEssentials
 import Subprocess
 import SystemPackage
 
-/// What the operator's `ssh` knows and says.
+/// Runs the operator's `ssh` to read its configuration and host keys, and interprets its error
+/// messages.
 package enum OpenSSH {
-  /// Settings that keep `ssh` from prompting, and from doing more than run a command.
+  /// Returns `-o` arguments for `more`, followed by settings that stop `ssh` from prompting and
+  /// from doing anything but run a command.
   static func options(_ more: [String]) -> [String] {
     let always = [
       "BatchMode=yes", "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no",
@@ -15,15 +17,17 @@ package enum OpenSSH {
     return (more + always).flatMap { ["-o", $0] }
   }
 
-  /// The `ssh` in `PATH`.
+  /// Resolves `ssh` in `PATH`.
   ///
-  /// By name, Subprocess would spawn a process for each directory before it.
+  /// If it were given only the name, Subprocess would spawn a process for each `PATH` directory
+  /// before the right one.
   static func program() async -> Executable {
     let name = Executable.name("ssh")
     return (try? await name.resolveExecutablePath(in: .inherit)).map(Executable.path) ?? name
   }
 
-  /// Without a terminal: Ctrl-C is ours to handle, and a jump host's `ssh` cannot prompt.
+  /// These options detach `ssh` from the terminal, so that dcosforge alone handles Ctrl-C and a
+  /// jump host's `ssh` cannot prompt.
   static var platformOptions: PlatformOptions {
     var options = PlatformOptions()
     options.createSession = true
@@ -32,7 +36,7 @@ package enum OpenSSH {
 
   // MARK: ssh_config
 
-  /// `ssh -G`, by lower-case keyword.
+  /// Returns the effective configuration that `ssh -G` prints, keyed by lowercase keyword.
   static func settings(
     of login: OperatorLogin
   ) async throws(ForgeError) -> [String: [String]] {
@@ -50,16 +54,18 @@ package enum OpenSSH {
 
   // MARK: host keys
 
-  /// A host key that is not in known_hosts yet.
+  /// Describes a host key that is not in known_hosts yet.
   package struct OfferedKey: Sendable {
     package let host: String
-    /// As `ssh-keygen -l` prints it, after the key type.
+    /// Contains the key type, followed by the fingerprint as `ssh-keygen -l` prints it.
     package let fingerprint: String
     fileprivate let lines: String
     fileprivate let file: String
   }
 
-  /// The key that a host offers, if any; no login is attempted.
+  /// Fetches the key that a host offers, without attempting to log in.
+  ///
+  /// Returns nil if the host offers none.
   package static func offeredKey(of login: OperatorLogin) async throws(ForgeError) -> OfferedKey? {
     let path = FileManager.default.temporaryDirectory.path + "/dcosforge-host-key-\(UUID())"
     guard
@@ -102,7 +108,7 @@ package enum OpenSSH {
     }
   }
 
-  // MARK: running it
+  // MARK: Running ssh
 
   private static func run(
     _ words: [String]
@@ -125,15 +131,19 @@ package enum OpenSSH {
       .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
   }
 
-  /// Whether the connection ended before the node had answered: sshd dropped it, or the jump host
-  /// or ProxyCommand failed.
+  /// Returns true if the error output of `ssh` shows that the connection ended before the node
+  /// responded.
+  ///
+  /// This happens when sshd drops the connection, or when the jump host or ProxyCommand fails.
   static func isDrop(_ said: some StringProtocol) -> Bool {
     said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
   }
 
-  /// The error if an sshd on the way says that it drops connections on purpose.
+  /// Returns an error if the sshd of the node or of its jump host is deliberately dropping
+  /// connections, and nil otherwise.
   ///
-  /// Only `-v` shows that notice, and reaches the `ssh` of a jump host.
+  /// This runs `ssh -v`, because only that option shows sshd's notice and is passed on to the jump
+  /// host's `ssh`.
   static func throttling(of endpoint: NodeEndpoint, login: [String]) async -> ForgeError? {
     guard let said = try? await run(["-v", "-S", "none"] + login + ["true"]).error,
       said.contains(SSHPenalty.notice)
@@ -141,7 +151,8 @@ package enum OpenSSH {
     return SSHErrors.throttled(endpoint, orItsJumpHost: said.contains("from ProxyJump"))
   }
 
-  /// The lines of `ssh` that say more than that a connection ended.
+  /// Returns the lines of `ssh`'s error output that explain a failure, and omits those that only
+  /// say that the connection ended.
   static func causes(in said: String) -> [Substring] {
     said.split(whereSeparator: \.isNewline).filter { line in
       !isDrop(line)
@@ -150,13 +161,16 @@ package enum OpenSSH {
     }
   }
 
-  /// Why a command has no result, from what `ssh` said; `said` is nil if the command had started.
+  /// Converts the error output of a failed `ssh` to a ``ForgeError``.
+  ///
+  /// `said` is nil if the remote command had already started.
   static func error(_ said: String?, _ endpoint: NodeEndpoint) -> ForgeError {
     guard let said else { return SSHErrors.lost(endpoint, SSHFault(code: 0, text: "ssh exited")) }
     let words = (endpoint.login?.arguments ?? []).filter { $0 != "--" }
     let ssh = "`ssh \(words.joined(separator: " ")) true`"
     let causes = causes(in: said)
-    // The node itself has not answered.
+    // If the connection was dropped, the node never responded, so the message is about the jump
+    // host.
     let place = isDrop(said) ? "the jump host of \(endpoint.place)" : endpoint.place
     var error = SSHErrors.unreachable(
       endpoint.node, "cannot connect to \(endpoint.place)",

@@ -3,7 +3,9 @@ import ForgePorts
 import ForgeSupport
 import Subprocess
 
-/// One node through OpenSSH: a process for each command, over one multiplexed login.
+/// Connects to one node through OpenSSH.
+///
+/// Each command runs in its own `ssh` process, and all of them share one multiplexed login.
 final class OpenSSHConnection: CommandChannel {
   let endpoint: NodeEndpoint
   private let login: [String]
@@ -13,9 +15,8 @@ final class OpenSSHConnection: CommandChannel {
   private let refused: RefusedLogins
   private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false))
 
-  /// How long a hang-up may take.
   private static let hangUpTimeout = Duration.seconds(2)
-  /// For a login that sshd drops.
+  /// A login that sshd drops is attempted at most this many times.
   private static let attempts = 8
 
   init(
@@ -37,10 +38,14 @@ final class OpenSSHConnection: CommandChannel {
       ]) + target
   }
 
-  /// The login ends by itself once it is idle.
+  /// Makes further commands fail.
+  ///
+  /// The shared `ssh` login exits by itself once it has been idle.
   func close() async { state.withLock { $0.failure = $0.failure ?? SSHErrors.closed(endpoint) } }
 
-  /// The request's timeout begins when the command starts.
+  /// Runs a command, and logs in first if necessary.
+  ///
+  /// The request's timeout begins only when the command starts.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
@@ -52,7 +57,9 @@ final class OpenSSHConnection: CommandChannel {
     }
   }
 
-  /// The input is read only once the command has started, so that a login can be repeated.
+  /// Runs a command, and repeats the login if sshd drops it.
+  ///
+  /// Repeating is safe because the input is not read until the command has started.
   private func logInAndRun(
     _ request: CommandRequest, _ input: InputReader?, _ output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
@@ -71,8 +78,9 @@ final class OpenSSHConnection: CommandChannel {
       guard let said = command.diagnostics, said.isEmpty || OpenSSH.isDrop(said) else {
         throw failure(command.diagnostics)
       }
-      // With ControlPersist, ssh discards what its jump host or ProxyCommand says. From 9.5 on it
-      // reports the drop itself only at level INFO.
+      // Probe for the cause without multiplexing. With ControlPersist, ssh discards the messages of
+      // its jump host or ProxyCommand. OpenSSH 9.5 and later reports the drop itself only at level
+      // INFO.
       let verbose = ["-S", "none", "-o", "LogLevel=INFO"]
       let probe = try await run(
         .framing("true", timeout: connectTimeout), verbose, nil, nil)
@@ -89,7 +97,9 @@ final class OpenSSHConnection: CommandChannel {
     }
   }
 
-  /// The error for what `ssh` said; a refusal is remembered.
+  /// Converts the error output of `ssh` to an error.
+  ///
+  /// A refused login is recorded, so that it is not repeated immediately.
   private func failure(_ said: String?) -> ForgeError {
     let error = OpenSSH.error(said, endpoint)
     let isRefusal = [.loginRefused, .hostKeyUnknown, .hostKeyChanged].contains(error.code)
@@ -101,13 +111,16 @@ final class OpenSSHConnection: CommandChannel {
     return error
   }
 
-  /// Runs `ssh` once; the command has no result if `ssh` itself failed.
+  /// Runs `ssh` once.
+  ///
+  /// If `ssh` itself failed, the returned command's `result` is nil.
   private func run(
     _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
     starting: () -> Void = {}
   ) async throws(ForgeError) -> FramedCommand {
     var platform = OpenSSH.platformOptions
-    // Cancellation must leave time for the hang-up; SIGCONT does nothing.
+    // On cancellation, delay the teardown so that there is time to hang up the remote command.
+    // SIGCONT is sent because it has no effect.
     platform.teardownSequence = [
       .send(signal: .resume, allowedDurationToNextStep: Self.hangUpTimeout * 2)
     ]
@@ -122,7 +135,7 @@ final class OpenSSHConnection: CommandChannel {
         input: .inputWriter,
         output: .sequence, error: .sequence
       ) { process in await drive(process, &command, &slot, input, output) }
-      // 255 is the status of ssh's own errors.
+      // ssh exits with 255 for its own errors.
       if command.result == nil, case .exited(let status) = end.terminationStatus, status != 255 {
         command.result = .failure(SSHErrors.endUnknown(endpoint, observed: command.complaint))
       }
@@ -134,10 +147,12 @@ final class OpenSSHConnection: CommandChannel {
     return command
   }
 
-  /// A place in the ``LoginQueue``.
+  /// Represents a slot that one login occupies in the ``LoginQueue``.
   private struct Slot {
     private let queue: LoginQueue
-    /// Nil once it is released.
+    /// This is the longest time for which the slot may be kept.
+    ///
+    /// It is nil once the slot has been released.
     private(set) var patience: Duration?
     let taken = ContinuousClock.now
 
@@ -152,7 +167,7 @@ final class OpenSSHConnection: CommandChannel {
   }
 
   private enum Event: Sendable {
-    /// The reader goes on once it is resumed, which bounds memory.
+    /// The stream's reader pauses until `resume` is signaled, which keeps memory use bounded.
     case printed(OutputChunk, resume: AsyncStream<Void>.Continuation)
     case streamEnded, needsInput, loginIsSlow, loginTimedOut, timedOut
   }
@@ -164,7 +179,8 @@ final class OpenSSHConnection: CommandChannel {
   ) async {
     let (events, sink) = AsyncStream<Event>.makeStream()
     let timeout = command.request.timeout
-    // Over a login that stands, only a busy node starts late.
+    // If the login is already established, a late start only means that the node is busy, so allow
+    // the command's full timeout.
     let loginTimeout =
       command.request.isControl
       ? timeout : max(connectTimeout, state.withLock(\.hasLoggedIn) ? timeout : .zero)
@@ -247,7 +263,10 @@ final class OpenSSHConnection: CommandChannel {
     sink.yield(.streamEnded)
   }
 
-  /// A command that does not read all of its input still has a result.
+  /// Writes a chunk to the command's standard input.
+  ///
+  /// Write errors are ignored, because a command that does not read all of its input still has a
+  /// result.
   private static func write(
     _ chunk: InputChunk, to writer: StandardInputWriter, _ sink: AsyncStream<Event>.Continuation
   ) async {
@@ -255,7 +274,10 @@ final class OpenSSHConnection: CommandChannel {
     if isWritten, !chunk.isLast { sink.yield(.needsInput) } else { try? await writer.finish() }
   }
 
-  /// Without a terminal, sshd signals nothing when its client goes away.
+  /// Sends SIGHUP to the remote command.
+  ///
+  /// This is necessary because, without a terminal, sshd sends no signal when its client
+  /// disconnects.
   private func hangUp(_ command: FramedCommand) async {
     guard !command.request.isControl, let group = command.processID,
       let line = try? RemoteCommand.hangUp(
@@ -265,13 +287,13 @@ final class OpenSSHConnection: CommandChannel {
       return
     }
     request.isControl = true
-    // No child: the caller may be canceled.
+    // The task is unstructured, so that it runs even if the caller is canceled.
     await Task { [request] in _ = try? await run(request, sharing, nil, nil) }.value
   }
 }
 
 extension CommandRequest {
-  /// A short command of our own.
+  /// Creates a request for a short internal command, whose output is limited to 64 KiB.
   fileprivate static func framing(_ line: String, timeout: Duration) throws(ForgeError) -> Self {
     let nonce = RemoteCommand.nonce()
     return CommandRequest(

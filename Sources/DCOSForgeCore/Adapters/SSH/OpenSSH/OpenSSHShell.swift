@@ -3,14 +3,14 @@ package import ForgeModel
 package import ForgePorts
 import Glibc
 
-/// Reaches the nodes of an imported cluster with the operator's own `ssh`, so that their agent,
+/// Connects to the nodes of an imported cluster with the operator's own `ssh`, so that their agent,
 /// keys, certificates, jump hosts and known_hosts apply.
 package struct OpenSSHShell: RemoteShell {
   private let directory: String
   private let queue = LoginQueue()
   private let refused: RefusedLogins
 
-  /// `directory` holds the control sockets.
+  /// The control sockets of `ssh` are created in `directory`.
   package init(directory: String = "/tmp/dcosforge-\(getuid())") {
     self.init(directory: directory, refused: RefusedLogins())
   }
@@ -20,11 +20,13 @@ package struct OpenSSHShell: RemoteShell {
     self.refused = refused
   }
 
-  /// Starts nothing: a login of its own would cost each node a second `ssh`.
+  /// Returns a connection without logging in yet, because a separate login would cost an extra
+  /// `ssh` process for each node.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
-    // Somebody else's directory may hold somebody else's connection.
+    // The directory must be private, because another user's directory could contain that user's
+    // connection.
     try PrivateFile.makeDirectory(directory)
     return OpenSSHConnection(
       endpoint, socketsIn: directory, connectTimeout: timeout, queue: queue, refused: refused)
