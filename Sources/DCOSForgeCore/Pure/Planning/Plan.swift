@@ -1,27 +1,26 @@
 package import ForgeModel
 
-/// One step of a plan.
 package struct PlannedStep: Hashable, Sendable {
   package var id: StepID
-  /// Why it is planned: what was observed against what is wanted.
+  /// The reason tells the operator how the observed state differs from the wanted state.
   package var reason: String
-  /// The steps that must have succeeded.
+  /// These steps must succeed before this step starts.
   package var requires: [StepID]
-  /// The steps that must have ended, well or not.
+  /// These steps must finish before this step starts, but they may fail.
   package var after: [StepID]
-  /// The longest it may take, all its attempts included.
+  /// This timeout covers all attempts of the step together.
   package var limit: Duration
-  /// Whether it counts against `parallel.preparations`.
+  /// This is true if the step counts against the `parallel.preparations` limit.
   package var prepares: Bool
-  /// Whether it takes a preparation slot even if none is free, because the whole run waits for it.
+  /// This is true if the step may start even when no preparation slot is free, because the whole
+  /// run waits for it.
   ///
-  /// A limit that the cluster file sets is never exceeded.
+  /// A limit that is set in the cluster file is never exceeded.
   package var mayExceedPreparations = false
   package var arguments: StepArguments?
-  /// What it takes away.
   package var losses: [Loss] = []
   package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
-  /// Whether it changes something, or only looks and waits.
+  /// This is false for a step that only checks or waits.
   package var changes: Bool { id.kind.row.changes }
 
   package init(
@@ -37,44 +36,57 @@ package struct PlannedStep: Hashable, Sendable {
   }
 }
 
-/// What a run will do: the value that `plan` prints and `up` runs.
+/// A plan describes what a run will do.
+///
+/// The `plan` command prints it, and `up` executes it.
 package struct Plan: Hashable, Sendable {
-  /// The steps in the order in which a run prefers them: each follows those it waits for.
+  /// The steps are sorted by scheduling priority, and each comes after the steps that it waits for.
   package var steps: [PlannedStep]
-  /// What stands in the way; with any of these nothing is run.
+  /// If the plan has any refusal, none of its steps is run.
   package var refusals: [ForgeError]
-  /// Doubts that do not stop the run.
+  /// Warnings are shown to the operator, but do not stop the run.
   package var warnings: [String]
-  /// The nodes that only a reimage repairs; empty unless that takes every refusal away.
+  /// These nodes can be repaired only by a reimage.
+  ///
+  /// The list is empty unless reimaging them resolves every refusal.
   package var reimages: [NodeName]
-  /// The nodes whose machine runs and did not answer, with what was seen: their steps are what they
-  /// may need.
+  /// This maps each node that is running but did not respond to a description of the failure.
+  ///
+  /// The steps that are planned for such a node may turn out to be unnecessary.
   package var unseen: [NodeName: String]
-  /// The nodes that were not asked: nothing is planned for them.
+  /// These nodes were not queried, so the plan has no steps for them.
   package var unasked: Set<NodeName> = []
-  /// The hypervisors that its steps do without.
+  /// This maps each unreachable hypervisor to its error.
+  ///
+  /// The plan's steps do not use these hypervisors.
   package var unreachable: [String: ForgeError] = [:]
-  /// Where each machine is, or will be made; nil where no machine is planned.
+  /// This gives the hypervisor of each existing or new VM.
+  ///
+  /// It is nil if the plan concerns no VM.
   package var placement: Placement?
-  /// Whether machines are emulated, which takes many times as long as KVM.
+  /// This is true if the VMs are emulated, which is many times slower than KVM.
   package var isEmulated = false
-  /// The limits on these hypervisors; nil where the plan installs nothing.
+  /// These are the concurrency limits for the cluster's hypervisors, or nil if the plan installs
+  /// nothing.
   package var parallel: ParallelSpec?
-  /// Whether the hypervisors have no VM and no disk of the cluster yet.
+  /// This is true if the hypervisors have no VM and no disk of the cluster yet.
   package var createsCluster = false
-  /// Whether it runs only with `--yes` or a confirmation, also where nobody can be asked.
+  /// This is true if the plan runs only with `--yes` or the operator's confirmation, even when no
+  /// prompt can be shown.
   package var needsConfirmation = false
-  /// Whether it replaces a lost majority of the masters: there is no quorum left to guard.
+  /// This is true if the plan replaces a lost majority of the masters, in which case there is no
+  /// quorum left to guard.
   package var rebuildsMasters = false
-  /// The disks that no VM has, and that the plan neither uses nor erases.
+  /// These disks are attached to no VM, and the plan neither uses nor erases them.
   package var keptDisks: [KeptDisk] = []
   package var commit: Commit?
-  /// For `wipe --undo`: the generation to which each node returns once the steps have succeeded.
+  /// `wipe --undo` returns each node to the generation given here, once the steps have succeeded.
   package var restoredGenerations: [NodeName: Int] = [:]
-  /// What a successful run ends with, because it has skipped some of the selected nodes.
+  /// If the plan skips some of the selected nodes, a run whose steps all succeed still ends with
+  /// this error.
   package var skipped: ForgeError?
 
-  /// What its steps take away, each once, the worst first.
+  /// This lists the losses of all steps without duplicates, the most severe first.
   package var losses: [Loss] {
     var seen: Set<Loss.Key> = []
     let all = steps.flatMap(\.losses).filter { seen.insert($0.key).inserted }
@@ -94,22 +106,23 @@ package struct Plan: Hashable, Sendable {
 
   package init(refusing refusal: ForgeError) { self.init(steps: [], refusals: [refusal]) }
 
-  /// Whether a step is known to change something.
+  /// Returns true if the step is known to change something, which is never the case on a node that
+  /// did not respond.
   package func changes(_ step: PlannedStep) -> Bool {
     step.changes && step.id.node.flatMap { unseen[$0] } == nil
   }
 
-  /// Whether anything is known that would be changed.
+  /// This is true if running the plan is known to change something.
   package var hasChanges: Bool { !restoredGenerations.isEmpty || steps.contains(where: changes) }
 
-  /// The plan up to the end of a stage.
+  /// Returns the plan without the steps of the stages after `stage`.
   package func until(_ stage: Stage) -> Plan {
     var plan = self
     plan.steps.removeAll { $0.id.kind.stage > stage }
     return plan
   }
 
-  /// The plan without the nodes that may be on an unreachable hypervisor.
+  /// Returns the plan without the steps of nodes that may be on an unreachable hypervisor.
   package func skippingUnlocated(_ observed: ObservedCluster, of spec: ClusterSpec) -> Plan {
     let nodes = observed.unlocatedNodes(of: spec).map(\.name)
     let skipped = Set(nodes)
@@ -129,10 +142,11 @@ package struct Plan: Hashable, Sendable {
     return plan
   }
 
-  /// Makes a plan of steps in any order: drops references to steps that are not planned, and puts
-  /// first what the longest path still hangs on.
+  /// Creates a plan from unordered steps, and sorts the steps with the longest remaining path
+  /// first.
   ///
-  /// Steps that wait for each other are a refusal: of such a plan nothing runs.
+  /// Dependencies on steps that are not in the list are dropped. A dependency cycle produces a plan
+  /// with a refusal and no steps.
   init(
     ordering steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],
     reimages: [NodeName] = [], unseen: [NodeName: String] = [:]
@@ -146,8 +160,11 @@ package struct Plan: Hashable, Sendable {
     }
   }
 
-  /// The steps by the time that the longest path from each to the end may take, by their limits;
-  /// equals stand in the order in which they could begin.
+  /// Sorts the steps by the longest path from each step to the end of the plan, measured in step
+  /// timeouts.
+  ///
+  /// The longest path comes first, and ties stay in topological order. Throws if the steps have a
+  /// dependency cycle.
   private static func ordered(_ steps: [PlannedStep]) throws(ForgeError) -> [PlannedStep] {
     let known = Set(steps.map(\.id))
     var steps = steps
@@ -178,8 +195,9 @@ package struct Plan: Hashable, Sendable {
     }.map { steps[$0.element] }
   }
 
-  /// The fault of steps of which each waits for at least one other of them; it names the first
-  /// circle.
+  /// Returns an error that names one dependency cycle.
+  ///
+  /// Each of the `stuck` steps must wait for at least one other of them.
   private static func circle(_ stuck: [PlannedStep]) -> ForgeError {
     let waits = Dictionary(stuck.map { ($0.id, $0.waits) }) { first, _ in first }
     var path: [StepID] = []
@@ -196,17 +214,19 @@ package struct Plan: Hashable, Sendable {
 }
 
 extension PlannedStep {
-  /// All steps that must have ended.
+  /// These are all the steps that must finish before this step starts.
   package var waits: [StepID] { requires + after }
 }
 
-/// Which of some steps wait for which, by their places among them.
+/// This is the dependency graph of a list of steps.
+///
+/// It identifies each step by its index in that list.
 package struct StepWaits: Sendable {
-  /// The steps that wait for each.
+  /// `followers[i]` lists the steps that wait for step `i` to finish.
   package private(set) var followers: [[Int]]
-  /// Those of them that run only when it succeeds.
+  /// `dependents[i]` lists the steps that run only if step `i` succeeds.
   package private(set) var dependents: [[Int]]
-  /// How many steps each waits for.
+  /// `counts[i]` is the number of steps that step `i` waits for.
   package let counts: [Int]
 
   package init(_ steps: [PlannedStep]) {

@@ -1,16 +1,17 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Turns a request into a plan, given what is wanted and what there is: a pure function.
+/// The planner turns a request into a plan, as a pure function of the wanted and the observed
+/// cluster.
 ///
-/// It composes the planners of single jobs, and asks every guard.
+/// It delegates to a specialized planner for each job, and checks the result against every guard.
 package struct Planner: Sendable {
   private let file: ClusterSpec
   private let beforeCommit: ObservedCluster
   private let wipe: WipeCommit?
   private let observed: ObservedCluster
   private let inventory: ClusterInventory
-  /// The nodes that the request is about.
+  /// This contains only the nodes that the request selects.
   private let nodeStates: [NodeState]
   private let recovery: RebuildPlanner
   private let settings: SettingsPlanner
@@ -23,7 +24,7 @@ package struct Planner: Sendable {
     var wanted = wanted
     var observed = observed
     wipe?.anticipate(&wanted, &observed)
-    // A snapshot takes every VM, also one whose node has left the file.
+    // A snapshot includes every VM, even one whose node was removed from the cluster file.
     if request.command == .snapshot {
       wanted.spec.nodes += ClusterIdentity(file).departed(among: observed.domains).map {
         NodeSpec(name: $0.metadata.node, role: $0.metadata.role, address: $0.metadata.address)
@@ -56,7 +57,8 @@ package struct Planner: Sendable {
   package var ownership: ClusterOwnership { inventory.ownership }
   package var hasObjects: Bool { inventory.hasObjects }
 
-  /// The checksum of the installer that the bootstrap node serves.
+  /// This is the checksum of the installer that the bootstrap node serves, or nil if that is
+  /// unknown or none is served.
   package var servedInstaller: SHA256Sum? {
     if case .facts(let facts)? = file.bootstrap.flatMap({ observed.nodes[$0.name] }) {
       facts.served
@@ -114,12 +116,14 @@ package struct Planner: Sendable {
     ).problems(addresses: addresses)
   }
 
-  /// What `doctor` lists of a hypervisor; empty when it was not observed.
+  /// Returns the checks that `doctor` lists for a hypervisor, or none if the hypervisor was not
+  /// observed.
   package func hostChecks(on name: String) -> [HostCheck] {
     HostChecks(inventory: inventory).checks(nodeStates, on: name)
   }
 
-  /// What `doctor` lists of the machines: names, addresses and the values that they were made from.
+  /// `doctor` lists these refusals, which concern the VMs' names, addresses and the settings that
+  /// the VMs were created with.
   package var placeRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {

@@ -1,4 +1,4 @@
-/// A set of ASCII characters.
+/// This bit set can contain only ASCII characters.
 struct ByteSet: Sendable {
   private var low: UInt64 = 0
   private var high: UInt64 = 0
@@ -14,7 +14,8 @@ struct ByteSet: Sendable {
     return byte < 128 && (high &>> UInt64(byte & 63)) & 1 == 1
   }
 
-  /// Where the characters of this set end that begin at the start of a range.
+  /// Returns the index of the first byte in `range` that is not in this set, or the end of the
+  /// range if all its bytes are.
   func end(in bytes: [UInt8], _ range: Range<Int>) -> Int {
     var index = range.lowerBound
     while index < range.upperBound, contains(bytes[index]) { index += 1 }
@@ -26,7 +27,7 @@ struct ByteSet: Sendable {
 }
 
 extension UInt8 {
-  /// The small letter of an ASCII letter; any other byte as it is.
+  /// This converts an uppercase ASCII letter to lowercase, and leaves any other byte unchanged.
   var lowered: UInt8 { self &- 0x41 < 26 ? self | 0x20 : self }
   var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
   var isSmallLetter: Bool { self &- 0x61 < 26 }
@@ -39,7 +40,8 @@ extension UInt8 {
 }
 
 extension ArraySlice<UInt8> {
-  /// Whether small letters are mixed with others as in base64, but hardly in a word.
+  /// This is true if the bytes look like base64 rather than a word: they include a lowercase
+  /// letter, and at least a third are not lowercase letters.
   var isEncoded: Bool {
     let small = count(where: \.isSmallLetter)
     return small > 0 && 3 * (count - small) >= count

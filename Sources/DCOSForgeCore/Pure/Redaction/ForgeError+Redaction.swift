@@ -1,7 +1,7 @@
 package import ForgeModel
 
 extension ForgeError {
-  /// The error without the secrets in what it quotes.
+  /// This copy of the error has the secrets removed from its subject, observed output and findings.
   package var redacted: ForgeError {
     let redaction = Redaction()
     var error = self

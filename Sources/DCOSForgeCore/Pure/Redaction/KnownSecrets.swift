@@ -1,10 +1,13 @@
-/// Texts that are secrets of this very cluster.
+/// This type finds and redacts the cluster's own secrets, such as its private keys in base64 or
+/// hexadecimal.
 struct KnownSecrets: Sendable {
-  /// The secrets by their first eight bytes.
+  /// The secrets are indexed by their first eight bytes.
   private let secrets: [UInt64: [[UInt8]]]
-  /// Whether a secret may begin with eight bytes of such a hash: cheaper than the dictionary.
+  /// `begins[hash(window)]` is true if a secret may start with those eight bytes.
+  ///
+  /// This filter is cheaper than a dictionary lookup.
   private let begins: [Bool]
-  /// The shortest one that is looked for, in bytes.
+  /// Secrets with fewer bytes than this are ignored.
   private static let shortest = 20
 
   init(_ texts: [String]) {
@@ -15,22 +18,22 @@ struct KnownSecrets: Sendable {
       let start = bytes.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
       secrets[start, default: []].insert(bytes)
     }
-    // One may begin another: the longest is looked for first.
+    // The longest secret is tried first, because one secret may be a prefix of another.
     self.secrets = secrets.mapValues { $0.sorted { $0.count > $1.count } }
     var begins = [Bool](repeating: false, count: 4096)
     for start in secrets.keys { begins[Self.hash(start)] = true }
     self.begins = begins
   }
 
-  /// A number below 4096.
+  /// Returns a 12-bit hash of eight bytes.
   private static func hash(_ window: UInt64) -> Int {
     Int(truncatingIfNeeded: (window &* 0x9E37_79B9_7F4A_7C15) &>> 52)
   }
 
-  /// The characters of which they are made.
+  /// A known secret consists only of these base64 characters.
   private static let word = ByteSet(ByteSet.letters + ByteSet.digits + "+/=")
 
-  /// Adds a part of a text to what is shown, without them.
+  /// Appends `bytes[part]` to `shown`, with each known secret replaced by the placeholder.
   func append(_ part: Range<Int>, of bytes: [UInt8], to shown: inout [UInt8]) {
     guard !secrets.isEmpty else {
       shown += bytes[part]

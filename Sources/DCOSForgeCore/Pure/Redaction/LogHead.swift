@@ -1,9 +1,13 @@
-/// What stands before the message in a line of a log: journalctl's short-iso, Docker's time stamps,
-/// or the kernel's seconds.
+/// This locates the prefix that precedes the message in a log line.
+///
+/// It recognizes journalctl's `short-iso` format, Docker's timestamps, and the kernel's uptime in
+/// seconds.
 struct LogHead {
-  /// Where the message begins; the line's own begin when it has no head.
+  /// The message starts at this index, which is the start of the line if the line has no prefix.
   let end: Int
-  /// Host, program and process, without the time, which differs from line to line.
+  /// This range covers the host, program and process ID.
+  ///
+  /// It excludes the timestamp, so its text is the same in every line of one process.
   let source: Range<Int>
 
   init(_ bytes: [UInt8], _ line: Range<Int>) {
@@ -34,20 +38,21 @@ struct LogHead {
     private static let program = ByteSet(ByteSet.letters + ByteSet.digits + "_.@/-")
     private static let digits = ByteSet(ByteSet.digits)
 
-    /// Takes `   12.345678] `.
+    /// Consumes a kernel timestamp such as `12.345678] `, including leading spaces.
     mutating func takeSeconds() -> Bool {
       while take(" ") {}
       return takeAll(Self.digits) && take(".") && takeAll(Self.digits) && take("] ")
     }
 
-    /// Takes `2024-01-01T00:00:00.123+0000 `, with any zone or none.
+    /// Consumes a timestamp such as `2024-01-01T00:00:00.123+0000 `, in which the time zone is
+    /// optional.
     mutating func takeTime() -> Bool {
       guard take("0000-00-00T"), takeAll(Self.clock) else { return false }
       if !take("Z") { _ = take("+00:00") || take("+0000") || take("-00:00") || take("-0000") }
       return take(" ")
     }
 
-    /// Takes `lxzk01 dcos-net[12]: ` or `lxzk01 kernel: `.
+    /// Consumes a log source such as `lxzk01 dcos-net[12]: ` or `lxzk01 kernel: `.
     mutating func takeSource() -> Bool {
       guard takeAll(Self.host, orBeyondASCII: true), take(" ") else { return false }
       if take("kernel: ") { return true }
@@ -55,7 +60,9 @@ struct LogHead {
         && take("]: ")
     }
 
-    /// Takes this text, in which a 0 stands for any digit; or nothing.
+    /// Consumes `pattern`, in which `0` matches any digit.
+    ///
+    /// If the input does not match, consumes nothing and returns false.
     mutating func take(_ pattern: String) -> Bool {
       var place = index
       for wanted in pattern.utf8 {
@@ -70,7 +77,8 @@ struct LogHead {
       return true
     }
 
-    /// Takes as many of these as there are, at least one.
+    /// Consumes all consecutive bytes that are in `set`, and returns true if there was at least
+    /// one.
     private mutating func takeAll(_ set: ByteSet, orBeyondASCII: Bool = false) -> Bool {
       let start = index
       while index < end, set.contains(bytes[index]) || orBeyondASCII && bytes[index] >= 128 {

@@ -1,44 +1,49 @@
-/// Takes secrets out of text that leaves a cluster: log lines and evidence.
+/// A redaction removes secrets from the log lines and evidence that leave a cluster.
 ///
-/// It knows forms (names that say what their values are, headers, passwords in URLs, tokens of
-/// known shapes, private keys) and the cluster's own private keys in base64 and hexadecimal, not
-/// meanings: a password in the middle of a sentence stays. The text may come from anybody; it takes
-/// time in proportion to its length.
+/// It recognizes values with a secret's name, HTTP headers, passwords in URLs, well-known token
+/// formats, private keys, and the cluster's own private keys in base64 and hexadecimal. It matches
+/// only patterns, so a password in the middle of a sentence is not removed. The input is untrusted,
+/// so the running time is linear in its length.
 package struct Redaction: Sendable {
-  /// What stands in the place of a secret.
+  /// This text replaces each secret.
   package static let placeholder = "[redacted]"
-  /// What stands in the place of a private key.
+  /// This text replaces each private key.
   package static let keyPlaceholder = "[redacted private key]"
 
   private let known: KnownSecrets
 
-  /// Makes a redaction that also knows these secrets, in base64 or hexadecimal.
+  /// Creates a redaction that also removes the `known` secrets, which must be in base64 or
+  /// hexadecimal.
   package init(known: [String] = []) { self.known = KnownSecrets(known) }
 
-  /// The text without its secrets; its lines stay lines.
+  /// Returns the text with its secrets redacted and its line breaks preserved.
   package func text(_ text: String) -> String {
     var stream = Stream(self)
     return stream.texts([text])[0]
   }
 }
 
-/// The last word of a line, which may be the line of a private key.
+/// This judges whether the last word of a line is base64 data from a private key.
 private struct KeyLine {
-  /// Where it stands, with the quotes behind it; empty in an empty line.
+  /// This range covers the word and any quotes or punctuation after it.
+  ///
+  /// It is empty for an empty line.
   let word: Range<Int>
-  /// Whether it can belong to a key that began before.
+  /// This is true if the word could continue a key that started on an earlier line.
   let isLikely: Bool
-  /// Whether it hardly can be anything else.
+  /// This is true if the word is almost certainly key data, even without a PEM header before it.
   let isCertain: Bool
 
   private static let before = ByteSet(" \t\"',:=")
   private static let behind = ByteSet(" \t\"',;=")
-  /// With a backslash, because `\n` may stand for the line ends.
+  /// The backslash is included, because a key's line breaks may be escaped as `\n`.
   private static let base64 = ByteSet(ByteSet.letters + ByteSet.digits + "+/\\")
-  /// PEM has 64, 70 or 76 characters in a line, the last one has fewer.
+  /// A word after other text must be this long to count as key data.
+  ///
+  /// PEM lines have 64, 70 or 76 characters, except for the last one.
   private static let shortest = 60
   private static let shortestAlone = 20
-  /// How public keys of SSH begin.
+  /// SSH public keys start with one of these prefixes, and are not secret.
   private static let publicKeys = ["AAAAB3", "AAAAC3", "AAAAE2"].map { Array($0.utf8) }
 
   init(_ bytes: [UInt8], _ line: Range<Int>) {
@@ -56,7 +61,7 @@ private struct KeyLine {
       isCertain = false
       return
     }
-    // Numbers in hexadecimal have letters of one case.
+    // Requiring both uppercase and lowercase letters excludes hexadecimal numbers.
     let isMixed = text.isEncoded && text.contains(where: \.isCapitalLetter)
     isLikely = isAlone || isMixed
     isCertain =
@@ -74,8 +79,9 @@ extension OpenSecret {
     if case .value(let lines) = self { lines } else { 0 }
   }
 
-  /// The part of the next line that belongs to the secret, and how it goes on behind it; nil when
-  /// none does.
+  /// Returns the part of `line` that continues this secret, and the state for the line after it.
+  ///
+  /// Returns nil if the line does not continue the secret.
   fileprivate func part(
     of line: Range<Int>, in bytes: [UInt8], _ key: KeyLine
   ) -> (range: Range<Int>, open: OpenSecret?)? {
@@ -84,7 +90,7 @@ extension OpenSecret {
     switch self {
     case .key(let isPrivate): return isPrivate && key.isLikely ? (key.word, self) : nil
     case .block(let outer):
-      // The items of a list need not be deeper than its name.
+      // The items of a YAML list may have the same indentation as their key.
       let isItem = indent == outer && bytes[text].starts(with: "- ".utf8)
       return indent > outer || isItem || text.isEmpty ? (text, self) : nil
     case .text(let quote, let lines):
@@ -97,22 +103,25 @@ extension OpenSecret {
 }
 
 extension Redaction {
-  /// Texts that come one after the other: a secret may take several lines, and those of several
-  /// programs may stand between each other.
+  /// A stream redacts a sequence of texts, and keeps state between them.
+  ///
+  /// A secret may span several lines, and the lines of several programs may be interleaved.
   package struct Stream: Sendable {
     private let redaction: Redaction
-    /// What goes on, by what stands before a log's messages: host, program, process.
+    /// This maps each log source (host, program and process ID) to its secret that continues on
+    /// later lines.
     private var open: [String: OpenSecret] = [:]
-    /// Whose line was the last: a message may go on without saying so again.
+    /// This is the log source of the previous line.
+    ///
+    /// A line without a log prefix is attributed to that source.
     private var source = ""
 
-    /// Whether the next line stands for itself.
+    /// This is true if no secret continues into the next line.
     package var isAtRest: Bool { open.isEmpty }
 
-    /// Begins with the first line of a source.
     package init(_ redaction: Redaction) { self.redaction = redaction }
 
-    /// The next texts without their secrets; their lines stay lines.
+    /// Returns the next texts with their secrets redacted and their line breaks preserved.
     package mutating func texts(_ texts: [String]) -> [String] {
       var page = RedactedPage()
       page.bytes.reserveCapacity(texts.reduce(0) { $0 + $1.utf8.count })
@@ -157,7 +166,8 @@ extension Redaction {
     }
   }
 
-  /// Adds what a scanner read, without the secrets.
+  /// Appends the scanner's line to `shown`, with the secrets that it found and the known secrets
+  /// redacted.
   private func append(_ scanner: SecretScanner, to shown: inout [UInt8]) {
     var next = scanner.start
     for secret in scanner.secrets {
@@ -169,10 +179,11 @@ extension Redaction {
   }
 }
 
-/// What is shown, but for the lines that turn out to be a private key when its end comes.
+/// This collects redacted output, and can hide earlier lines when the end marker of a private key
+/// reveals them as key data.
 private struct RedactedPage {
   var bytes: [UInt8] = []
-  /// The last lines of each source, as long as they may belong to a key.
+  /// This maps each log source to its most recent consecutive lines that may be part of a key.
   private var likely: [String: [Range<Int>]] = [:]
   private var hidden: [Range<Int>] = []
 

@@ -1,40 +1,44 @@
-/// What names say of their values: `DB_PASSWORD`, `x-api-key`, `Authorization`.
+/// This table recognizes the names that announce a secret, such as `DB_PASSWORD`, `x-api-key` and
+/// `Authorization`.
 ///
-/// The words are a tree of letters that is read from the end of a name, so that a name costs only
-/// the letters that it has in common with a word.
+/// The keywords are stored in a trie that is matched from the end of a name, so a lookup reads only
+/// the letters that the name shares with a keyword.
 struct SecretNames: Sendable {
   enum Meaning: Sendable {
-    /// The value is a secret.
+    /// The name's value is a secret.
     case secret
-    /// A secret that goes on to the end of the text, such as that of a header.
+    /// The value is a secret that extends to the end of the text, as in an HTTP header.
     case header
-    /// Only a value in base64 is one: Docker's `auth`.
+    /// The value is a secret only if it is quoted or looks like base64, as with Docker's `auth`.
     case encoded
-    /// In the query of a URL.
+    /// The value is a secret only if the name is a query parameter of a URL.
     case signature
-    /// What stands before it decides: `_hash`.
+    /// The word is a suffix such as `_hash`, so the part of the name before it determines the
+    /// meaning.
     case addition
-    /// The value may be the name of a secret, whose value follows: `name: DB_PASSWORD`.
+    /// The value may itself be the name of a secret whose value follows, as in `name: DB_PASSWORD`.
     case label
     case value
-    /// A secret in base64 may follow: `Bearer`.
+    /// The word is an authorization scheme such as `Bearer`, which a base64 secret may follow.
     case scheme
     case begin, end
-    /// A secret may follow without a sign: `requirepass hunter2`.
+    /// A secret may follow the name without `=` or `:`, as in `requirepass hunter2`.
     case directive
-    /// The name of a secret may follow, and its value without a sign: `ENV DB_PASSWORD hunter2`.
+    /// The name and the value of a secret may follow without `=` or `:`, as in `ENV DB_PASSWORD
+    /// hunter2`.
     case setting
-    /// The value may be an address with a password: `user:hunter2@proxy:3128`.
+    /// The value may be an address that contains a password, such as `user:hunter2@proxy:3128`.
     case proxy
-    /// Programs that take a secret behind a short option.
+    /// These cases name programs that accept a secret as the argument of a short option.
     case curl, ldap, login, mysql, redis
-    /// The option of curl.
+    /// The name is curl's `-u` or `--user` option.
     case user
-    /// How a line of .netrc begins.
+    /// The word `machine` starts an entry of a `.netrc` file.
     case machine
   }
 
-  /// Where a word stands in a name.
+  /// A keyword matches either any suffix of a name, only the name's last component, or only the
+  /// whole name.
   private enum Place { case end, lastPart, whole }
 
   private static let words: [(Meaning, Place, String)] = [
@@ -59,7 +63,8 @@ struct SecretNames: Sendable {
 
   static let shared = SecretNames()
 
-  /// For each node and letter the next node; 0 is none.
+  /// `next[node << 5 | letter]` is the trie node that follows `node` for that letter, or 0 if there
+  /// is none.
   private var next = [UInt16](repeating: 0, count: 32)
   private var ends: [(meaning: Meaning, place: Place)?] = [nil]
 
@@ -81,9 +86,10 @@ struct SecretNames: Sendable {
     }
   }
 
-  /// What a name means, and where the word begins that says so; nil when it means nothing.
+  /// Returns the meaning of a name and the index at which its keyword starts, or nil if the name
+  /// has no keyword.
   ///
-  /// Case, digits at the end and `_`, `-` and `.` between the letters do not matter.
+  /// The match ignores case, trailing digits, and `_`, `-` and `.` between letters.
   func meaning(of name: Range<Int>, in bytes: [UInt8]) -> (Meaning, start: Int)? {
     var found = (Meaning.addition, start: name.upperBound)
     while found.0 == .addition {

@@ -1,19 +1,21 @@
 extension SecretScanner {
   // MARK: characters
 
-  /// What names are made of.
+  /// The name of a variable, key or option consists of these characters.
   static let name = ByteSet(ByteSet.letters + ByteSet.digits + "_.-")
   static let word = ByteSet(ByteSet.letters + ByteSet.digits)
   static let blanks = ByteSet(" \t")
-  /// What may stand before the first word of a line.
+  /// These characters may precede a name that still counts as the first word of its line.
   static let lead = ByteSet(" \t-#;+>*/$\"'")
-  /// What may end a name: quotes, Erlang's `>>`.
+  /// These characters may close a name: quotes, their backslashes, and Erlang's `>>`.
   static let closing = ByteSet("\\\"'>")
-  /// What may stand between the bracket and the name of a pair: `(u'`, `{<<"`, `{:`.
+  /// These characters may appear between a pair's opening bracket and its name, as in `(u'`, `{<<"`
+  /// and `{:`.
   static let opening = ByteSet("\\\"'<:ub")
   static let signs = ByteSet(":=>")
   static let beforeQuote = ByteSet("uUbBrRfF<@&")
-  /// What may stand before a quote inside a value.
+  /// Inside an unquoted value, a quote after one of these characters starts a quoted part, as in
+  /// `x="a b"`.
   static let beforePart = ByteSet(":=")
   static let beforeParameter = ByteSet("?&;")
   static let beforeElement = ByteSet("<:")
@@ -26,16 +28,17 @@ extension SecretScanner {
   static let behindMap = ByteSet(" \t,]\"\\")
   static let behindNothing = ByteSet(" \t,;}])#\"'\\<&|")
   static let path = ByteSet("abcdefghijklmnopqrstuvwxyz" + ByteSet.digits + "/._-")
-  /// The kind of key in PEM.
+  /// The label of a PEM boundary, such as `RSA PRIVATE KEY`, consists of these characters.
   static let label = ByteSet(ByteSet.letters + ByteSet.digits + " ")
-  /// What may follow `|` in YAML.
+  /// These indicators may follow the `|` or `>` that starts a YAML block scalar.
   static let blockSigns = ByteSet(ByteSet.digits + "+-")
 
-  // MARK: words; the lines' case does not matter
+  // MARK: case-insensitive keywords
 
   static let slack = "hooks.slack.com/services/"
   static let schemes = ["basic", "bearer", "digest", "token"]
-  /// Marathon's classes for the value of a variable: state/EnvVarValue.scala, and its API's.
+  /// Marathon prints an environment variable's value inside one of these class names, from
+  /// `state/EnvVarValue.scala` and from its API.
   static let wrappers = ["envvarstring(", "envvarvalue("]
   static let hashes = ["$1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "$apr1$"]
   static let nothing = [
@@ -45,7 +48,7 @@ extension SecretScanner {
 
   // MARK: tokens
 
-  /// How tokens begin that are known by it, and private keys in base64.
+  /// Well-known access tokens and base64-encoded private keys start with these prefixes.
   private static let tokens = [
     "eyJ", "AKIA", "ASIA", "ghp_", "gho_", "ghu_", "ghs_", "ghr_", "github_pat_", "glpat-",
     "xoxb-", "xoxp-", "xoxa-", "xapp-", "hvs.", "npm_", "dckr_pat_", "sk_live_", "AIza",
@@ -53,17 +56,19 @@ extension SecretScanner {
     "LS0tLS1CRUdJTiBFTkN", "LS0tLS1CRUdJTiBPUEV",
   ].map { Array($0.utf8) }
   private static let firstOfTokens = ByteSet("eAgxhndsbL")
-  /// So many letters and digits follow such a beginning, at least.
+  /// A token must have at least this many letters and digits after its prefix.
   private static let tokenLength = 10
-  /// The fewest characters of a URL's user that is a token: GitHub's have 40, names seldom 20.
+  /// The user name in a URL counts as a token if it has at least this many characters.
+  ///
+  /// GitHub's tokens have 40, and real names rarely have 20.
   static let tokenUser = 20
 
-  /// In how many lines the value may stand behind the name of a secret.
+  /// After the name of a secret, its value is expected within this many lines.
   static let valueLines = 4
-  /// The most lines of a text between three quotes.
+  /// A triple-quoted secret is redacted for at most this many further lines.
   static let textLines = 100
 
-  /// Where a token begins in a name.
+  /// Returns the index at which a well-known token starts inside `name`, or nil if there is none.
   func token(in name: Range<Int>) -> Int? {
     var index = name.lowerBound
     while name.upperBound - index > Self.tokenLength + 2 {
@@ -85,7 +90,7 @@ extension SecretScanner {
 
   // MARK: reading
 
-  /// Whether this text, in small letters, stands here in any case.
+  /// Returns true if `text`, which must be lowercase, appears at `index` in any letter case.
   func has(_ text: String, at index: Int) -> Bool {
     guard index >= start, end - index >= text.utf8.count else { return false }
     var place = index
@@ -104,14 +109,16 @@ extension SecretScanner {
     Self.blanks.end(in: bytes, index..<end)
   }
 
-  /// The place behind a quote that stands here, or behind backslashes; nil when none does.
+  /// Returns the index after the quote at `index`, which backslashes may precede, or nil if no
+  /// quote is there.
   func pastQuote(from index: Int) -> Int? {
     var index = index
     while index < end, bytes[index] == UInt8(ascii: "\\") { index += 1 }
     return index < end && bytes[index].isQuote ? index + 1 : nil
   }
 
-  /// The quote directly before a name, with its backslashes.
+  /// Returns the range of the quote directly before `name`, including the backslashes that escape
+  /// it, or nil if there is no quote.
   func quote(before name: Range<Int>) -> Range<Int>? {
     guard let quote = bytes[start..<name.lowerBound].indices.last, bytes[quote].isQuote else {
       return nil
@@ -120,7 +127,7 @@ extension SecretScanner {
     return (quote - slashes)..<name.lowerBound
   }
 
-  /// How deep the line is indented; the dash of a list counts.
+  /// The indentation includes the dash of a YAML list item.
   var indent: Int {
     bytes[start..<end].prefix { Self.blanks.contains($0) || $0 == UInt8(ascii: "-") }.count
   }

@@ -1,15 +1,15 @@
 extension SecretScanner {
   // MARK: where values begin
 
-  /// Where the value of a name begins; nil when it has none.
+  /// Returns the index at which the value of `name` starts, or nil if the name has no value.
   func value(of name: Range<Int>) -> Int? {
     let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
     var index = Self.closing.end(in: bytes, name.upperBound..<end)
-    // Blanks beyond ASCII, too.
+    // Non-ASCII bytes are skipped too, because they may be Unicode spaces.
     while index < end, Self.blanks.contains(bytes[index]) || bytes[index] >= 128 { index += 1 }
     guard index < end else { return isOption ? end : nil }
     if index > name.upperBound {
-      // secret { … }, and SQL's PASSWORD 'x'.
+      // A value may follow without a separator, as in `secret { … }` and SQL's `PASSWORD 'x'`.
       let isSpoken = bytes[index].isQuote && has("password", at: name.upperBound - 8)
       let isStructure = bytes[index] == UInt8(ascii: "{") && holdsNames(from: index + 1)
       if isSpoken || isStructure { return index }
@@ -23,7 +23,10 @@ extension SecretScanner {
     return isOption && index > name.upperBound && bytes[index] != UInt8(ascii: "-") ? index : nil
   }
 
-  /// The end of `=`, `:`, `=>`, `:=`, `->` or `%3D`; nil for `::` inside a name.
+  /// Returns the index after a separator such as `=`, `:`, `=>`, `:=`, `->` or `%3D`, or nil if
+  /// there is none.
+  ///
+  /// The `::` of a qualified name is not a separator.
   private func endOfSign(at index: Int) -> Int? {
     if has("-> ", at: index) { return index + 2 }
     if has("%3d", at: index) || has("%3a", at: index) { return index + 3 }
@@ -32,7 +35,8 @@ extension SecretScanner {
     return stop > index && !isScope ? stop : nil
   }
 
-  /// Whether the name is the first of a pair: `('password', 'x')`, `{password,<<"x">>}`.
+  /// Returns true if `name` is the first element of a pair, as in `('password', 'x')` or
+  /// `{password,<<"x">>}`.
   private func isInPair(_ name: Range<Int>) -> Bool {
     let before = bytes[start..<name.lowerBound].last { !Self.opening.contains($0) }
     return before == UInt8(ascii: "(") || before == UInt8(ascii: "{")
@@ -40,7 +44,9 @@ extension SecretScanner {
 
   // MARK: where values end
 
-  /// Where a value without quotes ends; `Bearer abc` counts as one word, and so does `x="a b"`.
+  /// Returns the index at which an unquoted value ends.
+  ///
+  /// `Bearer abc` and `x="a b"` each count as one word.
   func endOfBare(from first: Int, _ extent: ValueExtent) -> Int {
     if extent == .line { return end }
     var index = first
@@ -68,23 +74,27 @@ extension SecretScanner {
   }
 
   private func ends(_ extent: ValueExtent, at index: Int) -> Bool {
-    // Line ends are written as \n.
+    // A backslash ends the value, because it may start an escaped line break (`\n`).
     if bytes[index] == UInt8(ascii: "\\") { return true }
     guard extent != .text, Self.betweenValues.contains(bytes[index]) else { return false }
     if extent == .word, Self.blanks.contains(bytes[index]) { return true }
-    // A password may hold such a sign, too.
+    // A password may contain this delimiter too, so the value continues if a word follows that is
+    // not another key.
     let stop = endOfName(from: index + 1)
     return stop == index + 1 || stop < end && Self.signs.contains(bytes[stop])
   }
 
-  /// A value as Scala prints it, which quotes nothing; nil for another notation.
+  /// Returns the range of a value in Scala's unquoted `toString` format, or nil if the value is in
+  /// another format.
   ///
-  /// `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))`, `Map(token -> a b)`.
+  /// Examples are `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))` and `Map(token
+  /// -> a b)`.
   func scalaValue(of name: Range<Int>, at value: Int) -> Range<Int>? {
     let wrapper = Self.wrappers.first { has($0, at: value) }
     guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
     let first = value + (wrapper?.utf8.count ?? 0)
-    // The brackets of the wrapper and of the map or pair around it.
+    // `own` counts the wrapper's closing parenthesis, and `closing` adds that of the enclosing map
+    // or pair.
     let (own, closing) = wrapper == nil ? (0, 1) : (1, 2)
     var index = first
     while index < end {
@@ -97,13 +107,15 @@ extension SecretScanner {
     return first..<end
   }
 
-  /// Whether the name stands in a list, such as `{user: x, password: correct horse}`.
+  /// Returns true if `name` is a key in an inline list or map, such as `{user: x, password: correct
+  /// horse}`.
   func isItem(_ name: Range<Int>) -> Bool {
     let before = bytes[start..<name.lowerBound].last { !Self.blanks.contains($0) }
     return before.map(Self.beforeItem.contains) == true
   }
 
-  /// Where a list ends whose bracket stands before this place.
+  /// Returns the index of the bracket that closes the list whose content starts at `first`, or the
+  /// end of the line.
   func endOfList(from first: Int) -> Int {
     var index = first
     var depth = 1
@@ -127,8 +139,10 @@ extension SecretScanner {
     min(end, endOfQuoted(opening, from: opening.upperBound) + opening.count)
   }
 
-  /// Where a text ends that began with this quote, or with one behind backslashes; at the end of
-  /// the line when nothing ends it.
+  /// Returns the index at which a quoted string ends, or the end of the line if the string is not
+  /// closed.
+  ///
+  /// `opening` is the range of the opening quote, including the backslashes that escape it.
   func endOfQuoted(_ opening: Range<Int>, from first: Int) -> Int {
     let quote = bytes[opening.upperBound - 1]
     let depth = opening.count - 1
@@ -141,7 +155,7 @@ extension SecretScanner {
         index += 1
         continue
       }
-      // Each text around this one doubled the backslashes, and set one before the quote.
+      // Each level of nested quoting doubles the backslashes, and adds one before the quote.
       let own = index - slashes - depth
       if own < 0 { return slashes }
       if own.isMultiple(of: 2 * (depth + 1)) {
@@ -155,8 +169,10 @@ extension SecretScanner {
     return end
   }
 
-  /// How many bytes a quote takes that does not end a text: `'it''s'`, `'it'\''s'`, `'it'"'"'s'`; 0
-  /// when it does.
+  /// Returns the length in bytes of an escaped quote, as in `'it''s'`, `'it'\''s'` and
+  /// `'it'"'"'s'`.
+  ///
+  /// Returns 0 if the quote at `index` closes the string.
   private func lengthOfEscape(at index: Int, _ depth: Int, _ own: Int) -> Int {
     guard index + 1 < end else { return 0 }
     let quote = bytes[index]
@@ -167,12 +183,14 @@ extension SecretScanner {
       if rest.starts(with: [UInt8(ascii: "\\"), quote, quote]) { return 4 }
       if rest.starts(with: "\"'\"'".utf8) { return 5 }
     }
-    // Python writes two backslashes for one, but the quote as it is.
+    // Python doubles each backslash, but may leave a quote unescaped.
     return next.isLetter || next.isDigit || own > 0 && next == UInt8(ascii: "\\") ? 1 : 0
   }
 
-  /// The `@` of a URL whose password holds the `/`, `?` or `#` at which its host seems to end; else
-  /// the place up to which no `@` follows.
+  /// Returns the index of the `@` in a URL whose password contains a `/`, `?` or `#` that seemed to
+  /// end the host.
+  ///
+  /// If there is no such `@`, returns the index up to which the line was searched.
   func endOfPassword(behind host: Range<Int>) -> Int {
     let stop = host.upperBound
     guard stop < end, bytes[host].first != UInt8(ascii: "["),
@@ -183,9 +201,10 @@ extension SecretScanner {
     return word.lastIndex(of: UInt8(ascii: "@")) ?? word.endIndex
   }
 
-  // MARK: what values are
+  // MARK: classifying values
 
-  /// Whether the value says that there is none, or is the path of a file.
+  /// Returns true if the value is no secret, because it is a literal such as `null` or `true`, or a
+  /// file path.
   func isNothing(at value: Int, isWholeLine: Bool) -> Bool {
     let inside = pastQuote(from: value)
     let first = inside ?? value
@@ -198,14 +217,17 @@ extension SecretScanner {
     return next == end || behind.contains(bytes[next])
   }
 
-  /// The end of a path such as `/etc/ssl/x.key`; a password in base64 has capital letters.
+  /// Returns the end of a path such as `/etc/ssl/x.key`, or nil if no path starts at `first`.
+  ///
+  /// Uppercase letters are not accepted in a path, which distinguishes it from a base64 password.
   private func endOfPath(from first: Int) -> Int? {
     let path = bytes[first..<end].prefix { Self.path.contains($0) }
     let isPath = path.first == UInt8(ascii: "/") && path.dropFirst().contains(UInt8(ascii: "/"))
     return isPath ? path.endIndex : nil
   }
 
-  /// Whether `pass`, `PWD` or the like say something else: `pass=12`, `PASS: a test`, `PWD=/root`.
+  /// Returns true if a short name such as `pass` or `PWD` does not mean a password, as in
+  /// `pass=12`, `PASS: a test` and `PWD=/root`.
   func isCountOrPath(behind name: Range<Int>) -> Bool {
     guard let value = value(of: name), value < end else { return false }
     let text = bytes[(pastQuote(from: value) ?? value)..<end]
@@ -215,13 +237,13 @@ extension SecretScanner {
       || bytes[name.upperBound] == UInt8(ascii: ":") && bytes[name.upperBound - 1].isCapitalLetter
   }
 
-  /// Whether eight letters and digits or more stand here, mixed as in base64.
+  /// Returns true if at least eight letters and digits start at `value`, and they look like base64.
   func isEncoded(at value: Int) -> Bool {
     let word = bytes[value..<end].prefix { $0.isLetter || $0.isDigit }
     return word.count >= 8 && word.isEncoded
   }
 
-  /// Whether `{` begins names with values: `{user: x`, `{"user"`.
+  /// Returns true if the text after a `{` starts a map, as in `{user: x` or `{"user"`.
   func holdsNames(from index: Int) -> Bool {
     let first = pastBlanks(from: index)
     let sign = pastBlanks(from: endOfName(from: first))
@@ -229,7 +251,8 @@ extension SecretScanner {
       || sign < end && Self.signs.contains(bytes[sign])
   }
 
-  /// Whether what follows `|` or `>` makes it the beginning of a block in YAML.
+  /// Returns true if the text after a `|` or `>` makes that character the header of a YAML block
+  /// scalar.
   func isBlockHeader(from index: Int) -> Bool {
     let next = bytes[index..<end].first { !Self.blockSigns.contains($0) }
     return next.map(Self.blanks.contains) ?? true

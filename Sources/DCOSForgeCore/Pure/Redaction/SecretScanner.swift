@@ -1,35 +1,35 @@
-/// How a secret goes on in the lines below.
+/// This describes how a secret, or a certificate, continues on the following lines.
 enum OpenSecret: Sendable {
-  /// A key or a certificate in PEM; only a private key is hidden.
+  /// The following lines belong to a PEM key or certificate.
+  ///
+  /// They are redacted only for a private key.
   case key(isPrivate: Bool)
-  /// Lines that are indented deeper.
+  /// The secret continues on the lines that are indented more deeply than `indent`.
   case block(indent: Int)
-  /// A text between three quotes, for at most so many lines.
+  /// The secret continues until the closing triple quote, but for at most `lines` lines.
   case text(quote: UInt8, lines: Int)
-  /// The whole next line.
+  /// The whole next line is the secret.
   case line
-  /// What `value` says in one of so many lines.
+  /// The secret is the content of a `value` key within the next `lines` lines.
   case value(lines: Int)
 }
 
-/// How far a value without quotes goes.
+/// The extent determines where an unquoted value ends.
 enum ValueExtent {
-  /// To a blank, or to what begins the next value.
+  /// The value ends at whitespace, or where the next value starts.
   case word
-  /// In a list: only to what begins the next value.
+  /// The value is an item of a list, and ends only where the next value starts.
   case item
-  /// To the end of the text around it.
+  /// The value extends to the end of the string that encloses it.
   case text
   case line
 }
 
-/// Finds the secrets in one line, byte by byte, from left to right.
+/// The scanner finds the secrets in one line, reading its bytes from left to right.
 ///
-/// The line may come from anybody. What is looked at ahead is hidden and passed over, or ends
-/// before the next look of its kind begins: a line takes time in proportion to its length, whatever
-/// it says.
+/// The line is untrusted, so the running time is linear in its length for any input. Each lookahead
+/// is either redacted and skipped, or ends before the next lookahead of the same kind starts.
 struct SecretScanner {
-  /// What is not shown.
   struct Secret {
     let range: Range<Int>
     let placeholder: String
@@ -38,27 +38,28 @@ struct SecretScanner {
   let bytes: [UInt8]
   let start: Int
   let end: Int
-  /// In the order of their places.
+  /// The secrets are sorted by their position in the line.
   private(set) var secrets: [Secret] = []
-  /// How the last one goes on.
+  /// This is set if the last secret continues on the following lines.
   private(set) var open: OpenSecret?
-  /// Whether a private key ends here that began before the line.
+  /// This is true if the line ends a private key that started on an earlier line.
   private(set) var endsKey = false
 
-  /// Where a private key began.
+  /// A private key starts at this index and has not ended yet.
   private var keyStart: Int?
-  /// In how many lines, with this one, the value of a secret may stand whose name came.
+  /// After the name of a secret, this counts the lines in which its value may still appear,
+  /// including the current line.
   private var valueLines: Int
-  /// Whether the next `>` ends the start of an element that holds a secret.
+  /// This is true if the next `>` closes the start tag of an XML element that contains a secret.
   private var isInElement = false
-  /// Whether no `<` follows any more.
+  /// This is true once the rest of the line is known to contain no `<`.
   private var hasNoElements = false
-  /// Up to here no `@` follows.
+  /// The line has already been searched for a URL's `@` up to this index.
   private var plainEnd = 0
-  /// The last program that takes a secret behind a short option.
+  /// This is the most recently seen program that accepts a secret in a short option.
   private var program: SecretNames.Meaning?
 
-  /// Reads a line, or what follows its head.
+  /// Scans a line, which must not include its log prefix.
   init(_ bytes: [UInt8], _ line: Range<Int>, valueLines: Int) {
     self.bytes = bytes
     start = line.lowerBound
@@ -66,7 +67,7 @@ struct SecretScanner {
     self.valueLines = valueLines
     let name = Self.name
     var index = start
-    // Each reader gives the place where to go on.
+    // Each `read` method returns the index at which scanning continues.
     while index < end {
       switch bytes[index] {
       case let byte where name.contains(byte): index = readName(from: index)
@@ -88,7 +89,7 @@ struct SecretScanner {
     if !range.isEmpty { secrets.append(Secret(range: range, placeholder: Redaction.placeholder)) }
   }
 
-  /// Hides a private key, and whatever was found in it.
+  /// Redacts a private key as a whole, replacing any secrets that were found inside it.
   private mutating func hideKey(_ range: Range<Int>) {
     while let last = secrets.last, last.range.lowerBound >= range.lowerBound {
       secrets.removeLast()
@@ -108,7 +109,8 @@ struct SecretScanner {
     let isOption = bytes[first] == UInt8(ascii: "-")
     if isOption, name.count == 2, bytes[first + 1] == secretOption { return readSecret(name) }
     let meaning = SecretNames.shared.meaning(of: name, in: bytes)
-    // mysql -pSECRET, but docker login -password SECRET.
+    // The password is attached in `mysql -pSECRET`, but is a separate word in `docker login
+    // -password SECRET`.
     if isOption, name.count > 2, meaning?.start != first + 1 || program == .mysql {
       switch (program, bytes[first + 1]) {
       case (.mysql, UInt8(ascii: "p")), (.login, UInt8(ascii: "p")):
@@ -153,7 +155,8 @@ struct SecretScanner {
     return stop
   }
 
-  /// The option behind which the last program takes a secret.
+  /// This is the letter of the short option in which the most recently seen program accepts a
+  /// secret.
   private var secretOption: UInt8? {
     switch program {
     case .login: UInt8(ascii: "p")
@@ -163,14 +166,15 @@ struct SecretScanner {
     }
   }
 
-  /// Reads a secret behind its name, with or without a sign between them.
+  /// Redacts the secret that follows `name`, with or without a separator such as `=`.
   private mutating func readDirective(_ name: Range<Int>) -> Int {
     let word = pastBlanks(from: name.upperBound)
     let hasSign = word == name.upperBound || value(of: name) != nil
     return hasSign ? readSecret(name) : readWord(from: word)
   }
 
-  /// Reads the rest of a line of .netrc: `machine host login user password hunter2`.
+  /// Redacts the password in the rest of a `.netrc` entry, such as `machine host login user
+  /// password hunter2`.
   private mutating func readLogin(behind name: Range<Int>) -> Int {
     let user = pastBlanks(from: name.upperBound)
     guard user > name.upperBound else { return user }
@@ -179,8 +183,8 @@ struct SecretScanner {
     return readWord(from: pastBlanks(from: next + 9))
   }
 
-  /// Reads what may be the name of a secret, whose value follows: `name: DB_PASSWORD`,
-  /// `<name>db.password</name>`.
+  /// Checks whether a label's value names a secret whose own value follows, as in `name:
+  /// DB_PASSWORD` or `<name>db.password</name>`.
   private mutating func readLabel(_ label: Range<Int>) -> Int {
     let stop = label.upperBound
     let isElement = stop < end && bytes[stop] == UInt8(ascii: ">")
@@ -194,7 +198,7 @@ struct SecretScanner {
     return value
   }
 
-  /// Reads `curl -u user:password`.
+  /// Redacts the password in `curl -u user:password`.
   private mutating func readUser(_ option: Range<Int>) -> Int {
     guard let value = value(of: option) else { return option.upperBound }
     let stop =
@@ -208,13 +212,13 @@ struct SecretScanner {
 
   // MARK: values
 
-  /// Reads the value of a name that says it is a secret.
+  /// Redacts the value of a name that indicates a secret.
   private mutating func readSecret(_ name: Range<Int>, extent: ValueExtent = .word) -> Int {
     guard let value = value(of: name) else { return readStart(ofElement: name) }
     isInElement = false
     valueLines = 0
     let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
-    // As in a configuration.
+    // A name at the start of the line is treated like a key in a configuration file.
     let isFirstInLine = bytes[start..<name.lowerBound].last { !Self.lead.contains($0) } == nil
     guard value < end else {
       if isFirstInLine { open = isOption ? .line : .block(indent: indent) }
@@ -229,21 +233,22 @@ struct SecretScanner {
     }
     let stop: Int
     if !isQuoted, let quote = quote(before: name) {
-      // "DB_PASSWORD=correct horse"
+      // The name and the value share one pair of quotes, as in `"DB_PASSWORD=correct horse"`.
       stop = endOfQuoted(quote, from: value)
       hide(value..<stop)
     } else {
       let extent = extent == .word && isItem(name) ? .item : extent
       stop = readValue(from: value, isWholeLine ? .line : extent)
     }
-    // The value may go on in deeper lines, but not when it holds names.
+    // The value may continue on more deeply indented lines, unless it is a map.
     if isFirstInLine, stop == end, open == nil, valueLines == 0 { open = .block(indent: indent) }
     return stop
   }
 
-  /// Reads a value in any notation.
+  /// Redacts a value that is quoted, bracketed or bare, and returns the index at which scanning
+  /// continues.
   private mutating func readValue(from value: Int, _ extent: ValueExtent) -> Int {
-    // u'x' in Python, <<"x">> in Erlang.
+    // A prefix may precede the quote, as in Python's `u'x'` and Erlang's `<<"x">>`.
     let opening =
       value + bytes[value..<end].prefix(2).prefix { Self.beforeQuote.contains($0) }.count
     if let inside = pastQuote(from: opening) {
@@ -279,7 +284,7 @@ struct SecretScanner {
     return stop
   }
 
-  /// Reads what follows three quotes.
+  /// Redacts the content of a triple-quoted string, which may continue on the following lines.
   private mutating func readLongText(from inside: Int) -> Int {
     let quote = bytes[inside - 1]
     var stop = inside
@@ -289,9 +294,9 @@ struct SecretScanner {
     return min(stop + 3, end)
   }
 
-  // MARK: what shows itself
+  // MARK: secrets that are recognized by their format
 
-  /// Reads a password's hash as in /etc/shadow.
+  /// Redacts a password hash in the format of `/etc/shadow`.
   private mutating func readHash(at index: Int) -> Int {
     guard let kind = Self.hashes.first(where: { has($0, at: index) }) else { return index + 1 }
     let first = index + kind.utf8.count
@@ -301,7 +306,9 @@ struct SecretScanner {
     return stop
   }
 
-  /// Reads a URL: `scheme://user:password@host`; Mesos's JSON has backslashes before slashes.
+  /// Redacts the password in a URL such as `scheme://user:password@host`.
+  ///
+  /// The slashes may be escaped with backslashes, as they are in Mesos's JSON.
   private mutating func readAddress(at colon: Int) -> Int {
     var index = colon + 1
     for _ in 0..<2 {
@@ -312,12 +319,13 @@ struct SecretScanner {
     return readHost(from: index)
   }
 
-  /// Reads what stands before a path: `user:password@host`; and Slack's path, which is a secret.
+  /// Redacts the credentials in a URL's `user:password@host` part, or the secret path of a Slack
+  /// webhook.
   private mutating func readHost(from first: Int) -> Int {
     if has(Self.slack, at: first) { return readWord(from: first + Self.slack.utf8.count) }
     guard first >= plainEnd else { return first }
     let stop = bytes[first..<end].firstIndex(where: Self.behindHost.contains) ?? end
-    // A password may hold both signs.
+    // The last `@` is used, because a password may contain both `@` and `:`.
     let host =
       bytes[first..<stop].lastIndex(of: UInt8(ascii: "@")) ?? endOfPassword(behind: first..<stop)
     guard has("@", at: host) else {
@@ -332,7 +340,7 @@ struct SecretScanner {
     return host
   }
 
-  /// Notes the start of an element whose name says that it holds a secret.
+  /// Records that the start tag of an XML element has the name of a secret.
   private mutating func readStart(ofElement name: Range<Int>) -> Int {
     let stop = name.upperBound
     if name.lowerBound > start, Self.beforeElement.contains(bytes[name.lowerBound - 1]),
@@ -343,7 +351,7 @@ struct SecretScanner {
     return stop
   }
 
-  /// Reads what an element holds: `<password>value<`.
+  /// Redacts the content of an XML element, as in `<password>value<`.
   private mutating func readElement(from index: Int) -> Int {
     guard isInElement, !hasNoElements else { return index }
     isInElement = false
@@ -358,7 +366,8 @@ struct SecretScanner {
     return stop
   }
 
-  /// Reads the first or last line of a key or certificate: `-----BEGIN RSA PRIVATE KEY-----`.
+  /// Reads the first or last line of a PEM key or certificate, such as `-----BEGIN RSA PRIVATE
+  /// KEY-----`.
   private mutating func readBoundary(_ name: Range<Int>, _ word: Int, isEnd: Bool) -> Int {
     let label = bytes[name.upperBound..<end].prefix { Self.label.contains($0) }.indices
     guard word - name.lowerBound >= 5, has("-----", at: word - 5), has("-----", at: label.endIndex)

@@ -1,15 +1,15 @@
 import CCrypto
 
-/// What libcrypto reads DER bytes as.
+/// This is the kind of object that libcrypto recognizes in DER-encoded bytes.
 package enum DERObject: Sendable {
-  /// An X.509 certificate, with its notAfter in seconds since 1970.
+  /// `expiry` is the X.509 certificate's `notAfter` time in seconds since 1970.
   ///
-  /// It is altered if it is self-signed and its signature does not verify.
+  /// `isAltered` is true if the certificate is self-signed and its signature does not verify.
   case certificate(expiry: Int64, isAltered: Bool)
   case pkcs7
   case pkcs12
 
-  /// Nil for anything else.
+  /// Returns nil if the bytes are not a certificate, a PKCS #7 structure or a PKCS #12 archive.
   package init?(_ bytes: [UInt8]) {
     var expiry: Int64 = 0
     switch Int(unsafe ccrypto_der_kind(bytes, bytes.count, &expiry)) {

@@ -1,5 +1,7 @@
 extension Duration {
-  /// Reads hours, minutes and seconds in this order, each at most once: `90s`, `10m`, `1h30m`.
+  /// Parses a duration such as `90s`, `10m` or `1h30m`.
+  ///
+  /// Hours, minutes and seconds must be in that order, and each may appear at most once.
   package init?(_ text: some StringProtocol) {
     var seconds = 0
     var digits = ""
@@ -20,7 +22,8 @@ extension Duration {
     self = .seconds(seconds)
   }
 
-  /// The form that the cluster file uses, to the second: `1h30m`, `10m`, `45s`.
+  /// This formats the duration in whole seconds with the syntax of the cluster file, such as
+  /// `1h30m`, `10m` or `45s`.
   package var fileForm: String {
     let seconds = components.seconds
     let parts = [(seconds / 3600, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]

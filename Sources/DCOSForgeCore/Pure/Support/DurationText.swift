@@ -1,13 +1,15 @@
 extension Duration {
-  /// Whole seconds, rounded down.
+  /// Any fraction of a second is dropped.
   package var wholeSeconds: Int64 { components.seconds }
 
-  /// Whole milliseconds, rounded down.
+  /// Any fraction of a millisecond is dropped.
   package var wholeMilliseconds: Int64 {
     components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
   }
 
-  /// A short form for people: `45s`, `3m05s`, `1h02m`; tenths below ten seconds, `4.2s`.
+  /// This formats the duration for display, such as `45s`, `3m05s` or `1h02m`.
+  ///
+  /// Durations under ten seconds include tenths, such as `4.2s`.
   package var brief: String {
     let seconds = wholeSeconds
     func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }

@@ -1,16 +1,22 @@
 package import FoundationEssentials
 
-/// JSON that somebody else wrote: what nobody would write is refused before it is read.
+/// This decodes untrusted JSON, and rejects a document that is too deeply nested or has too many
+/// values before parsing it.
 package enum ForeignJSON {
-  /// The most arrays and objects inside each other; what the nodes' tools print has about ten.
+  /// Arrays and objects may be nested this deeply.
+  ///
+  /// The output of the nodes' tools has about ten levels.
   package static let depthLimit = 100
-  /// The most values of a text: while one is read it takes up to 100 bytes of memory, whatever its
-  /// length.
+  /// A document may have this many values by default.
+  ///
+  /// Decoding takes up to 100 bytes of memory per value, however short the value is.
   package static let valueLimit = 300_000
-  /// For a document whose size is limited to 64 MB: real ones have a value for every 16 bytes.
+  /// This value limit suits a document of up to 64 MB.
+  ///
+  /// Real documents have one value for every 16 bytes.
   package static let largeValueLimit = 8_000_000
 
-  /// Reads a value; throws `DecodingError`.
+  /// Throws `DecodingError` if the JSON is invalid or exceeds a limit.
   package static func decode<Value: Decodable>(
     _ type: Value.Type, from text: Data, valueLimit: Int = valueLimit
   ) throws -> Value {

@@ -1,12 +1,14 @@
-/// Elements of which only the least is wanted next; equal ones come in no particular order.
+/// This is a binary min-heap.
+///
+/// Equal elements are removed in no particular order.
 @usableFromInline package struct Heap<Element: Comparable> {
-  /// Each element is followed by two at most, at twice its place and one or two more, and none of
-  /// them is less.
+  /// The children of the element at index `i` are at `2 * i + 1` and `2 * i + 2`, and neither is
+  /// less than their parent.
   @usableFromInline var elements: [Element] = []
 
   package init() {}
 
-  /// The least element.
+  /// This is the smallest element, or nil if the heap is empty.
   @inlinable package var first: Element? { elements.first }
 
   @inlinable package mutating func insert(_ element: Element) {
@@ -18,7 +20,7 @@
     }
   }
 
-  /// Takes the least element away.
+  /// Removes and returns the smallest element.
   @inlinable package mutating func removeFirst() -> Element? {
     guard let least = elements.first, let last = elements.popLast() else { return nil }
     guard !elements.isEmpty else { return least }

@@ -1,5 +1,7 @@
 extension String {
-  /// The path with `HOME` in place of a leading `~`, which a shell leaves after `=` and in quotes.
+  /// Returns the path with a leading `~` replaced by `HOME`.
+  ///
+  /// A shell does not expand `~` after `=` or inside quotes.
   package func expandingHome(_ environment: [String: String]) -> String {
     guard self == "~" || hasPrefix("~/"), let home = environment["HOME"], home.hasPrefix("/") else {
       return self

@@ -1,8 +1,9 @@
 import FoundationEssentials
 
-/// A JSON value; objects keep the order of their members until they are printed.
+/// This represents any JSON value.
+///
+/// An object keeps the order of its members until it is encoded.
 package indirect enum JSONValue: Hashable, Sendable {
-  /// A member of an object.
   package struct Member: Hashable, Sendable {
     package var name: String
     package var value: JSONValue
@@ -14,27 +15,26 @@ package indirect enum JSONValue: Hashable, Sendable {
   }
 
   case string(String)
-  /// A whole number.
   case integer(Int)
-  /// Any other number.
+  /// This case is used for a number that is not an integer.
   case number(Double)
-  /// A truth value.
   case boolean(Bool)
   case null
   case array([JSONValue])
   case object([Member])
 
-  /// Makes an object of its members.
   package static func object(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue {
     .object(members.map { Member(name: $0.key, value: $0.value) })
   }
 
-  /// The members of an object; empty for anything else.
+  /// This is empty if the value is not an object.
   package var members: [Member] {
     if case .object(let members) = self { members } else { [] }
   }
 
-  /// The value with more members; the same value unless it is an object.
+  /// Returns the object with `more` members appended.
+  ///
+  /// A value that is not an object is returned unchanged.
   package func adding(_ more: [Member]) -> JSONValue {
     guard case .object(let members) = self else { return self }
     return .object(members + more)
@@ -49,9 +49,10 @@ extension JSONValue: Codable {
     init?(intValue: Int) { nil }
   }
 
-  /// Reads any JSON; the members of an object come by name.
+  /// Decodes any JSON value, and sorts the members of each object by name.
   package init(from decoder: any Decoder) throws {
-    // Each failed attempt throws, so the commonest kind comes first.
+    // Strings are tried first because they are the most common kind of value, and each failed
+    // attempt throws an error.
     if let text = try? decoder.singleValueContainer().decode(String.self) {
       self = .string(text)
       return
@@ -78,7 +79,6 @@ extension JSONValue: Codable {
     }
   }
 
-  /// Encodes the value as itself.
   package func encode(to encoder: any Encoder) throws {
     switch self {
     case .string(let text): try text.encode(to: encoder)
@@ -99,14 +99,15 @@ extension JSONValue: Codable {
 }
 
 extension Encodable {
-  /// The value as indented JSON with sorted names, as all of dcosforge's JSON results are printed.
+  /// Returns the value as indented JSON with sorted keys, which is the format of dcosforge's JSON
+  /// results.
   package func prettyJSON() throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     return String(decoding: try encoder.encode(self), as: UTF8.self)
   }
 
-  /// The value as JSON on one line, for results that follow each other.
+  /// Returns the value as JSON on a single line, for output that streams one result per line.
   package func lineJSON() throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

@@ -1,13 +1,15 @@
-/// Cuts a stream of bytes into lines as it arrives.
+/// This buffer splits a stream of bytes into lines as the bytes arrive.
 package struct LineBuffer {
-  /// The longest line that is waited for; a longer one comes in pieces.
+  /// An unfinished line is buffered up to this many bytes.
+  ///
+  /// A longer line is returned in pieces.
   package static let limit = 64 * 1024
 
   private var rest: [UInt8] = []
 
   package init() {}
 
-  /// Takes the next bytes; gives the lines that are complete, without their ends.
+  /// Appends the bytes, and returns the lines that are now complete, without their line endings.
   package mutating func take(_ bytes: [UInt8]) -> [[UInt8]] {
     var lines: [[UInt8]] = []
     var start = bytes.startIndex
@@ -26,13 +28,13 @@ package struct LineBuffer {
     return lines
   }
 
-  /// What came after the last line end; nil when nothing did.
+  /// Returns and clears the bytes after the last line ending, or returns nil if there are none.
   package mutating func end() -> [UInt8]? {
     defer { rest = [] }
     return rest.isEmpty ? nil : Self.line(rest)
   }
 
-  /// Without the carriage return of a line that a terminal program printed.
+  /// Removes the trailing carriage return that a program on a terminal prints.
   private static func line(_ bytes: [UInt8]) -> [UInt8] {
     bytes.last == 0x0D ? Array(bytes.dropLast()) : bytes
   }

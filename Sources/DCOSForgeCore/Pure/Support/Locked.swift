@@ -1,17 +1,18 @@
 internal import Foundation
 
-/// A value behind a lock.
+/// This class protects a value with a lock.
 ///
-/// The standard library's own `Mutex` would do, but the thread sanitizer does not know it and takes
-/// what it protects for races.
+/// It replaces the standard library's `Mutex`, which Thread Sanitizer does not recognize and for
+/// which it reports false data races.
 @safe @usableFromInline package final class Locked<Value: ~Copyable>: @unchecked Sendable {
   private let lock = NSLock()
   @usableFromInline var value: Value
 
-  /// Puts a value behind a lock.
   package init(_ value: consuming Value) { self.value = value }
 
-  /// Gives the value to nobody else meanwhile; whatever waits must not be done here.
+  /// Calls `body` with exclusive access to the value.
+  ///
+  /// `body` must not block.
   @inlinable package func withLock<Result, Failure: Error>(
     _ body: (inout Value) throws(Failure) -> Result
   ) throws(Failure) -> Result {

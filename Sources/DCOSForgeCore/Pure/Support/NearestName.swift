@@ -1,7 +1,7 @@
-/// The name that a misspelt one most probably stands for; nil when none is near.
+/// Returns the known name that a misspelled name most likely means, or nil if none is close.
 ///
-/// Distance is the number of inserted, deleted, replaced or swapped neighbouring characters; case
-/// and the difference between hyphen and underscore are free.
+/// The distance counts inserted, deleted and replaced characters, and swaps of adjacent characters.
+/// It ignores case, and treats hyphens and underscores as equal.
 package func nearest(to name: String, among known: [String]) -> String? {
   let limit = max(1, min(3, name.utf8.count / 3))
   guard name.utf8.count <= 64 else { return nil }
@@ -15,7 +15,8 @@ private func folded(_ name: String) -> [UInt8] {
   name.lowercased().utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "_") : $0 }
 }
 
-/// The optimal string alignment distance.
+/// Returns the optimal string alignment distance, in which an insertion, a deletion, a substitution
+/// and a swap of adjacent bytes each cost 1.
 package func editDistance(_ one: [UInt8], _ other: [UInt8]) -> Int {
   var beforeLast: [Int] = []
   var last = Array(0...other.count)

@@ -1,8 +1,11 @@
-/// What editors and web pages put into text files without showing it.
+/// These helpers detect the encodings and invisible characters that editors and web pages introduce
+/// into text files.
 package enum SavedText {
   package static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
-  /// `UTF-16` or `UTF-32` for a file that is, with or without a byte order mark.
+  /// Returns `UTF-16` or `UTF-32` if the file appears to have that encoding, and otherwise nil.
+  ///
+  /// UTF-16 is detected even without a byte order mark.
   package static func foreignEncoding(of bytes: [UInt8]) -> String? {
     if bytes.starts(with: [0xFF, 0xFE, 0, 0]) || bytes.starts(with: [0, 0, 0xFE, 0xFF]) {
       return "UTF-32"
@@ -14,7 +17,8 @@ package enum SavedText {
     return isWide ? "UTF-16" : nil
   }
 
-  /// The name of a character that cannot be seen, or looks like one of ASCII; nil for others.
+  /// Returns a description of a character that is invisible or looks like an ASCII character, or
+  /// nil for any other character.
   package static func name(of scalar: Unicode.Scalar) -> String? {
     let name: String? =
       switch scalar.value {
@@ -31,7 +35,7 @@ package enum SavedText {
     return name.map { scalar.isASCII ? $0 : "\($0) (\(code(of: scalar)))" }
   }
 
-  /// What the character outside ASCII at an offset is, in words.
+  /// Describes the non-ASCII character at a byte offset, for use in an error message.
   package static func character(at offset: Int, of bytes: [UInt8]) -> String {
     let scalar = String(decoding: bytes[offset...].prefix(4), as: UTF8.self).unicodeScalars.first
     guard let scalar, scalar != "\u{FFFD}" else {
@@ -47,7 +51,7 @@ package enum SavedText {
 }
 
 extension Unicode.Scalar {
-  /// Whether it is outside ASCII, and shows as a space or not at all.
+  /// This is true for a non-ASCII character that is displayed as a space or is invisible.
   package var isBlankLike: Bool {
     !isASCII && (properties.isWhitespace || properties.generalCategory == .format)
   }

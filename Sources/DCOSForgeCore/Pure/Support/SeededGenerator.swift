@@ -1,10 +1,12 @@
-/// A small generator (SplitMix64) whose whole course follows from its seed, on every machine.
+/// This SplitMix64 random number generator produces the same sequence for the same seed on every
+/// platform.
 package struct SeededGenerator: Sendable {
   private var state: UInt64
 
   package init(seed: UInt64) { state = seed }
 
-  /// A stream of its own for each name, so that one part's draws do not shift another's.
+  /// Creates an independent sequence for each `stream` name, so that the draws of one component do
+  /// not affect those of another.
   package init(seed: UInt64, stream: String) {
     var digest = TraceDigest()
     digest.combine(stream)
@@ -19,20 +21,22 @@ package struct SeededGenerator: Sendable {
     return mixed ^ mixed >> 31
   }
 
-  /// An index below `count`, which is at least 1.
+  /// Returns a random index in `0..<count`.
+  ///
+  /// `count` must be at least 1.
   package mutating func index(below count: Int) -> Int { Int(next() % UInt64(count)) }
 
-  /// Whether something happens that happens in `percent` of all cases.
+  /// Returns true with a probability of `percent` percent.
   package mutating func chance(percent: Int) -> Bool { index(below: 100) < percent }
 
-  /// A duration of whole milliseconds in the range.
+  /// Returns a random duration in the range, with a resolution of one millisecond.
   package mutating func duration(in range: ClosedRange<Duration>) -> Duration {
     let span = (range.upperBound - range.lowerBound).wholeMilliseconds
     return range.lowerBound + .milliseconds(Int64(next() % UInt64(span + 1)))
   }
 }
 
-/// A running digest (FNV-1a, 64 bits) of everything that happened in a simulation.
+/// This accumulates a 64-bit FNV-1a digest of the events of a simulation.
 package struct TraceDigest: Sendable {
   package private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
@@ -47,7 +51,7 @@ package struct TraceDigest: Sendable {
     combine(0)
   }
 
-  /// Mixes in a number below 2^16, such as the index of a scheduled job.
+  /// Adds the low 16 bits of a number, such as the index of a scheduled job, to the digest.
   package mutating func combine(small number: Int) {
     combine(UInt8(truncatingIfNeeded: number))
     combine(UInt8(truncatingIfNeeded: number >> 8))

@@ -1,5 +1,7 @@
 extension Sequence {
-  /// The elements in groups of equal keys, each group at the place of its first.
+  /// Groups the elements by key.
+  ///
+  /// The groups are in the order in which their keys first appear.
   package func gathered<Key: Hashable>(by key: (Element) -> Key) -> [[Element]] {
     var places: [Key: Int] = [:]
     var groups: [[Element]] = []

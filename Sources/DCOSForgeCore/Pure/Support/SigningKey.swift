@@ -1,9 +1,11 @@
 import CCrypto
 
-/// An Ed25519 private key; libcrypto keeps it, and clears it at the end.
+/// This is an Ed25519 private key.
+///
+/// libcrypto stores the key, and erases it when the object is released.
 @safe package final class SigningKey: Sendable {
   private nonisolated(unsafe) let raw: OpaquePointer
-  /// The public key: 32 bytes.
+  /// The public key has 32 bytes.
   package let publicKey: [UInt8]
 
   private init?(owning raw: OpaquePointer?) {
@@ -15,7 +17,7 @@ import CCrypto
     guard done else { return nil }
   }
 
-  /// Makes the key of a seed; nil when there are not 32 bytes.
+  /// Derives the key from a seed, or returns nil if the seed does not have 32 bytes.
   package convenience init?(seed: some Collection<UInt8>) {
     guard seed.count == CCRYPTO_SEED else { return nil }
     unsafe self.init(owning: ccrypto_key_of_seed(Array(seed)))
@@ -23,14 +25,14 @@ import CCrypto
 
   deinit { unsafe ccrypto_key_free(raw) }
 
-  /// The 32 bytes that the key follows from.
+  /// The key is derived from this 32-byte seed.
   package var seed: [UInt8] {
     var seed = [UInt8](repeating: 0, count: CCRYPTO_SEED)
     precondition(unsafe ccrypto_key_seed(raw, &seed), "out of memory")
     return seed
   }
 
-  /// The 64 bytes of a signature; nil when memory ran out.
+  /// Returns the 64-byte signature of `bytes`, or nil if libcrypto runs out of memory.
   package func signature(of bytes: [UInt8]) -> [UInt8]? {
     var signature = [UInt8](repeating: 0, count: CCRYPTO_SIGNATURE)
     return unsafe ccrypto_key_sign(raw, bytes, bytes.count, &signature) ? signature : nil

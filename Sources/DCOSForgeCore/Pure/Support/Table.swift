@@ -1,9 +1,10 @@
-/// A table of text with columns as wide as their widest cell.
+/// This formats a text table in which each column is as wide as its widest cell.
 package struct Table {
   private var rows: [[String]]
   private let rightAligned: Range<Int>
 
-  /// Columns of numbers are aligned on the right.
+  /// `rightAligned` gives the indices of the columns that are aligned to the right, such as those
+  /// with numbers.
   package init(header: [String], rightAligned: Range<Int> = 0..<0) {
     rows = [header]
     self.rightAligned = rightAligned
@@ -11,7 +12,9 @@ package struct Table {
 
   package mutating func add(_ row: [String]) { rows.append(row) }
 
-  /// The lines; cells that hold several lines go on below, the last column is not padded.
+  /// These are the table's formatted lines.
+  ///
+  /// A multiline cell continues on the lines below, and the last column is not padded.
   package var lines: [String] {
     let split: [[[String]]] = rows.map { row in
       row.map { cell in

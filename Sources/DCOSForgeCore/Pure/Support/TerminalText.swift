@@ -1,25 +1,26 @@
-/// Text for a terminal: the escape sequences in it are ours, whatever else could steer one is
-/// replaced.
+/// This is text that is safe to print to a terminal, because any control characters in its input
+/// are replaced.
 ///
-/// Nothing else makes escape sequences, and people get no other text.
+/// Only this type creates escape sequences, and all output for users goes through it.
 package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
-  /// The text with its escape sequences.
+  /// The content includes the escape sequences that this type has added.
   package private(set) var content: String
 
-  /// Text from anywhere; tabs and line feeds stay.
+  /// Sanitizes untrusted text, and keeps its tabs and line feeds.
   package init(_ text: String) { content = text.cleaned }
 
-  /// Bytes from anywhere; what is no UTF-8 is replaced, too.
+  /// Sanitizes untrusted bytes, and also replaces any invalid UTF-8.
   package init(bytes: [UInt8]) { self.init(String(decoding: bytes, as: UTF8.self)) }
 
-  /// Text from anywhere in a style, which is a parameter of SGR (ECMA-48, 8.3.117).
+  /// Sanitizes untrusted text and applies a style, which is an SGR parameter (ECMA-48, section
+  /// 8.3.117).
   package init(_ text: String, style: String) {
     content = "\u{1B}[\(style)m\(text.cleaned)\u{1B}[0m"
   }
 
   package init(stringLiteral text: String) { self.init(text) }
 
-  /// Lines as one text.
+  /// Joins the lines with line feeds.
   package init(lines: [TerminalText]) {
     content = lines.map(\.content).joined(separator: "\n")
   }
@@ -30,26 +31,28 @@ package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
     TerminalText(sequence: one.content + other.content)
   }
 
-  /// Takes modes and colours back that a program on the terminal has left.
+  /// This sequence resets the modes and colors that another program has left on the terminal.
   package static let softReset = TerminalText(sequence: "\u{1B}[!p")
-  /// Empties the screen, and what has scrolled off it.
+  /// This sequence clears the screen and the scrollback buffer.
   package static let clearScreen = TerminalText(sequence: "\u{1B}[H\u{1B}[2J\u{1B}[3J")
-  /// Empties the line.
+  /// This sequence clears the current line, and moves the cursor to its start.
   package static let clearLine = TerminalText(sequence: "\r\u{1B}[K")
 
-  /// Empties so many lines above the cursor.
+  /// Returns the sequence that moves the cursor up `count` lines and clears the screen from there
+  /// down.
   package static func clear(lines count: Int) -> TerminalText {
     TerminalText(sequence: "\u{1B}[\(count)A\u{1B}[J")
   }
 }
 
 extension Unicode.Scalar {
-  /// Whether it could move a terminal's cursor, change what it shows, or turn text round.
+  /// This is true if the character could move a terminal's cursor, change its display, or reverse
+  /// the text direction.
   fileprivate var steersTerminals: Bool {
     guard value < 0x20 || value > 0x7E, self != "\t", self != "\n" else { return false }
     return switch properties.generalCategory {
     case .control, .lineSeparator, .paragraphSeparator: true
-    // A joiner inside an emoji sequence is harmless; bidirectional marks are not.
+    // The zero-width joiner of an emoji sequence is harmless, unlike bidirectional marks.
     case .format: self != "\u{200D}"
     default: false
     }
@@ -57,7 +60,8 @@ extension Unicode.Scalar {
 }
 
 extension String {
-  /// The text with whatever could steer a terminal replaced, but tabs and line feeds.
+  /// This copy has U+FFFD in place of each character that could control a terminal, except for tabs
+  /// and line feeds.
   fileprivate var cleaned: String {
     let isPlain = utf8.allSatisfy { 0x20...0x7E ~= $0 || $0 == 0x0A || $0 == 0x09 }
     if isPlain { return self }
@@ -65,15 +69,18 @@ extension String {
       String.UnicodeScalarView(unicodeScalars.map { $0.steersTerminals ? "\u{FFFD}" : $0 }))
   }
 
-  /// The text on one line, with tabs as blanks and whatever else could steer a terminal replaced:
-  /// what is cut or padded to a width.
+  /// This single-line copy can safely be truncated or padded to a width.
+  ///
+  /// Tabs become spaces, and line feeds and other control characters become U+FFFD.
   package var printable: String {
     let text = cleaned
     guard text.utf8.contains(where: { $0 < 0x20 }) else { return text }
     return text.replacing("\t", with: " ").replacing("\n", with: "\u{FFFD}")
   }
 
-  /// The text with `\uXXXX` for whatever could steer a terminal: the same for a reader of JSON.
+  /// This copy has a `\uXXXX` escape for each character that could control a terminal.
+  ///
+  /// JSON text keeps its meaning when it is escaped this way.
   package var escaped: String {
     guard unicodeScalars.contains(where: \.steersTerminals) else { return self }
     var text = ""
@@ -90,7 +97,9 @@ extension String {
     return text
   }
 
-  /// The cells that the text takes on a terminal: two for East Asian wide characters and emoji.
+  /// This is the number of terminal columns that the text occupies.
+  ///
+  /// East Asian wide characters and emoji count as two.
   package var terminalWidth: Int {
     reduce(0) { $0 + ($1.unicodeScalars.first.map(Self.isWide) == true ? 2 : 1) }
   }
@@ -106,14 +115,15 @@ extension String {
 }
 
 extension String {
-  /// The text with blanks up to a width in characters.
+  /// Returns the text with spaces appended until it has at least `width` characters.
   package func padded(to width: Int) -> String {
     self + String(repeating: " ", count: max(0, width - count))
   }
 
-  /// The text cut to a width in characters, with an ellipsis where something was cut.
+  /// Returns the text truncated to `width` characters, ending in an ellipsis if it was truncated.
   package func cut(to width: Int) -> String {
-    // Characters that take many scalars are rare in earnest.
+    // The number of scalars is limited first, because legitimate text rarely has characters with
+    // many scalars.
     let text = shortened(to: 8 * width)
     return text.count <= width
       ? text : String(text.prefix(max(0, width - 1))) + (width > 0 ? "…" : "")
@@ -121,19 +131,22 @@ extension String {
 }
 
 extension Int {
-  /// A count with its word, such as `1 change` and `2 changes`.
+  /// Returns the count followed by the singular or plural of `word`, such as `1 change` or `2
+  /// changes`.
   package func of(_ word: String) -> String { "\(self) \(word)\(self == 1 ? "" : "s")" }
 }
 
 extension StringProtocol {
-  /// The text cut to so many Unicode scalars, with an ellipsis where something was cut: a character
-  /// may have any number of them.
+  /// Returns the first `limit` Unicode scalars, followed by an ellipsis if the text was longer.
+  ///
+  /// The limit counts scalars because a single character can consist of any number of them.
   package func shortened(to limit: Int) -> String {
     let rest = unicodeScalars.dropFirst(limit)
     return rest.isEmpty ? String(self) : String(self[..<rest.startIndex]) + "…"
   }
 
-  /// The text cut to a length that a message can bear, with control characters made visible.
+  /// This is the start of the text for quoting in a message: at most 60 Unicode scalars, with
+  /// control characters escaped.
   package var excerpt: String {
     shortened(to: 60).unicodeScalars.map { scalar in
       scalar.properties.generalCategory == .control || scalar.properties.generalCategory == .format

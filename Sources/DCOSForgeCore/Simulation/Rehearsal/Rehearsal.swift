@@ -11,18 +11,20 @@ import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Runs a cluster's commands on simulated worlds: the operations are the real ones,
-/// under all ``Invariants``.
+/// A rehearsal runs dcosforge's real commands against a simulated cluster, and checks all
+/// ``Invariants`` while they run.
 package struct Rehearsal: Sendable {
   let spec: ClusterSpec
   let genconf: GenconfFiles
   private let changedGenconf: GenconfFiles
   let host: HostFacts
-  /// What the nodes of all its simulated clusters printed.
+  /// All simulated clusters of the rehearsal share this cache of their nodes' output.
   let cache = OutputCache()
   private let healthy = Locked<HealthyCluster?>(nil)
 
-  /// Makes a rehearsal of a cluster file; every content that the file names is stood in for.
+  /// Creates a rehearsal of a cluster file.
+  ///
+  /// Stand-ins replace the files that it refers to, such as the image and the installer.
   package init(_ spec: ClusterSpec) {
     var spec = spec
     if spec.ssh.authorizedKeys.isEmpty { spec.ssh.authorizedKeys = [Self.key(1)] }
@@ -38,8 +40,8 @@ package struct Rehearsal: Sendable {
       freeMemory: ByteCount(bytes: memory), offersKVM: true)
   }
 
-  /// Everything that a run wants, with keys that open nothing; after an upgrade that is more than
-  /// before.
+  /// Returns the wanted cluster with stand-in files, and with the edit that `act` makes to the
+  /// cluster file, such as a newer version for an upgrade.
   func wanted(_ keys: ClusterKeys, after act: Scenario.Act) -> WantedCluster {
     var spec = spec
     var genconf = genconf
@@ -53,7 +55,8 @@ package struct Rehearsal: Sendable {
       let names = Set(names)
       spec.nodes = spec.nodes.map { names.contains($0.name) ? Self.resized($0) : $0 }
     case .attributes:
-      // Agents change one at a time, so a thousand would only repeat the first few.
+      // Only four agents are changed, because agents change one at a time and more would add no
+      // coverage.
       for index in spec.nodes.indices.filter({ spec.nodes[$0].role.isAgent }).prefix(4) {
         spec.nodes[index].attributes.append("rehearsed:new")
       }
@@ -93,10 +96,10 @@ package struct Rehearsal: Sendable {
     return LocalArtifact(content: content, sum: SimulatedCluster.checksum(of: content))
   }
 
-  /// Runs the simulation run that a seed draws.
+  /// Runs the random scenario that `seed` determines.
   package func simulate(seed: UInt64) -> SimulationRun { simulate(.drawn(seed: seed, for: spec)) }
 
-  /// Runs a whole simulation run; a healthy cluster to begin with is made first.
+  /// Runs a complete scenario, first creating a healthy cluster if the scenario starts from one.
   func simulate(_ scenario: Scenario) -> SimulationRun {
     simulate(scenario, scenario.beginning == .healthy ? healthyCluster() : nil)
   }
@@ -107,7 +110,8 @@ package struct Rehearsal: Sendable {
     return driver.simulationRun
   }
 
-  /// A cluster that one undisturbed `up` has made; nil when even that does not end well.
+  /// Returns the cached cluster that one `up` without faults creates, or nil if even that `up`
+  /// fails.
   func healthyCluster() -> HealthyCluster? {
     if let known = healthy.withLock(\.self) { return known }
     var driver = SimulationDriver(self, Scenario(seed: 1))
@@ -116,8 +120,10 @@ package struct Rehearsal: Sendable {
     return driver.healthyCluster
   }
 
-  /// Runs `up` under the scenario's faults and interruption, and then the `up` that follows: on
-  /// nothing, or on a healthy cluster that has a release of DC/OS.
+  /// Runs `up` with the scenario's faults and interruption, and then runs `up` again.
+  ///
+  /// The simulation starts with no cluster, or with a healthy cluster of the DC/OS version
+  /// `release` if that is given.
   package func trial(_ scenario: Scenario, from release: DCOSVersion? = nil) -> SimulationRun {
     var driver = driver(scenario, from: release)
     driver.twoRuns()
@@ -133,9 +139,10 @@ package struct Rehearsal: Sendable {
     return SimulationDriver(self, scenario, Rehearsal(spec).healthyCluster())
   }
 
-  /// Runs as ``trial(_:)`` and then looks at the cluster: all that a report shows.
+  /// Runs `up` twice like ``trial(_:from:)``, keeps the events, and then diagnoses the cluster for
+  /// a report.
   ///
-  /// Throws what keeps the simulated cluster from being read.
+  /// Throws if the simulated cluster cannot be read.
   package func reportedTrial(
     _ scenario: Scenario, from release: DCOSVersion? = nil
   ) throws -> (simulationRun: SimulationRun, diagnosis: Diagnosis, time: Int64) {
@@ -146,7 +153,9 @@ package struct Rehearsal: Sendable {
     return (driver.simulationRun, diagnosis, driver.cluster.clock.wallMilliseconds)
   }
 
-  /// Simulates many seeds on all processors; `onProgress` gets how many are through.
+  /// Simulates each seed, using all processors.
+  ///
+  /// `onProgress` receives the number of finished seeds.
   package func simulate(
     seeds: ClosedRange<UInt64>, onProgress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async -> SeedSummary {
@@ -181,76 +190,76 @@ package struct Rehearsal: Sendable {
   }
 }
 
-/// What one rehearsed simulation run came to.
+/// This is the result of simulating one scenario, which may consist of several dcosforge commands.
 package struct SimulationRun: Sendable {
-  /// How a command run ended.
   package enum Ending: Sendable {
-    /// The run came to its end with this exit code.
+    /// The command finished with this exit code.
     case ended(ExitStatus)
-    /// The run threw this.
+    /// The command threw this error.
     case threw(ForgeError)
-    /// The run was killed.
+    /// The simulation killed the command.
     case killed
   }
 
-  /// One run of dcosforge.
+  /// This is the result of one dcosforge command within the scenario.
   package struct CommandRun: Sendable {
-    /// The command, such as `wipe lxb001`.
+    /// This is the command line, such as `wipe lxb001`.
     package var command: String
-    /// How it ended.
     package var ending: Ending
-    /// How long it took, in virtual time.
+    /// The duration is measured in virtual time.
     package var elapsed: Duration
-    /// How many changes it made.
+    /// The command made this many changes to the simulated world.
     package var changes: Int
-    /// How many records it wrote to the journal.
+    /// The command wrote this many records to the journal.
     package var records: Int
-    /// How many pieces of work were scheduled; 0 when it did not come to its end.
+    /// The simulation's executor ran this many jobs for the command.
+    ///
+    /// The count is 0 if the command did not finish.
     package var jobs = 0
-    /// What an `up` reports; nil when it did not come to its end, and for other commands.
+    /// This is nil if the command did not finish, or is one that produces no run report.
     package var report: RunReport?
 
-    /// Whether it was killed.
     package var isKilled: Bool { if case .killed = ending { true } else { false } }
 
-    /// Whether it ended with exit code 0.
+    /// This is true if the command finished with exit code 0.
     package var isWell: Bool { if case .ended(.success) = ending { true } else { false } }
   }
 
-  /// What was drawn or asked for.
+  /// The scenario was either generated from a seed or specified by the caller.
   package var scenario: Scenario
-  /// The runs, in order.
+  /// The commands are in the order in which they ran.
   package var commandRuns: [CommandRun] = []
-  /// What happened in all runs, where that was asked for.
+  /// This contains the events of all commands, but only if the driver was asked to keep them.
   package var events: [Event] = []
-  /// The broken invariant, in words; nil when every invariant held.
+  /// This describes the violated invariant, or is nil if every invariant held.
   package var violation: String?
-  /// The last events of the world before the violation.
+  /// These are the last events in the simulated world before the violation.
   package var lastEvents: [String] = []
-  /// The virtual time until the cluster was healthy (again); nil when it never was.
+  /// This is the virtual time that the cluster took to become healthy, or nil if it never did.
   package var timeToHealthy: Duration?
-  /// How often an invariant was checked.
+  /// This counts the invariant checks that were made.
   package var checks = 0
-  /// A digest of everything that happened, the same for the same seed on every machine.
+  /// This digest covers every event of the simulation.
+  ///
+  /// The same seed gives the same digest on every machine.
   package var digest: UInt64 = 0
 }
 
-/// What many rehearsed simulation runs came to.
+/// This summarizes the simulations of a range of seeds.
 package struct SeedSummary: Sendable {
-  /// One simulation run.
+  /// An entry summarizes the simulation of one seed.
   package struct Entry: Sendable {
     package var seed: UInt64
-    /// What there was at first.
+    /// This says whether the simulation started with no cluster or with a healthy one.
     package var beginning: Scenario.Beginning
-    /// The broken invariant, in words.
+    /// This describes the violated invariant, or is nil if every invariant held.
     package var violation: String?
-    /// The virtual time until the cluster was healthy (again).
+    /// This is the virtual time that the cluster took to become healthy, or nil if it never did.
     package var timeToHealthy: Duration?
-    /// How many runs of dcosforge there were.
+    /// This counts the dcosforge commands that ran.
     package var runs: Int
-    /// How often an invariant was checked.
+    /// This counts the invariant checks that were made.
     package var checks: Int
-    /// The digest of the simulation run.
     package var digest: UInt64
 
     init(_ simulationRun: SimulationRun) {
@@ -265,7 +274,7 @@ package struct SeedSummary: Sendable {
   }
 
   package let cluster: String
-  /// The simulation runs by seed.
+  /// The entries are sorted by seed.
   package let entries: [Entry]
 
   init(_ cluster: String, _ entries: [Entry]) {
@@ -273,13 +282,13 @@ package struct SeedSummary: Sendable {
     self.entries = entries
   }
 
-  /// The simulation run with the lowest seed that broke an invariant.
+  /// This is the entry with the lowest seed that violated an invariant, or nil if none did.
   package var firstBroken: Entry? { entries.first { $0.violation != nil } }
-  /// How many simulation runs kept every invariant.
+  /// This counts the seeds for which every invariant held.
   package var wellCount: Int { entries.count { $0.violation == nil } }
 
-  /// The time until the cluster was healthy that so many percent of the simulation runs that began
-  /// so did not exceed.
+  /// Returns a percentile of the time to a healthy cluster, among the simulations that had the
+  /// given starting state.
   package func timeToHealthy(percentile: Int, from beginning: Scenario.Beginning) -> Duration? {
     let times = entries.filter { $0.beginning == beginning }.compactMap(\.timeToHealthy).sorted()
     guard !times.isEmpty else { return nil }

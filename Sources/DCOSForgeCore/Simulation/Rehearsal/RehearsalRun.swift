@@ -6,8 +6,8 @@ import ForgePorts
 import ForgeSimulation
 import ForgeSupport
 
-/// Takes a run's events, hands them to the invariants, and cuts the run short where the scenario
-/// says so.
+/// The recorder passes the events of one command to the invariants, and interrupts the command at
+/// the point that the scenario specifies.
 final class RunRecorder: Sendable {
   private let cluster: SimulatedCluster
   private let invariants: Invariants
@@ -33,10 +33,10 @@ final class RunRecorder: Sendable {
     (cancellations, canceller) = AsyncStream<Void>.makeStream()
   }
 
-  /// How many records the run wrote.
+  /// This counts the journal records that the command has written.
   var count: Int { records.withLock(\.self) }
 
-  /// What happened, where that is kept.
+  /// This is empty unless the recorder was created with `keepsEvents`.
   var events: [Event] { kept?.withLock(\.self) ?? [] }
 
   private func receive(_ event: Event) {
@@ -55,7 +55,7 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// The UUIDs of the leases that the run of that number takes, by hypervisor.
+  /// Returns the UUID of the lease on each hypervisor for the command with this sequence number.
   static func leases(_ number: Int, of spec: ClusterSpec) -> [(hypervisor: String, uuid: String)] {
     spec.hypervisors.enumerated().map { ($1.name, leaseUUID(number + $0 * 1_000_000)) }
   }
@@ -66,10 +66,10 @@ final class RunRecorder: Sendable {
       + String(repeating: "0", count: max(0, 12 - digits.utf8.count)) + digits
   }
 
-  /// Runs the body under the cluster's lease.
+  /// Runs `body` while holding the cluster's leases.
   ///
-  /// All runs of a simulation run have one state folder, so that a killed one's lease is replaced
-  /// at once.
+  /// All commands of a scenario count as using the same state directory, so the lease of a killed
+  /// command is replaced immediately.
   private func locked(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -94,7 +94,8 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Runs the body, and cancels it when the scenario says so.
+  /// Runs `body` under the cluster's leases, and cancels it at the journal record that the scenario
+  /// specifies.
   func run(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -117,9 +118,11 @@ final class RunRecorder: Sendable {
   }
 }
 
-/// The keys of a rehearsed cluster: they open nothing, and a node's change when it is retired.
+/// These are the fake SSH keys of a simulated cluster.
+///
+/// A node's host key changes with its generation.
 final class SimulatedKeys: Sendable {
-  /// What stands in every private key.
+  /// Every fake private key contains this marker, so that the invariants can detect a leaked key.
   static let secret = "REHEARSED PRIVATE KEY"
 
   private let nodes: [NodeName]
@@ -135,7 +138,11 @@ final class SimulatedKeys: Sendable {
     return current
   }
 
-  /// Counts nodes up, for a run that goes on: a process that was killed writes no file any more.
+  /// Returns a closure that advances the given nodes to their next generation, and returns the new
+  /// keys.
+  ///
+  /// The closure throws if the command was killed, because a dead process cannot write to the state
+  /// directory.
   func renewal(
     on cluster: SimulatedCluster
   ) -> @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys {

@@ -4,7 +4,8 @@ import ForgeModel
 import ForgePlanning
 import ForgeSimulation
 
-/// Says `--yes`, and tells the invariants what was shown.
+/// This delegate approves every plan as `--yes` does, and tells the invariants which losses were
+/// shown.
 struct SimulatedOperator: RunDelegate {
   let invariants: Invariants
   let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys

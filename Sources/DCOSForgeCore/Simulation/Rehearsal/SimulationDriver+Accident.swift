@@ -5,9 +5,11 @@ import ForgeSimulation
 import ForgeSupport
 
 extension SimulationDriver {
-  /// An operator who has not noticed the accident runs two commands, the first perhaps cut short.
+  /// Applies the accident, runs two commands as an operator who has not noticed it, and then
+  /// repairs the accident.
   ///
-  /// Once it is put right, `up` ends well, and every node that nobody wiped has its disk.
+  /// The first command may be killed. After the repair, `up` must succeed, and every node that was
+  /// not wiped must still have its disk.
   mutating func survive(_ accident: Accident) {
     guard simulationRun.violation == nil else { return }
     var draw = SeededGenerator(seed: simulationRun.scenario.seed, stream: "after the accident")
@@ -36,7 +38,7 @@ extension SimulationDriver {
 
     putRight()
     invariants.note(nil, on: cluster)
-    // The new size is meant.
+    // A resize stays in the cluster file, because the operator intended it.
     if !accident.resizes { mistake = nil }
     upAwaitingElection()
     mustHaveEndedWell()
@@ -51,7 +53,8 @@ extension SimulationDriver {
 }
 
 extension WantedCluster {
-  /// With the part of an accident that is in the cluster file or the state directory.
+  /// Returns the wanted cluster with the accident's effect on the cluster file or the state
+  /// directory.
   func with(_ accident: Accident?) -> WantedCluster {
     var wanted = self
     switch accident {

@@ -9,13 +9,13 @@ import ForgeRedaction
 import ForgeSimulation
 import ForgeSupport
 
-/// A simulated cluster that is up, for simulation runs to begin with.
+/// This is the saved state of a healthy simulated cluster, from which scenarios can start.
 struct HealthyCluster: Sendable {
   let world: SimulatedWorld
   let knowledge: InvariantState
 }
 
-/// Drives one simulation run on one simulated world, run after run.
+/// The driver runs the commands of one scenario, one after another, against one simulated world.
 struct SimulationDriver {
   let rehearsal: Rehearsal
   let cluster: SimulatedCluster
@@ -23,15 +23,17 @@ struct SimulationDriver {
   private let keys: SimulatedKeys
   private let began: Moment
   var simulationRun: SimulationRun
-  /// Whether the simulation run gets the events of its runs.
+  /// Set this to collect the events of every command in ``simulationRun``.
   var keepsEvents = false
-  /// What is wrong with the cluster file or the state directory.
+  /// This accident currently affects the cluster file or the state directory.
   var mistake: Accident?
 
-  /// How often `up` is tried while faults last.
+  /// The driver runs at most this many commands to bring the cluster up before it removes the
+  /// faults.
   static let triesUnderFaults = 2
-  /// How long the run that must end well may take, in virtual time: longer where the file lets
-  /// only few nodes be worked on at once.
+  /// The `up` without faults must succeed within this virtual time.
+  ///
+  /// The time grows if the cluster file allows little parallelism.
   private var bound: Duration {
     let parallel = rehearsal.spec.parallel
     let nodesAtOnce = min(
@@ -40,7 +42,9 @@ struct SimulationDriver {
     return max(.seconds(2 * 3600), oneByOne / nodesAtOnce)
   }
 
-  /// What a run may take before it counts as endless; a large cluster takes days.
+  /// A command that exceeds these limits counts as never finishing.
+  ///
+  /// They grow with the cluster, because a large one takes days of virtual time.
   private var limits: Simulation.Limits {
     var limits = Simulation.Limits.standard
     limits.virtualTime = max(limits.virtualTime, bound)
@@ -48,8 +52,10 @@ struct SimulationDriver {
     return limits
   }
 
-  /// A simulation run that is to begin with a healthy cluster, where there is none, begins with
-  /// nothing and `up`.
+  /// Creates the simulated world for a scenario.
+  ///
+  /// If the scenario needs a healthy cluster and `healthyCluster` is nil, it is changed to run `up`
+  /// on an empty hypervisor.
   init(_ rehearsal: Rehearsal, _ scenario: Scenario, _ healthyCluster: HealthyCluster? = nil) {
     self.rehearsal = rehearsal
     keys = SimulatedKeys(rehearsal.spec)
@@ -76,22 +82,24 @@ struct SimulationDriver {
     began = cluster.virtualClock.now
   }
 
-  /// The cluster as it is now, if it is up.
+  /// This is the current state of the cluster, or nil if the cluster is not healthy or an invariant
+  /// was violated.
   var healthyCluster: HealthyCluster? {
     isUp && simulationRun.violation == nil
       ? HealthyCluster(world: cluster.state, knowledge: invariants.knowledge) : nil
   }
 
-  // MARK: courses
+  // MARK: scenarios
 
-  /// `up` as the scenario has it, and once more.
+  /// Runs `up` with the scenario's interruption, and then runs `up` again.
   mutating func twoRuns() {
     up(cutShort: simulationRun.scenario.interruption)
     up(changing: isUp ? [] : nil)
     close()
   }
 
-  /// What the seed has drawn, what it takes to be up after it, and to nothing.
+  /// Runs the scenario's command, runs `up` until the cluster is healthy, applies the accident if
+  /// there is one, and destroys the cluster.
   mutating func wholeRun() {
     let scenario = simulationRun.scenario
     act()
@@ -106,7 +114,7 @@ struct SimulationDriver {
     close()
   }
 
-  /// The first run, as the scenario has it.
+  /// Runs only the scenario's own command.
   mutating func oneRun() {
     act()
     close()
@@ -130,7 +138,8 @@ struct SimulationDriver {
 
   var isUp: Bool { simulationRun.timeToHealthy != nil }
 
-  /// One `up`, and another if the guards refuse it during a leader election.
+  /// Runs `up`, and runs it again two minutes later if the guards refused it during a leader
+  /// election.
   mutating func upAwaitingElection() {
     let isElecting = cluster.read { $0.ensemble.mesosLeader == nil }
     up()
@@ -143,7 +152,7 @@ struct SimulationDriver {
     up()
   }
 
-  /// Once faults stop, one `up` ends well.
+  /// Runs `up` after the faults were removed, and records a violation unless it succeeds in time.
   mutating func upWithoutFaults() {
     upAwaitingElection()
     guard simulationRun.violation == nil else { return }
@@ -160,7 +169,7 @@ struct SimulationDriver {
     simulationRun.checks = invariants.checks
   }
 
-  /// How the cluster is now.
+  /// Diagnoses the simulated cluster in its current state.
   func diagnose(_ edited: WantedCluster? = nil) throws -> Diagnosis {
     let spec = edited?.spec ?? rehearsal.spec
     let keys = edited?.keys ?? self.keys.current
@@ -180,7 +189,8 @@ struct SimulationDriver {
 
   func request(_ action: Request.Action) -> Request {
     let drains = [.upgrade(isRelease: false), .resize].contains(simulationRun.scenario.act)
-    // The next release may be none that is documented.
+    // Risks are accepted, because the simulated next version may not be on a documented upgrade
+    // path.
     return Request(
       action, drains: drains && rehearsal.spec.dcos.version.drainsAgents, acceptsRisk: true)
   }
@@ -190,7 +200,9 @@ struct SimulationDriver {
       invariants: invariants, renew: keys.renewal(on: cluster), restore: keys.restore)
   }
 
-  /// One `up --yes`, which may change these nodes only, unless that is nil.
+  /// Runs `up --yes`.
+  ///
+  /// If `changing` is not nil, the command must succeed and may change only those nodes.
   mutating func up(
     changing: Set<NodeName>? = nil, cutShort interruption: Scenario.Interruption? = nil
   ) {
@@ -220,7 +232,9 @@ struct SimulationDriver {
     }
   }
 
-  /// One `stop`, `start` or `restart`; undisturbed, only the quorum guard may refuse it.
+  /// Runs `stop`, `start` or `restart`.
+  ///
+  /// Without faults or an interruption, it must succeed unless the quorum guard refuses it.
   private mutating func power(_ action: PowerAction, _ names: [NodeName]) {
     let spec = rehearsal.spec
     let keys = self.keys
@@ -245,7 +259,7 @@ struct SimulationDriver {
     mustHaveEndedWell()
   }
 
-  /// One `repair --auto`.
+  /// Runs `repair --auto`.
   mutating func repair(cutShort interruption: Scenario.Interruption?) {
     let wanted = wanted
     let delegate = delegate
@@ -254,8 +268,10 @@ struct SimulationDriver {
     }
   }
 
-  /// Makes nodes again as the scenario has it; undisturbed it ends well, and no other node is
-  /// touched by it or by the `up` that follows.
+  /// Wipes the nodes with the scenario's interruption.
+  ///
+  /// Without faults or an interruption, the wipe must succeed unless it would remove the only
+  /// master. The wipe and the following `up` must not change any other node.
   private mutating func wipe(_ names: [NodeName], rejoins: Bool) {
     let scenario = simulationRun.scenario
     wipe(names, rejoins ? .cluster(until: .health) : .machines(of: names), scenario.interruption)
@@ -303,7 +319,8 @@ struct SimulationDriver {
     if scenario.faults.faults.isEmpty, scenario.interruption == nil { mustHaveEndedWell() }
   }
 
-  /// Removes everything; a run that was killed is continued.
+  /// Runs `destroy`, killing it after the given number of changes, and runs it again if it was
+  /// killed.
   mutating func destroy(killedAfter changes: Int?, keepingImage: Bool = false) {
     for limit in [changes, nil] {
       destroy(limit.map { .killAtChange($0) }, keepingImage: keepingImage)
@@ -312,7 +329,7 @@ struct SimulationDriver {
     mustHaveEndedWell()
   }
 
-  /// One `destroy --yes`.
+  /// Runs `destroy --yes`.
   private mutating func destroy(
     _ interruption: Scenario.Interruption?, keepingImage: Bool = false
   ) {
@@ -340,7 +357,9 @@ struct SimulationDriver {
     simulationRun.violation = "convergence: \(last.command) \(last.outcome)"
   }
 
-  /// One command run of the simulation run; nothing runs after a violation.
+  /// Runs one command and records its result.
+  ///
+  /// Does nothing if an invariant has already been violated.
   mutating func run(
     _ command: String, _ act: Invariants.Act, _ interruption: Scenario.Interruption?,
     _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
@@ -377,8 +396,7 @@ struct SimulationDriver {
     commandRun.records = recorder.count
     simulationRun.events += recorder.events
     simulationRun.commandRuns.append(commandRun)
-    if case .killed = commandRun.ending {
-    } else if simulationRun.violation == nil {
+    if !commandRun.isKilled, simulationRun.violation == nil {
       simulationRun.violation = invariants.inspectEnd(cluster)
     }
     if simulationRun.violation == nil { simulationRun.violation = invariants.inspect(cluster) }
@@ -407,7 +425,8 @@ struct SimulationDriver {
 }
 
 extension SimulationRun.CommandRun {
-  /// How it ended, as the end of a sentence.
+  /// This describes the result as a phrase that can follow the command's name, such as "was
+  /// killed".
   package var outcome: String {
     switch ending {
     case .killed: "was killed"

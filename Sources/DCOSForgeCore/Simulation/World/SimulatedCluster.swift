@@ -3,30 +3,31 @@ package import ForgeModel
 package import ForgePorts
 package import ForgeSupport
 
-/// A whole simulated cluster: hypervisor, machines, ZooKeeper, time and faults, deterministic by
-/// seed.
+/// This simulates a whole cluster, including its hypervisors, VMs, ZooKeeper, time and faults,
+/// deterministically from a seed.
 ///
-/// It outlives the runs of dcosforge on it: ``Simulation/run(on:limits:killAtChanges:_:)`` may be
-/// called again and again, so that tests kill a run, continue it, or repeat it.
+/// The cluster outlives each run of dcosforge, so a test can call
+/// ``Simulation/run(on:limits:killAtChanges:killAtJob:_:)`` repeatedly to kill, resume or repeat a
+/// run.
 package final class SimulatedCluster: Sendable {
-  /// Looks at the world after each event; what it returns is a violated invariant and ends the run.
+  /// An observer inspects the world after each event, and returns a violation to end the run or nil
+  /// to continue.
   ///
-  /// It must not call the cluster: the world it evaluates is handed to it.
+  /// It must use only the world that it receives, and must not call the cluster.
   package typealias Observer = @Sendable (WorldEvent, SimulatedWorld) -> String?
 
-  /// A host with room for the standard cluster.
+  /// This host has enough CPUs and memory for the standard test cluster.
   package static let standardHost = HostFacts(
     name: "simulated", version: "simulation", processors: 32, freeMemory: .gibibytes(128),
     offersKVM: true)
 
-  /// The clock of the world.
   package let virtualClock: VirtualClock
-  /// What everything random in the world is drawn from.
+  /// The seed determines every random choice in the simulated world.
   package let seed: UInt64
   let timings: SimulationTimings
   private let world: Locked<SimulatedWorld>
 
-  /// Makes an empty world.
+  /// Creates a simulated world whose hypervisors are empty.
   package init(
     seed: UInt64, faults: FaultPlan = .none, host: HostFacts = standardHost,
     timings: SimulationTimings = .standard, cache: OutputCache = OutputCache()
@@ -38,7 +39,7 @@ package final class SimulatedCluster: Sendable {
       SimulatedWorld(seed: seed, faults: faults, host: host, timings: timings, cache: cache))
   }
 
-  /// Begins another simulation run with a world on which nothing runs.
+  /// Starts a new simulation from a saved world, in which no run may be in progress.
   package init(beginningWith world: SimulatedWorld, seed: UInt64, faults: FaultPlan) {
     self.seed = seed
     timings = world.timings
@@ -48,15 +49,15 @@ package final class SimulatedCluster: Sendable {
     self.world = Locked(world)
   }
 
-  // MARK: what an operation works with
+  // MARK: adapters for operations
 
-  /// The world's clock.
   package var clock: any ForgeClock { virtualClock }
-  /// A connection to the hypervisor, for the run that is under way.
+  /// This hypervisor connection is valid only during the current run.
   package var hypervisor: any Hypervisor {
     SimulatedHypervisor(cluster: self, run: read { $0.run })
   }
-  /// The hypervisors that a cluster file names, for the run that is under way.
+  /// Returns connections to the cluster file's hypervisors, which are valid only during the current
+  /// run.
   package func hypervisors(of spec: ClusterSpec) -> Hypervisors {
     let run = read { $0.run }
     return Hypervisors(
@@ -64,15 +65,15 @@ package final class SimulatedCluster: Sendable {
         ($0.name, SimulatedHypervisor(cluster: self, run: run, name: $0.name))
       })
   }
-  /// A way onto the nodes, for the run that is under way.
+  /// This shell can log in to every node, and is valid only during the current run.
   package var shell: any RemoteShell { SimulatedShell(cluster: self, run: read { $0.run }) }
 
-  /// A way onto the nodes that let this key in, for the run that is under way.
+  /// Returns a shell for the current run that can log in only to the nodes that authorize this key.
   package func shell(identity: KeyPair) -> any RemoteShell {
     SimulatedShell(cluster: self, run: read { $0.run }, identity: identity.publicKey)
   }
 
-  /// Makes a seed image that simulated guests can read: its files one after the other.
+  /// Builds a seed image for simulated guests by concatenating the files as plain text.
   @Sendable package static func buildSeed(
     _ files: [String: String]
   ) async throws(ForgeError) -> [UInt8] {
@@ -80,12 +81,12 @@ package final class SimulatedCluster: Sendable {
       files.sorted { $0.key < $1.key }.map { "# \($0.key)\n\($0.value)\n" }.joined().utf8)
   }
 
-  // MARK: looking and meddling
+  // MARK: inspecting the world and injecting faults
 
-  /// The world as it is now.
+  /// This is a copy of the world's current state.
   package var state: SimulatedWorld { world.withLock { $0 } }
 
-  /// Adds an observer, which is asked after every event from now on.
+  /// Adds an observer that is called after every later event.
   package func observe(_ observer: @escaping Observer) {
     world.withLock { $0.observers.append(observer) }
   }
@@ -100,7 +101,7 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Takes every fault away that has not happened yet, or that lasts.
+  /// Removes all pending and persistent faults.
   package func removeFaults() {
     change { world in
       world.faults = []
@@ -108,7 +109,7 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Takes a fault that lasts away again, such as blocked ports.
+  /// Removes one pending or persistent fault, such as blocked ports.
   package func remove(_ fault: Fault) {
     change { world in
       world.faults.removeAll { $0 == fault }
@@ -116,14 +117,14 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Puts a foreign domain on the hypervisor.
+  /// Adds a domain that the cluster does not own to the hypervisor.
   package func plantForeign(domain record: DomainRecord) {
     change { $0.domains[record.uuid] = SimulatedWorld.Domain(record: record) }
   }
 
-  /// Starts the cluster file's existing machines; these Ed25519 keys may log in to them.
+  /// Boots the existing machines of the cluster file, and authorizes the Ed25519 `keys` on them.
   ///
-  /// - Parameter areAdopted: Whether they say already that they are in the cluster.
+  /// If `areAdopted` is true, the machines already record that they belong to the cluster.
   package func startExistingMachines(
     of spec: ClusterSpec, lettingIn keys: [[UInt8]] = [], areAdopted: Bool = false
   ) {
@@ -140,7 +141,7 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Puts a foreign network on the hypervisor.
+  /// Adds a network that the cluster does not own to the hypervisor.
   package func plantForeign(network definition: NetworkDefinition, isActive: Bool = true) {
     change {
       $0.networks[definition.uuid] = SimulatedWorld.Network(
@@ -148,7 +149,7 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Puts a foreign storage pool on the hypervisor.
+  /// Adds a storage pool that the cluster does not own to the hypervisor.
   package func plantForeign(
     pool definition: PoolDefinition, on hypervisor: String = "", isActive: Bool = true,
     volumes: [VolumeDefinition] = []
@@ -161,21 +162,20 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Kills the run that is under way, as `kill -9` would: none of its calls has an effect any more.
+  /// Kills the current run as `kill -9` would, so that its calls have no further effect.
   ///
-  /// An event sink or a step of a test may call it, an ``Observer`` may not.
+  /// An event sink or a test may call this method, but an ``Observer`` must not.
   package func killRun() {
     change { $0.killRun() }
   }
 
-  /// Reboots a node's machine now.
   package func reboot(_ node: NodeName) {
     change { world in
       if let disk = world.node(node)?.disk { world.reboot(disk) }
     }
   }
 
-  /// Cuts a node's power now.
+  /// Cuts the node's power without a graceful shutdown.
   package func powerOff(_ node: NodeName) {
     change { world in
       if let disk = world.node(node)?.disk { world.powerOff(disk) }
@@ -188,7 +188,7 @@ package final class SimulatedCluster: Sendable {
     world.withLock { look($0) }
   }
 
-  /// Changes the world at one moment, then wakes those who wait for what changed.
+  /// Changes the world atomically, and then wakes the tasks that were waiting for that change.
   func change<Value: Sendable, Failure: Error>(
     _ work: (inout SimulatedWorld) throws(Failure) -> Value
   ) throws(Failure) -> Value {
@@ -200,13 +200,13 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Waits for a time drawn from a range.
+  /// Sleeps for a random duration in the range.
   func pause(within range: ClosedRange<Duration>) async throws(ForgeError) {
     let time = world.withLock { $0.draw.duration(in: range) }
     try await sleep(until: virtualClock.now.advanced(by: time))
   }
 
-  /// Waits as long as a transfer of so many bytes takes, reporting its progress.
+  /// Sleeps for as long as a transfer of `count` bytes takes, and reports its progress.
   func transfer(
     _ count: Int64, cutInTheMiddle: Bool, progress: @Sendable (Int64) -> Void
   ) async throws(ForgeError) {
@@ -228,7 +228,7 @@ package final class SimulatedCluster: Sendable {
 }
 
 extension SimulatedWorld {
-  /// Refuses what comes from a run that is over.
+  /// Throws if the calling run has ended or was killed.
   func admit(_ caller: Int) throws(ForgeError) {
     guard isRunAlive, caller == run else {
       throw ForgeError(

@@ -3,7 +3,9 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension SimulatedWorld {
-  /// Lets happen what was scheduled, unless a later boot of the machine has made it void.
+  /// Performs a scheduled event.
+  ///
+  /// An event for a node is dropped if the node has stopped or rebooted since it was scheduled.
   mutating func perform(_ alarm: Alarm) {
     switch alarm.kind {
     case .election(let round): elect(round: round)
@@ -41,7 +43,9 @@ extension SimulatedWorld {
 
   // MARK: booting
 
-  /// Starts guest code on a disk; `time` is what it takes to listen, where that is not drawn.
+  /// Boots the node on `disk`.
+  ///
+  /// Its sshd starts after `time`, or after a random delay if `time` is nil.
   mutating func boot(_ disk: String, in time: Duration? = nil) {
     guard var node = machines[disk] else { return }
     node.boots += 1
@@ -87,7 +91,11 @@ extension SimulatedWorld {
     wakes.append(node.group)
   }
 
-  /// Synchronises the clock once one of its servers can be asked; a node of ours must serve time.
+  /// Synchronizes the node's clock if one of its time servers responds, and otherwise retries
+  /// later.
+  ///
+  /// A server that is a node of the cluster responds only if it is running and configured to serve
+  /// time.
   private mutating func synchroniseClock(_ disk: String) {
     guard let node = machines[disk], !faults.contains(.clockNeverSyncs(node.name)) else { return }
     let servers = node.time?.servers ?? []
@@ -108,7 +116,7 @@ extension SimulatedWorld {
 
   // MARK: stopping
 
-  /// Cuts a machine's power by plan, unless the plan was taken back.
+  /// Performs a scheduled power cut, unless its fault has been removed in the meantime.
   private mutating func losePower(_ name: NodeName) {
     let isPlanned = strike { fault in
       if case .powersOff(name, _) = fault { true } else { false }
@@ -116,7 +124,7 @@ extension SimulatedWorld {
     if isPlanned != nil, let disk = node(name)?.disk { powerOff(disk) }
   }
 
-  /// Stops a machine as if its power was cut; what it ran stops with it.
+  /// Stops the node and all its processes immediately, as a power cut would.
   mutating func powerOff(_ disk: String) {
     guard let node = machines[disk], node.isUp else { return }
     stopGuest(disk)
@@ -129,7 +137,7 @@ extension SimulatedWorld {
     membershipChanged()
   }
 
-  /// Lets a machine reboot: connections break, what is not installed for good is lost.
+  /// Reboots the node, which breaks its connections and aborts any unfinished work.
   mutating func reboot(_ disk: String) {
     guard machines[disk]?.isUp == true else { return }
     stopGuest(disk)
@@ -149,7 +157,8 @@ extension SimulatedWorld {
     wakes.append(node.group)
     if let address = node.address {
       ensemble.registered.removeAll { $0 == address }
-      // Mesos lists a silent agent for minutes; that matters to those who have drained it.
+      // Mesos lists an unresponsive agent for several minutes. The simulation models that only for
+      // a drained agent, where it matters.
       if ensemble.drained.contains(address) {
         ensemble.disconnected.insert(address)
       } else {

@@ -3,26 +3,25 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// The whole state of a simulated world: a value that only ``SimulatedCluster`` changes.
+/// This value is the complete state of a simulated world, which only ``SimulatedCluster`` changes.
 ///
-/// Observers and tests read it. Everything that takes time is an alarm on its agenda.
+/// Observers and tests can read it. Every delayed event is stored as an alarm in its agenda.
 package struct SimulatedWorld: Sendable {
-  /// A libvirt network.
   struct Network: Sendable {
     var definition: NetworkDefinition
     var isActive: Bool
   }
 
-  /// A storage pool.
   struct Pool: Sendable {
     struct Volume: Sendable {
       var definition: VolumeDefinition
-      /// The content, kept where it was sent from memory: seeds are read by the guest.
+      /// The content is stored only if it was uploaded from memory, so that guests can read their
+      /// seed images.
       var content: [UInt8] = []
-      /// Whether the node has since written to a copy of it on another hypervisor.
+      /// This is true if the node has since written to a copy of this volume on another hypervisor.
       var isOutdated = false
       var modified: Int64?
-      /// Of a data disk; nil while it is blank.
+      /// This is the content of a data disk, or nil while the disk is blank.
       var fileSystem: SimulatedFileSystem?
 
       var record: VolumeRecord {
@@ -36,17 +35,21 @@ package struct SimulatedWorld: Sendable {
     var hypervisor = ""
     var isActive: Bool
     var volumes: [String: Volume] = [:]
-    /// Whether the pools of its name are one directory, of which `volumes` is a stale NFS cache.
+    /// This is true if all pools with this name share one NFS directory.
+    ///
+    /// `volumes` is then this host's possibly stale view of it.
     var isShared = false
     var isFull = false
   }
 
-  /// A domain; a foreign one has no definition.
+  /// This is a libvirt domain.
+  ///
+  /// `definition` is nil for a domain that dcosforge did not define.
   struct Domain: Hashable, Sendable {
     var record: DomainRecord
     var definition: DomainDefinition?
 
-    /// The key of its system disk among the machines; nil for a foreign one.
+    /// This is the key of the domain's system disk in `machines`, or nil for a foreign domain.
     var disk: String? {
       definition.map {
         SimulatedWorld.volume($0.diskVolume, in: $0.pool, on: record.hypervisor)
@@ -54,7 +57,7 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// All domains, by UUID, name, system disk and interfaces.
+  /// This collection indexes the domains by UUID, name, system disk and network interfaces.
   struct Domains: Sendable {
     private var byUUID: [String: Domain] = [:]
     private var names: [String: String] = [:]
@@ -89,13 +92,14 @@ package struct SimulatedWorld: Sendable {
     var values: some Collection<Domain> { byUUID.values }
   }
 
-  /// Something that will happen by itself.
+  /// An alarm is an event that is scheduled for a future moment.
   struct Alarm: Comparable, Sendable {
     enum Kind: Sendable, Hashable {
       case listens, cloudInitEnds, clockSyncs, shutsDown
       case generationEnds, installationEnds, upgradeEnds, settles
       case registers
-      /// For the Exhibitor that started at that moment; a restart voids them.
+      /// The moment identifies the start of Exhibitor that scheduled the alarm, so restarting
+      /// Exhibitor cancels it.
       case zooKeeperStarts(Moment), exhibitorPolls(Moment)
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
@@ -104,10 +108,12 @@ package struct SimulatedWorld: Sendable {
 
     var moment: Moment
     var kind: Kind
-    /// The disk of the node it is for, and the boot it belongs to; a later boot voids it.
+    /// `disk` and `boot` identify the node and the boot that scheduled the alarm.
+    ///
+    /// A later boot cancels the alarm.
     var disk: String?
     var boot = 0
-    /// Of those at one moment, the one that was set first comes first.
+    /// This sequence number orders the alarms with the same moment by when they were scheduled.
     var number = 0
 
     static func < (one: Alarm, other: Alarm) -> Bool {
@@ -115,72 +121,78 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// The virtual time.
   package internal(set) var now = Moment(sinceStart: .zero)
-  /// What happened so far.
+  /// The trace lists every event of the simulation so far.
   package internal(set) var trace: [WorldEvent] = []
-  /// How many changes dcosforge has made: on the hypervisor, and inside nodes.
+  /// This counts the changes that dcosforge has made on the hypervisors and inside the nodes.
   ///
-  /// Reading, connecting, tasks that found nothing to do, and leases do not count.
+  /// Reads, connections, leases, and tasks that found nothing to do are not counted.
   package internal(set) var changes = 0
-  /// ZooKeeper, Exhibitor and Mesos.
+  /// This is the state of ZooKeeper, Exhibitor and Mesos.
   package internal(set) var ensemble = SimulatedEnsemble()
-  /// The faults that have not happened yet, or that last.
+  /// This contains the faults that have not been triggered yet, and the faults that persist.
   package internal(set) var faults: [Fault]
-  /// How far the clocks of all nodes are ahead of the workstation's, in milliseconds.
+  /// The clocks of all nodes are ahead of the workstation's clock by this many milliseconds.
   package var clockOffset: Int64 = 0
 
-  /// When the simulation run began that is under way.
+  /// The current simulation started at this moment.
   private(set) var beginning = Moment(sinceStart: .zero)
   private(set) var seed: UInt64
   var timings: SimulationTimings
   var host: HostFacts
   var marathon = SimulatedMarathon()
   var networks: [String: Network] = [:]
-  /// The bridges that every host has.
+  /// These network bridges exist on every host.
   var bridges: Set<String> = ["br0"]
   var pools: [String: Pool] = [:]
-  /// The pools of which only the directory is left, by its path.
+  /// These pools are no longer defined, but their directories remain.
+  ///
+  /// The key is the directory's path.
   var undefinedPools: [String: Pool] = [:]
   var domains = Domains()
-  /// The definitions that migrations have left on their source hosts.
+  /// Migrations have left these domain definitions on their source hosts.
   var leftBehind: [DomainRecord] = []
-  /// The domains whose console somebody has.
+  /// A client has the console open on each of the domains with these UUIDs.
   var consoles: Set<String> = []
-  /// The snapshots of domains, by UUID.
+  /// This maps each domain's UUID to its snapshots.
   var snapshots: [String: [Snapshot]] = [:]
-  /// The domain that was undefined last.
+  /// This domain was undefined most recently.
   var undefined: Domain?
-  /// Leases by UUID; they are domains of their own kind.
+  /// This maps UUIDs to leases.
+  ///
+  /// In libvirt a lease is a domain, but the simulation stores leases separately.
   var leases: [String: HeldLease] = [:]
-  /// The insides of machines, by the disk that holds them: `pool/volume`.
+  /// This maps the key of each system disk, in the form `pool/volume`, to the state of the guest on
+  /// it.
   var machines: [String: SimulatedNode] = [:]
-  /// The disks of the machines that exist, by name and by address.
+  /// These two indices find an existing node's system disk by the node's name and by its address.
   private var disksByName: [NodeName: String] = [:]
   private var disksByAddress: [IPv4Address: String] = [:]
-  /// What will happen.
+  /// The agenda contains the scheduled events, with the earliest first.
   private var agenda = Heap<Alarm>()
   private var alarmCount = 0
   var draw: SeededGenerator
   var digest = TraceDigest()
-  /// The run of dcosforge that may act; calls of earlier ones are refused.
+  /// This is the number of the current run of dcosforge.
+  ///
+  /// Calls from earlier runs are refused.
   var run = 0
   package var isRunAlive = false
-  /// The run is killed as soon as so many changes have been made.
+  /// The current run is killed as soon as `changes` reaches this number.
   var killAtChanges: Int?
   package var hypervisorCalls = 0
-  /// The same by libvirt's verb.
+  /// This counts the hypervisor calls for each operation name.
   package internal(set) var calls: [String: Int] = [:]
   var uploads = 0
   package var volumesMade = 0
   var observers: [SimulatedCluster.Observer] = []
   var violation: String?
-  /// What units wrote, on all nodes, in the order of time.
+  /// This contains the journal lines of all nodes in chronological order.
   var journal: [JournalLine] = []
-  /// Groups of sleepers to wake once the world is released.
+  /// The sleeping tasks in these clock groups are woken once the world's lock is released.
   var wakes: [Int] = []
 
-  /// What nodes printed; worlds that begin with this one share it.
+  /// This caches the nodes' output, and is shared with every world that starts from this one.
   let cache: OutputCache
 
   init(
@@ -196,8 +208,8 @@ package struct SimulatedWorld: Sendable {
     schedulePowerCuts(faults.faults)
   }
 
-  /// Begins another simulation run with the world as it is: times, order and faults are those of
-  /// its own seed.
+  /// Keeps the world's state, but resets its trace, counters, faults and random generators for a
+  /// new simulation.
   mutating func begin(seed: UInt64, faults: FaultPlan) {
     self.seed = seed
     self.faults = faults.faults
@@ -217,7 +229,7 @@ package struct SimulatedWorld: Sendable {
     schedulePowerCuts(faults.faults)
   }
 
-  /// Puts the planned losses of power on the agenda.
+  /// Schedules an alarm for each `powersOff` fault.
   mutating func schedulePowerCuts(_ faults: [Fault]) {
     for case .powersOff(let node, let time) in faults {
       let moment = max(now, beginning.advanced(by: time))
@@ -227,12 +239,12 @@ package struct SimulatedWorld: Sendable {
 
   // MARK: reading
 
-  /// The nodes of machines that exist, by name.
+  /// These are the nodes whose machines exist, sorted by name.
   package var nodes: [SimulatedNode] {
     machines.values.filter { $0.exists }.sorted { ($0.name, $0.disk) < ($1.name, $1.disk) }
   }
 
-  /// The inside of the machine of that name; nil before its first boot.
+  /// Returns the state of the named node, or nil if its VM does not exist or has never booted.
   package func node(_ name: NodeName) -> SimulatedNode? {
     disksByName[name].flatMap { machines[$0] }
   }
@@ -245,14 +257,14 @@ package struct SimulatedWorld: Sendable {
 
   // MARK: machines
 
-  /// Puts a machine where its name and its address lead to it.
+  /// Stores the node, and indexes it by name and address.
   mutating func add(_ node: SimulatedNode) {
     machines[node.disk] = node
     disksByName[node.name] = node.disk
     if let address = node.address { disksByAddress[address] = node.disk }
   }
 
-  /// Takes a machine away; its disk stays.
+  /// Marks the node as no longer existing, but keeps the state on its disk.
   mutating func takeAway(_ disk: String) {
     guard let node = machines[disk] else { return }
     machines[disk]?.exists = false
@@ -260,7 +272,7 @@ package struct SimulatedWorld: Sendable {
     if let address = node.address, disksByAddress[address] == disk { disksByAddress[address] = nil }
   }
 
-  /// Lets a machine run on from another disk.
+  /// Moves a running node and its scheduled events to another disk, as a migration does.
   mutating func moveMachine(from old: String, to new: String) {
     guard var node = machines.removeValue(forKey: old) else { return }
     node.disk = new
@@ -274,9 +286,9 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  // MARK: happening
+  // MARK: events and scheduling
 
-  /// Records an event, and lets the observers evaluate the world after it.
+  /// Records an event, and lets each observer check the resulting world.
   mutating func emit(_ kind: WorldEvent.Kind) {
     let event = WorldEvent(moment: now, kind: kind)
     trace.append(event)
@@ -289,7 +301,8 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// Records a change that dcosforge made.
+  /// Records an event that counts as a change by dcosforge, and kills the run if it has reached
+  /// `killAtChanges`.
   mutating func change(_ kind: WorldEvent.Kind) {
     changes += 1
     emit(kind)
@@ -303,7 +316,7 @@ package struct SimulatedWorld: Sendable {
     emit(.runKilled(run))
   }
 
-  /// Takes the first fault that matches off the plan, and records that it struck.
+  /// Removes and returns the first matching fault, and records an event that it has occurred.
   mutating func strike(where matches: (Fault) -> Bool) -> Fault? {
     guard let index = faults.firstIndex(where: matches) else { return nil }
     let fault = faults.remove(at: index)
@@ -326,7 +339,7 @@ package struct SimulatedWorld: Sendable {
     schedule(kind, after: delay ?? draw.duration(in: range), disk: disk)
   }
 
-  /// When something happens next by itself.
+  /// This is the moment of the next scheduled event, or nil if there is none.
   var nextMoment: Moment? { agenda.first?.moment }
 
   private mutating func remember(_ alarm: Alarm) {
@@ -336,7 +349,8 @@ package struct SimulatedWorld: Sendable {
     agenda.insert(alarm)
   }
 
-  /// Lets everything happen that is due at the moment, in the order it was scheduled.
+  /// Advances virtual time to `moment`, and performs all events that are due, in chronological
+  /// order.
   mutating func advance(to moment: Moment) {
     while let alarm = agenda.first, alarm.moment <= moment {
       _ = agenda.removeFirst()

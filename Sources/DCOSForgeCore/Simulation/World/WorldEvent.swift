@@ -3,65 +3,70 @@ package import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// A change in a simulated world, or an exchange with it.
+/// An event records a change in the simulated world, or an interaction with it.
 package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
-  /// When it happened.
   package var moment: Moment
   package var kind: Kind
 
   package enum Kind: Hashable, Sendable {
-    /// A run of dcosforge began (counted from 1).
+    /// A run of dcosforge started.
+    ///
+    /// Runs are numbered from 1.
     case runStarted(Int)
-    /// A run of dcosforge was killed.
     case runKilled(Int)
-    /// The hypervisor did something that changes it: libvirt's verb and the object's name.
+    /// An operation changed an object on a hypervisor.
+    ///
+    /// `verb` names the operation, such as `create-volume`.
     case hypervisor(verb: String, object: String)
-    /// A hypervisor call failed.
+    /// A hypervisor call failed because of an injected fault.
     case hypervisorFailed(verb: String, object: String)
-    /// A machine began to boot.
+    /// The node began to boot.
     case booting(NodeName)
-    /// A machine's sshd answers.
+    /// The node's sshd began to accept connections.
     case listening(NodeName)
-    /// A machine stopped.
+    /// The node's VM powered off.
     case powerOff(NodeName)
-    /// These volumes of a node are gone for good, by accident.
+    /// These volumes of the node were permanently lost by accident.
     case volumesLost(NodeName, [String])
-    /// A connection was opened.
+    /// An SSH connection to the node was opened.
     case connected(NodeName)
-    /// A connection broke.
+    /// An SSH connection to the node was dropped.
     case dropped(NodeName)
-    /// A file arrived on a node.
+    /// A file was uploaded to the node.
     case uploaded(NodeName, path: String)
-    /// A task began on a node.
     case taskStarted(NodeName, NodeTask)
-    /// A task ended on a node.
     case taskFinished(NodeName, TaskKind, CommandResult.Status)
-    /// Something on a node was changed by a task.
+    /// A task changed something on the node.
+    ///
+    /// The string says what it changed.
     case changed(NodeName, String)
-    /// DC/OS on a node stops, to be exchanged.
+    /// DC/OS was stopped on the node for an upgrade.
     case upgrade(NodeName)
-    /// DC/OS on a node reached a state.
+    /// The installation state of DC/OS on the node changed.
     case dcos(NodeName, DCOSState)
-    /// The ensemble changed: its leader and its serving members, sorted.
+    /// The ZooKeeper ensemble's leader or its serving members changed.
     case ensemble(leader: NodeName?, serving: [NodeName])
-    /// An Exhibitor looked at the ensemble: how many members it sees serving.
+    /// The node's Exhibitor polled the ensemble and saw a change.
+    ///
+    /// `serving` counts the members that it sees serving.
     case exhibitor(NodeName, serving: Int)
     /// The leading Mesos master changed.
     case mesosLeader(NodeName?)
-    /// An agent registered with the leading master.
+    /// The agent registered with the Mesos leader.
     case registered(NodeName)
-    /// The leading master forgot an agent.
+    /// The Mesos leader marked the agent as gone.
     case deregistered(NodeName)
-    /// A planned fault struck.
+    /// An injected fault occurred.
     case fault(Fault)
   }
 
-  /// One line: time, then what happened.
+  /// The description is one line with the virtual time in milliseconds and the event.
   package var description: String { "\(moment.sinceStart.wholeMilliseconds)ms \(kind.line)" }
 }
 
 extension WorldEvent.Kind {
-  /// One line, the same in every process.
+  /// This one-line description is identical in every process, so it can be part of the trace's
+  /// digest.
   var line: String {
     switch self {
     case .runStarted(let number): "run \(number) starts"

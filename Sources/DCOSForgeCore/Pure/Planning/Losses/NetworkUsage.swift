@@ -1,12 +1,13 @@
 package import ForgeModel
 
-/// Which domains of all hypervisors claim a node, a MAC or an address: the rule against twins.
+/// This index of the domains on all hypervisors detects two domains that claim the same node, MAC
+/// address or IP address.
 ///
-/// The planner and the gate both ask it.
+/// The planner and the check during a run share it, so that both apply the same rule.
 package struct NetworkUsage: Sendable {
   private let identity: ClusterIdentity
   private var byNode: [NodeName: [DomainRecord]] = [:]
-  /// The domains on the cluster's network.
+  /// This index contains only the domains that are attached to the cluster's network.
   private var byMAC: [String: [DomainRecord]] = [:]
   private var byAddress: [IPv4Address: [DomainRecord]] = [:]
 
@@ -28,7 +29,9 @@ package struct NetworkUsage: Sendable {
     }
   }
 
-  /// Why no command can tell which VM is the node, as after a migration.
+  /// Returns a refusal if the node has more than one VM, as can happen after a migration.
+  ///
+  /// No command could tell which of those VMs is the node.
   package func duplicateRefusal(_ node: NodeName) -> ForgeError? {
     guard let marked = byNode[node], marked.count > 1 else { return nil }
     let own = identity.owned(among: marked).map(\.record)
@@ -46,20 +49,23 @@ package struct NetworkUsage: Sendable {
       disposition: .final)
   }
 
-  /// Why a VM of the cluster must not start.
+  /// Returns a refusal if another domain claims the node, MAC address or IP address of `vm`.
   package func refusal(starting vm: DomainRecord) -> ForgeError? {
     guard let metadata = vm.metadata else { return nil }
     return refusal(
       running: metadata.node, at: metadata.address, mac: vm.interfaces.first?.mac ?? "")
   }
 
-  /// Why a node must not run; one that `isNew` also yields to domains that are off.
+  /// Returns a refusal if the node has several VMs, or if another domain uses its MAC or IP
+  /// address.
+  ///
+  /// A domain that is off counts as a conflict only if `isNew` is true.
   package func refusal(
     running node: NodeName, at address: IPv4Address, mac: String, isNew: Bool = false
   ) -> ForgeError? {
     if let refusal = duplicateRefusal(node) { return refusal }
     let twin = (byMAC[mac, default: []] + byAddress[address, default: []]).first { domain in
-      // virt-clone copies the metadata, and changes the MAC.
+      // virt-clone copies the ownership metadata but changes the MAC address.
       let isIdleClone = domain.metadata?.cluster == identity.spec.name && !domain.state.isOn
       return (domain.state.isOn || isNew) && !isIdleClone
         && identity.owned(among: [domain]).first?.metadata.node != node

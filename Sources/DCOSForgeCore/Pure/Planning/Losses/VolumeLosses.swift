@@ -2,12 +2,15 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The persistent volumes that are erased with an agent's disks, named by their apps.
+/// This type lists the persistent volumes that are lost when an agent's disks are erased, and names
+/// each volume by its app.
 struct VolumeLosses {
   let inventory: ClusterInventory
   let observed: ObservedCluster
 
-  /// With `systemDiskOnly`, the VM's data disks stay.
+  /// Returns the persistent volumes that are lost when the VM's disks are erased.
+  ///
+  /// If `systemDiskOnly` is true, the volumes on data disks are left out.
   func losses(on vm: VM, systemDiskOnly: Bool = false) -> [Loss] {
     let metadata = vm.metadata
     let listed = observed.listedAgents?.agents(at: metadata.address).first
@@ -22,18 +25,20 @@ struct VolumeLosses {
   }
 
   func losses(on disk: KeptDisk) -> [Loss] {
-    // Only agents can leave the cluster file.
+    // A node that is not in the cluster file must be an agent, because only agents can be removed
+    // from it.
     let role = disk.metadata?.role ?? inventory.spec.node(disk.node)?.role ?? .agent
-    // A second plan of the same wipe finds the agent gone, and its volumes were shown already.
+    // A committed wipe that is planned again finds the agent gone, and the first plan has already
+    // listed its volumes.
     guard role.isAgent, disk.supersededOn == nil, !inventory.request.isCommitted else { return [] }
     guard let metadata = disk.metadata else { return [unknown(on: disk.node)] }
-    // The ID may be that of a VM which has gone on without this disk.
+    // The agent ID may still belong to a VM that runs without this disk.
     let isInUse = inventory.vm(of: disk.node)?.metadata.agentID == metadata.agentID
     let listed = observed.listedAgents?.readable.first { $0.id == metadata.agentID && !isInUse }
     return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknown(metadata)
   }
 
-  /// For volumes whose directories were found on the system disk.
+  /// Returns a loss for each persistent volume whose directory was found on the node's system disk.
   func losses(ofIDs ids: [String], on node: NodeName) -> [Loss] {
     let known = observed.agents[node]?.volumes ?? []
     return ids.map { id in
@@ -76,7 +81,7 @@ struct VolumeLosses {
 }
 
 extension VMMetadata {
-  /// Whether it is an agent on which a framework may have created a volume.
+  /// This is true for an agent on which a Mesos framework may have created a persistent volume.
   package var mayHaveVolumes: Bool {
     role.isAgent && (agentID != nil || isReimaging || !pending.contains(.installation))
   }

@@ -1,18 +1,21 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// What `wipe` erases, and when: last, so that it can be undone until then.
+/// This planner decides which disks `wipe` erases, and when.
+///
+/// The disks are normally erased in the last step, so that the wipe can be undone until then.
 struct ErasurePlanner {
   private let inventory: ClusterInventory
   private let step: StepFactory
-  /// The hypervisors whose pool has no room for the old disks beside the new ones.
+  /// The pools of these hypervisors have no room for the old and the new disks at the same time.
   private let fullHosts: Set<String>
 
   init(inventory: ClusterInventory, step: StepFactory) {
     self.inventory = inventory
     self.step = step
     let wanted = inventory.blueprint.wanted
-    // DC/OS unpacks to about four times its installer, and the prerequisites take under 1 GiB.
+    // DC/OS unpacks to about four times the size of its installer, and the prerequisites take less
+    // than 1 GiB.
     let installer = wanted.missing[.installer] == nil ? wanted.installer.content.count : 1 << 30
     var needed: [String: Int64] = [:]
     for node in inventory.spec.nodes where inventory.request.erasesDisks(of: node.name) {
@@ -25,19 +28,20 @@ struct ErasurePlanner {
       }.keys)
   }
 
-  /// Whether the node's old disks are erased before its new VM is created.
+  /// Returns true if the node's old disks must be erased before its new VM is created, because the
+  /// pool has no room for both.
   func comesFirst(for node: NodeName) -> Bool {
     inventory.request.erasesDisks(of: node) && fullHosts.contains(inventory.placement[node])
   }
 
-  /// The disks that are erased, with the persistent volumes on them.
+  /// Returns the losses of the node's erased disks and of the persistent volumes on them.
   func losses(of nodeState: NodeState) -> [Loss] {
     guard inventory.request.erasesDisks(of: nodeState.node.name) else { return [] }
     let own = replacedVM(nodeState).map { step.assessor.removal(of: $0, erases: true) } ?? []
     return own.filter(\.isOfDisks) + step.assessor.erasure(of: keptDisks(of: nodeState))
   }
 
-  /// The agents that can never return once those disks are erased.
+  /// Returns the Mesos agents that can never register again once the node's disks are erased.
   func agents(of nodeState: NodeState) -> [FormerAgent] {
     let node = nodeState.node
     guard inventory.request.erasesDisks(of: node.name) else { return [] }
@@ -54,7 +58,9 @@ struct ErasurePlanner {
     return agents
   }
 
-  /// The last step of a wipe; the quorum guard runs again for the `masters`.
+  /// Returns the `erase-disks` step that ends a wipe, or no step if nothing is left to erase.
+  ///
+  /// That step repeats the quorum guard for `masters`.
   func steps(
     _ nodeStates: [NodeState], after others: [PlannedStep], guarding masters: [NodeName] = []
   ) -> [PlannedStep] {
@@ -80,7 +86,10 @@ struct ErasurePlanner {
     nodeState.isReplaced ? nodeState.vm : nil
   }
 
-  /// Disks that an earlier replacement has kept stay, because they may hold the only good copy.
+  /// Returns the node's kept disks that the wipe erases.
+  ///
+  /// Disks that were kept from an earlier replacement of the VM are spared, because they may
+  /// contain the only good copy of the data.
   private func keptDisks(of nodeState: NodeState) -> [KeptDisk] {
     let disks = inventory.keptDisksByNode[nodeState.node.name, default: []]
     if nodeState.vm == nil, !disks.contains(where: \.isLeftByWipe) { return disks }
@@ -89,7 +98,7 @@ struct ErasurePlanner {
 }
 
 extension Loss {
-  /// Whether it erases a disk or what is stored on one.
+  /// This is true if the loss erases a disk or data that is stored on a disk.
   package var isOfDisks: Bool {
     switch key.object {
     case .disk, .volume, .data: key.kind == .erase

@@ -1,24 +1,25 @@
 import ForgeModel
 import ForgeSupport
 
-/// Networks, pools and base images, and what follows from `virsh migrate`.
+/// This planner plans each hypervisor's network, pool and base image, and records the migrations
+/// that were made with `virsh migrate`.
 struct HypervisorPlanner {
   let inventory: ClusterInventory
   let step: StepFactory
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// What machines need on their hypervisors.
+  /// Returns the network, pool, autostart and base image steps for the hypervisors of these nodes.
   func sharedSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     let places = Dictionary(grouping: nodeStates.filter { $0.node.existing == nil }) {
       inventory.placement[$0.node.name]
     }
     return inventory.spec.hypervisors.map(\.name).flatMap { name in
-      // A hypervisor without machines of the cluster needs nothing.
+      // A hypervisor that has no VM of the cluster needs no steps.
       places[name].map { sharedSteps($0, on: name) } ?? []
     }
   }
 
-  /// The network and the pool.
+  /// Returns the steps that the named hypervisor's network and pool need.
   func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {
@@ -28,7 +29,7 @@ struct HypervisorPlanner {
     return steps
   }
 
-  /// Why the pool has to be defined or started; nil while it runs.
+  /// Returns the reason to define or start the pool, or nil if the pool is active.
   func poolReason(on name: String) -> String? {
     guard let pool = inventory.pool(on: name) else {
       return "pool \(blueprint.identity.poolName) does not exist"
@@ -42,8 +43,9 @@ struct HypervisorPlanner {
   private func sharedSteps(_ nodeStates: [NodeState], on name: String) -> [PlannedStep] {
     var steps = infrastructureSteps(on: name)
     if let isOn = inventory.spec.hypervisors.first(where: { $0.name == name })?.autostart {
-      let count = nodeStates.count {
-        isOn != (!$0.transition.makes && $0.vm?.record.autostarts == true)
+      let count = nodeStates.count { nodeState in
+        let isEnabled = !nodeState.transition.makes && nodeState.vm?.record.autostarts == true
+        return isEnabled != isOn
       }
       if count > 0 {
         steps.append(
@@ -51,7 +53,8 @@ struct HypervisorPlanner {
         )
       }
     }
-    // Without the file, VMs that exist start on whatever image their pool has.
+    // If the image file is missing, existing VMs can still start on the base image that their pool
+    // already has.
     let usesPool =
       blueprint.wanted.missing[.image] != nil && !nodeStates.contains(where: \.transition.makes)
       && inventory.volumes[name]?.contains(where: Blueprint.isBase) != false
@@ -68,7 +71,8 @@ struct HypervisorPlanner {
     return steps
   }
 
-  /// Why the network has to be made or changed; nil when it is as wanted.
+  /// Returns the reason to create, start or change the network, or nil if the network needs no
+  /// change.
   func networkReason(on name: String) -> String? {
     guard let wanted = blueprint.network else { return nil }
     let networks = inventory.hypervisors[name]?.networks ?? []
@@ -77,7 +81,8 @@ struct HypervisorPlanner {
     }
     if !found.isActive { return "the network is not active" }
     if inventory.owned.contains(where: \.record.lacksBridge) { return "its bridge is gone" }
-    // The entry of an agent stays until the agent is retired.
+    // An agent that was removed from the cluster file keeps its static host entry until it is
+    // retired.
     let departed = Set(inventory.departed.map(\.metadata.node))
     let hosts = found.hosts.filter {
       inventory.request.command.may(.retire) || !departed.contains($0.name)
@@ -121,10 +126,12 @@ struct HypervisorPlanner {
 }
 
 extension Placement {
-  /// Where machines stand, and where the missing ones will be made.
+  /// Places each existing VM on its current hypervisor, and chooses a hypervisor for each missing
+  /// VM.
   ///
-  /// A machine that is made again leaves a hypervisor that is closed, or that the file does not
-  /// bind it to. A master leaves one of three or more that holds the majority.
+  /// A VM that is recreated moves if its hypervisor is `closed`, or if the cluster file pins the
+  /// node to another one. With three or more open hypervisors, a recreated master also moves away
+  /// from a hypervisor that has a majority of the masters.
   init(
     _ blueprint: Blueprint, _ observed: ObservedCluster, _ domains: [NodeName: [DomainRecord]]
   ) {
@@ -136,7 +143,7 @@ extension Placement {
     for node in spec.nodes {
       let candidates = domains[node.name, default: []]
       guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record else {
-        // A node returns to its disks.
+        // A node without a VM is placed on the hypervisor that has its kept disks.
         let disks = kept[node.name, default: []].filter {
           $0.generation == blueprint.generation(node)
         }
@@ -156,7 +163,8 @@ extension Placement {
       let isCrowded =
         spreads && node.role == .master
         && masters.count { standing[$0.name] == host } * 2 > masters.count
-      if closed.contains(host) || node.hypervisor ?? host != host || isCrowded {
+      let isPinnedElsewhere = node.hypervisor != nil && node.hypervisor != host
+      if closed.contains(host) || isPinnedElsewhere || isCrowded {
         standing[node.name] = nil
       }
     }

@@ -1,19 +1,22 @@
 import ForgeModel
 
-/// The prepared layer that a node waits for.
+/// This describes the build of a prepared layer that a node waits for before its VM is created.
 struct LayerBuild: Hashable {
-  /// The node in whose place it is built.
+  /// The temporary VM that builds the layer runs in the place of this node's VM.
   var builder: NodeName
   var isStaged: Bool
-  /// The step that makes the packages available, if they are not yet.
+  /// This is the step that serves DC/OS's packages, or nil if the build does not have to wait for
+  /// them.
   var serve: StepID?
-  /// The builder of the same layer on another hypervisor, which may share the pool's directory.
+  /// This node builds the same layer first on another hypervisor, which may share the pool's
+  /// directory.
   var previous: NodeName?
 }
 
-/// Chooses which prepared layers a run builds, and which nodes wait for them.
+/// This planner chooses which prepared layers a run builds, and which nodes wait for them.
 struct LayerPlanner {
-  /// Whether a layer's builder can download the wanted packages.
+  /// This says whether, and after which step, the VM that builds a layer can download DC/OS's
+  /// packages.
   enum Packages: Equatable {
     case unavailable, served
     case servedBy(StepID)
@@ -23,19 +26,24 @@ struct LayerPlanner {
   let packages: Packages
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// Below this size of the installer, in bytes, unpacking on each node costs less than waiting
-  /// for a layer to be staged; DC/OS's own installers have about 1 GB.
+  /// Packages are staged in a layer only if the installer has at least this many bytes.
+  ///
+  /// A smaller installer is faster to unpack on each node. DC/OS's own installers have about 1 GB.
   private static let largeInstaller: Int64 = 64 << 20
 
-  /// `eligible` are the nodes whose new system disk may wait for a layer.
+  /// Returns the node states with `layerBuild` set on each node that waits for a prepared layer.
   ///
-  /// - Where few nodes are prepared at once, and at least twice as many need the same layer, they
-  ///   wait for it: a VM boots in a third of the time that its preparation takes.
-  /// - Otherwise only the builder's node waits, and later VMs gain: in a wipe, and in a run that
-  ///   generates DC/OS, where an agent has nothing else to do until the quorum is verified.
+  /// Only the nodes for which `eligible` returns true may wait.
   ///
-  /// None is built while an interrupted builder stands in another node's place: it may run on that
-  /// very disk.
+  /// - If the number of parallel preparations is limited, and at least twice that many nodes need
+  ///   the same layer, they wait for the layer. A VM boots in a third of the time that its
+  ///   preparation takes.
+  /// - Otherwise only the node that builds the layer waits, for the benefit of later VMs. This
+  ///   applies to a wipe, and to a run that generates DC/OS, where an agent is idle until the
+  ///   quorum is verified.
+  ///
+  /// No layer is built while another node has a builder VM left over from an interrupted run,
+  /// because that VM may still be using the layer's disk.
   func assigning(to nodeStates: [NodeState], eligible: (NodeState) -> Bool) -> [NodeState] {
     let spec = inventory.spec
     let wiping = inventory.request.wiping
@@ -63,7 +71,8 @@ struct LayerPlanner {
       }
       guard let builder = candidates.first?.name else { continue }
       let previous = lastBuilders.updateValue(builder, forKey: usable[0])
-      // While the builder waits for the packages and unpacks them, the other slots would be idle.
+      // Some nodes prepare themselves without the layer, to use the slots that would be idle while
+      // the builder waits for the packages and unpacks them.
       let idle = serve == nil ? 0 : (slots ?? 1) - 1
       let others = places.filter { nodeStates[$0].node.name != builder }
       let independent = Set(isShared ? others.prefix(idle) : others[...])
@@ -86,7 +95,7 @@ struct LayerPlanner {
     if stages, case .servedBy(let step) = packages { step } else { nil }
   }
 
-  /// The nodes that share a layer.
+  /// Nodes with equal values of this key share a prepared layer.
   private struct Group: Hashable {
     let isBootstrap: Bool
     let disk: ByteCount

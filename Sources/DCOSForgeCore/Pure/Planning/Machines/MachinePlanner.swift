@@ -1,7 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// From no VM, or an outdated one, to a node that answers.
+/// This planner plans the steps that take a node from a missing or outdated VM to a VM that is
+/// reachable.
 struct MachinePlanner {
   let inventory: ClusterInventory
   let masters: [NodeState]
@@ -29,11 +30,13 @@ struct MachinePlanner {
       steps.append(
         step(
           .machine, node.name, reason: reason,
-          // After a rejected configuration, the next run is sooner done with a layer than without.
+          // The layer is built even if the configuration is rejected, because it makes the next run
+          // faster.
           requires: masterListChecks(before: nodeState) + [build?.serve].compactMap(\.self),
           after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
         ).with(machineArguments(nodeState)))
-      // The quorum needs all masters, and one that starts from a layer only has to boot.
+      // A master that starts from a layer may exceed the preparation limit, because it only has to
+      // boot and the quorum needs every master.
       steps[steps.count - 1].mayExceedPreparations =
         blueprint.spec.parallel.preparations == nil && node.role == .master
         && (build != nil || !layerNote(node).isEmpty)
@@ -75,9 +78,12 @@ struct MachinePlanner {
     }
   }
 
-  /// What a master without VM and disks waits for while no installed master has answered.
+  /// Returns the `reachable` steps of the installed masters that must succeed before a master with
+  /// no VM and no disks is created.
   ///
-  /// Only their `master_list` tells a lost master from an added one, which can never join.
+  /// The list is empty if an installed master has already responded. Only the `master_list` of an
+  /// installed master distinguishes a lost master from a newly added one, which could never join
+  /// the ensemble.
   private func masterListChecks(before new: NodeState) -> [StepID] {
     guard new.node.role == .master, new.transition == .create, !new.reusesSystemDisk,
       request.wiping.isEmpty
@@ -104,7 +110,8 @@ struct MachinePlanner {
     return .newSystemDisk(metadata)
   }
 
-  /// Why a machine has to be made or started; nil where none has to be.
+  /// Returns the reason to create, start or restart the node's VM, or nil if the VM needs no
+  /// `machine` step.
   private func machineReason(_ nodeState: NodeState) -> String? {
     switch nodeState.transition {
     case .create where nodeState.outcome == .newDataDisks: "blank disks replace the missing ones"
@@ -120,14 +127,16 @@ struct MachinePlanner {
     }
   }
 
-  /// What a machine will start from, unless that is the base image.
+  /// Returns a suffix for the step's reason if the VM starts from a prepared layer, or an empty
+  /// string if it starts from the base image.
   private func layerNote(_ node: NodeSpec) -> String {
     let disk = blueprint.diskVolume(
       node, among: inventory.layers[inventory.placement[node.name], default: []])
     return disk.backing == blueprint.baseVolume.name ? "" : "; starts from a prepared layer"
   }
 
-  /// With the prepared layers that these nodes build, and wait for.
+  /// Returns the node states with `layerBuild` set on each node that builds or waits for a prepared
+  /// layer.
   func withLayers(_ nodeStates: [NodeState], _ packages: LayerPlanner.Packages) -> [NodeState] {
     LayerPlanner(inventory: inventory, packages: packages).assigning(to: nodeStates) {
       $0.transition.makes && !$0.reusesSystemDisk && $0.node.fitsLayer && !$0.keepsDataDisks
@@ -135,13 +144,18 @@ struct MachinePlanner {
     }
   }
 
-  /// About VMs that get a size at which DC/OS is known to fail.
+  /// Returns warnings about new or resized VMs that get too little memory or too few vCPUs for
+  /// DC/OS.
   func sizeWarnings(_ nodeStates: [NodeState]) -> [String] {
     let nodes = nodeStates.filter { nodeState in
-      nodeState.transition == .create && !nodeState.reusesSystemDisk && !nodeState.keepsDataDisks
+      let isNewNode =
+        nodeState.transition == .create && !nodeState.reusesSystemDisk && !nodeState.keepsDataDisks
         && !request.wiping.contains(nodeState.node.name)
-        || (request.resizes || nodeState.transition.needsImage)
-          && nodeState.vm.map { hasOtherSize(nodeState.node, than: $0.metadata) } == true
+      if isNewNode { return true }
+      guard request.resizes || nodeState.transition.needsImage, let vm = nodeState.vm else {
+        return false
+      }
+      return hasOtherSize(nodeState.node, than: vm.metadata)
     }.map(\.node)
     let findings = [
       (

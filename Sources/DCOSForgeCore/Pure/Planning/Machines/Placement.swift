@@ -1,43 +1,59 @@
 package import ForgeModel
 
-/// The hypervisor of each node's machine: where it stands, or where it will be made.
+/// A placement assigns each node's VM to a hypervisor.
 ///
-/// A machine that stands stays where it is. The others are placed by the size of the hosts and what
-/// is promised there, not by what is free at the moment: that differs at each look.
+/// An existing VM stays where it is. New VMs are placed by each host's total memory and the memory
+/// that is allocated to VMs there. Free memory is not used, because it differs each time it is
+/// read.
 package struct Placement: Hashable, Sendable {
-  /// The names of the hypervisors, by node.
+  /// This maps each node to the name of its hypervisor.
   package private(set) var hypervisors: [NodeName: String] = [:]
-  /// Why each machine that is to be made goes there; empty with one hypervisor.
+  /// This explains, for each new VM, why its hypervisor was chosen.
+  ///
+  /// It is empty if the cluster has only one hypervisor.
   package private(set) var reasons: [NodeName: String] = [:]
-  /// In the order of the file.
+  /// The hosts are in the order of the cluster file.
   private var hosts: [Host]
-  /// The first agent of the file on each hypervisor.
+  /// This lists, for each hypervisor, the first of its agents in the order of the cluster file.
   private var firstAgents: [NodeName] = []
-  /// The agent that follows each in the file; it looks whether another machine has that address.
+  /// This maps each agent to the next agent in the cluster file.
+  ///
+  /// An agent probes the address of the next agent, to detect another machine that uses that
+  /// address.
   package private(set) var nextAgents: [NodeName: NodeName] = [:]
 
-  /// A host with what is placed on it; memory is in bytes.
+  /// This tracks the nodes that have been placed on one hypervisor.
+  ///
+  /// All memory values are in bytes.
   private struct Host: Hashable, Sendable {
     let spec: HypervisorSpec
-    /// The memory that the cluster can have there.
+    /// The cluster may use this much memory on the host.
     let room: Int64
     var masters = 0
     var publicAgents = 0
     var memory: Int64 = 0
     var agentMemory: Int64 = 0
 
-    /// The host with the lowest rank gets the node: one with room, with the fewest of its kind
-    /// where there are few of these, and then the emptiest.
+    /// Returns the host's sort key for the node; the host with the lowest key gets the node.
+    ///
+    /// Hosts with enough memory come first. Masters and public agents then prefer the host with the
+    /// fewest nodes of their role. The lowest weighted share of used memory decides last.
     func rank(for node: NodeSpec) -> (Int, Int, Double) {
       let taken = memory + node.size.memory.bytes
       let limit = spec.allowsOvercommit ? spec.capacity?.bytes ?? .max : room
-      let alike = node.role == .master ? masters : node.role == .publicAgent ? publicAgents : 0
+      let alike =
+        switch node.role {
+        case .master: masters
+        case .publicAgent: publicAgents
+        case .agent, .bootstrap: 0
+        }
       let share = Double(taken) / Double(max(1, room)) / Double(spec.weight)
       return (taken <= limit ? 0 : 1, alike, share)
     }
   }
 
-  /// The memory of each host that is not promised to the running domains of others.
+  /// Returns each host's total memory, less the memory of the running domains that do not belong to
+  /// the cluster.
   package static func room(
     for spec: ClusterSpec, on hosts: [String: HostFacts], _ domains: [DomainRecord]
   ) -> [String: ByteCount] {
@@ -51,11 +67,10 @@ package struct Placement: Hashable, Sendable {
     return room
   }
 
-  /// Places the nodes of a cluster.
+  /// Assigns a hypervisor to each node of the cluster.
   ///
-  /// - Parameters:
-  ///   - standing: The hypervisors of machines that stay where they are.
-  ///   - room: The memory that others leave on each host.
+  /// The VMs in the first dictionary stay on the hypervisors that it names. `room` gives the memory
+  /// that other domains leave on each host.
   package init(_ spec: ClusterSpec, standing: [NodeName: String], room: [String: ByteCount]) {
     hosts = spec.hypervisors.map {
       Host(spec: $0, room: min(room[$0.name]?.bytes ?? 0, $0.capacity?.bytes ?? .max))
@@ -64,7 +79,7 @@ package struct Placement: Hashable, Sendable {
       if let hypervisor = standing[node.name] { put(node, on: hypervisor) }
     }
     let others = spec.nodes.filter { hypervisors[$0.name] == nil && $0.existing == nil }
-    // Those with the least choice come first.
+    // The most constrained nodes are placed first: pinned nodes, then masters, then the rest.
     for node in others where node.hypervisor != nil { place(node) }
     for node in others where node.hypervisor == nil && node.role == .master { place(node) }
     for node in others where node.hypervisor == nil && node.role != .master { place(node) }
@@ -74,16 +89,17 @@ package struct Placement: Hashable, Sendable {
     for (agent, next) in zip(agents, agents.dropFirst()) { nextAgents[agent.name] = next.name }
   }
 
-  /// The nodes that a node must reach before DC/OS is installed: the bootstrap node, the masters,
-  /// and one agent on each hypervisor.
+  /// Returns the nodes that `node` must reach before DC/OS is installed: the bootstrap node, the
+  /// masters, and one agent on each hypervisor.
   ///
-  /// An existing machine that is an agent looks for the others itself.
+  /// Agents on existing machines are never peers, because they probe the other nodes themselves.
   package func peers(of node: NodeSpec, in spec: ClusterSpec) -> [NodeSpec] {
     let peers = spec.nodes(.bootstrap) + spec.nodes(.master) + firstAgents.compactMap(spec.node)
     return peers.filter { $0.name != node.name }
   }
 
-  /// The name of a node's hypervisor; empty for the only one.
+  /// Returns the name of the node's hypervisor, which is empty if the cluster has a single unnamed
+  /// hypervisor.
   package subscript(node: NodeName) -> String { hypervisors[node] ?? "" }
 
   private mutating func put(_ node: NodeSpec, on hypervisor: String) {
@@ -95,7 +111,9 @@ package struct Placement: Hashable, Sendable {
     if node.role == .publicAgent { hosts[index].publicAgents += 1 }
   }
 
-  /// Of equal hosts the first in the file gets the node.
+  /// Places the node on the best-ranked host that is allowed for it.
+  ///
+  /// A tie goes to the host that comes first in the cluster file.
   private mutating func place(_ node: NodeSpec) {
     let allowed = hosts.indices.filter { index in
       node.hypervisor.map { $0 == hosts[index].spec.name } ?? !hosts[index].spec.isClosed
@@ -113,19 +131,24 @@ package struct Placement: Hashable, Sendable {
       }
   }
 
-  /// The masters that are on a hypervisor.
+  /// Returns the number of masters that are placed on the hypervisor.
   package func masters(on hypervisor: String) -> Int {
     hosts.first { $0.spec.name == hypervisor }?.masters ?? 0
   }
 
-  /// What the loss of one host does, in words; nil with one hypervisor.
+  /// Returns a sentence that says whether the quorum and the agents survive the failure of one
+  /// host, or nil if the cluster has only one hypervisor.
   package func survival(of spec: ClusterSpec) -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let masters = spec.nodes(.master).count
     let vital = spec.hypervisors.map(\.name).filter { self.masters(on: $0) * 2 >= masters }
     let isRoomy = hosts.allSatisfy { lost in
       let left = hosts.filter { $0.spec.name != lost.spec.name && !$0.spec.isClosed }
-      return left.reduce(lost.agentMemory) { max(0, $0 - max(0, $1.room - $1.memory)) } == 0
+      let unplacedMemory = left.reduce(lost.agentMemory) { remaining, host in
+        let spareMemory = max(0, host.room - host.memory)
+        return max(0, remaining - spareMemory)
+      }
+      return unplacedMemory == 0
     }
     return "If one host fails: "
       + (vital.isEmpty

@@ -1,16 +1,17 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A prepared layer: the sealed disk of a machine with the prerequisites, and perhaps DC/OS's
-/// staged packages, which backs the disks of later machines in place of the base image.
+/// A prepared layer is a sealed disk that replaces the base image as the backing file of new system
+/// disks.
 ///
-/// It is two volumes of the cluster's pool: the disk itself, and an empty one that is made last,
-/// once the disk is sealed and its machine gone. A disk alone is what a run that was cut off left,
-/// and nothing is made over it.
+/// It contains the prerequisites, and optionally DC/OS's staged packages. It consists of two
+/// volumes in the cluster's pool: the disk, and an empty marker that is created after the disk is
+/// sealed and its builder VM is removed. A disk without the marker is left over from an interrupted
+/// run, and is never used as a backing file.
 package struct PreparedLayer: Hashable, Sendable {
-  /// The disk, itself over the base image.
+  /// The layer's disk is itself backed by the base image.
   package var disk: VolumeDefinition
-  /// The empty volume that says that the disk is sealed.
+  /// The existence of this empty volume records that the disk is sealed.
   package var seal: VolumeDefinition
 
   private static let prefix = "prepared-"
@@ -23,12 +24,13 @@ package struct PreparedLayer: Hashable, Sendable {
     seal = VolumeDefinition(name: names[1], capacity: ByteCount(bytes: 0), format: .raw)
   }
 
-  /// Whether the layer is among the volumes of the pool, sealed.
+  /// Returns true if the pool's `volumes` contain both the layer's disk and its seal.
   package func isSealed(among volumes: some Collection<String>) -> Bool {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
-  /// The machine that makes the layer: a node's own, but for its disk and its mark.
+  /// Returns the definition of the VM that builds the layer, which differs from the node's `domain`
+  /// only in its system disk and metadata.
   package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
@@ -36,17 +38,19 @@ package struct PreparedLayer: Hashable, Sendable {
     return domain
   }
 
-  /// The names of the disk and the marker of the layer that a volume belongs to.
+  /// Returns the names of the disk and the seal of the layer that `volume` belongs to.
   package static func volumes(of volume: String) -> [String] {
     endings.map { String(volume.prefix { $0 != "." }) + $0 }
   }
 
-  /// Whether a volume belongs to a layer that is among the volumes of the pool, sealed.
+  /// Returns true if `volume` belongs to a layer whose disk and seal are both among the pool's
+  /// `volumes`.
   package static func isSealed(_ volume: String, among volumes: some Collection<String>) -> Bool {
     owns(volume) && Self.volumes(of: volume).allSatisfy(volumes.contains)
   }
 
-  /// Whether a volume of our pool belongs to a layer, this cluster file's or an earlier one's.
+  /// Returns true if a volume of the cluster's pool is named like part of a prepared layer, even of
+  /// one that was built for an earlier cluster file.
   package static func owns(_ volume: String) -> Bool {
     endings.contains { ending in
       guard volume.hasPrefix(prefix), volume.hasSuffix(ending) else { return false }
@@ -57,18 +61,23 @@ package struct PreparedLayer: Hashable, Sendable {
 }
 
 extension Blueprint {
-  /// A script before the prerequisites may do what is for one node only, and so rules layers out.
+  /// This is false if the request disables prepared layers, or if a site script runs before the
+  /// prerequisites.
+  ///
+  /// Such a script may make changes that suit only one node.
   var usesLayers: Bool {
     request.usesPreparedLayer
       && !wanted.spec.site.scripts.contains { $0.phase == .beforePrerequisites }
   }
 
-  /// The layer that fits a node: its name holds the digest of all that such a disk is made from, so
-  /// that any change makes another layer.
+  /// Returns the prepared layer for a node.
   ///
-  /// All nodes but the bootstrap node get the same prerequisites, so they share one. The size of
-  /// the disk counts because cloud-init grows the file system to it; login, resolvers and domain
-  /// because they stay on the disk. DC/OS's configuration does not: a stage has none of it.
+  /// The layer's name contains a digest of all its inputs, so any change to them selects a new
+  /// layer. All nodes except the bootstrap node have the same prerequisites, and share a layer.
+  ///
+  /// The disk size is an input because cloud-init grows the file system to it. The login, resolvers
+  /// and domain are inputs because they remain on the disk. DC/OS's configuration is not an input,
+  /// because the staged packages contain none of it.
   package func layer(_ node: NodeSpec, staged: Bool = false) -> PreparedLayer {
     let made = metadata(node).parts
     let parts = [.image, .boot, .disk, .range, .resolvers, .domain, .login].map { made[$0] ?? "" }
@@ -80,9 +89,10 @@ extension Blueprint {
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
   }
 
-  /// The layers that a node can start from, the best first.
+  /// Returns the layers that a node can start from, in order of preference.
   ///
-  /// The other nodes' prerequisites include those of the bootstrap node.
+  /// The bootstrap node can also use an agent's layer, because an agent's prerequisites include
+  /// those of the bootstrap node.
   func layers(_ node: NodeSpec) -> [PreparedLayer] {
     var agent = node
     agent.role = .agent
@@ -90,8 +100,8 @@ extension Blueprint {
       + (spec.dcos.stagesPackages ? [layer(agent, staged: true)] : []) + [layer(agent)]
   }
 
-  /// The system disk of a node: over its layer where that is among the volumes of the pool, else
-  /// over the base image.
+  /// Returns the node's system disk, backed by a sealed prepared layer if the pool's `volumes`
+  /// contain a suitable one, and otherwise by the base image.
   package func diskVolume(_ node: NodeSpec, among volumes: some Collection<String>)
     -> VolumeDefinition
   {
@@ -107,18 +117,24 @@ extension Blueprint {
 }
 
 extension NodeSpec {
-  /// On a layer, Docker has started before any data disk is mounted.
+  /// A node with data disks cannot use a prepared layer, because Docker would start before the data
+  /// disks are mounted.
   var fitsLayer: Bool { size.dataDisks.isEmpty }
 }
 
-/// A sealed layer that backs no disk in its pool; only `disks delete` and `destroy` erase it.
+/// This is a sealed prepared layer that backs no disk in its pool.
+///
+/// Only `disks delete` and `destroy` erase it.
 package struct UnusedLayer: Hashable, Sendable {
   package let id: VolumeID
   package let volume: VolumeRecord
 }
 
 extension ClusterIdentity {
-  /// The hypervisor must have been read for a removal, which includes the backing files.
+  /// Returns the sealed layers on the hypervisor that back no disk.
+  ///
+  /// `found` must include the volumes' backing files, which are read when the hypervisor is
+  /// observed for a removal.
   package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
     guard let pool = found.poolContents else { return [] }
     let usage = DiskUsage(self, domains: found.domains, pools: found.pools, files: found.files)

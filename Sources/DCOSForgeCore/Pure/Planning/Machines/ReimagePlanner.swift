@@ -1,7 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// A node gets a new system disk, and keeps its data disks and its generation.
+/// This planner gives a node a new system disk, while the node keeps its data disks and its
+/// generation.
 struct ReimagePlanner {
   let request: Request
   let assessor: LossAssessor
@@ -30,7 +31,8 @@ struct ReimagePlanner {
     }
     reimage.arguments = .reimage(savesCheckpoint: saves, isForced: isForced)
     guard !isAgent else { return [reimage, recovery] }
-    // It is itself one of the nodes that an agent's reimage waits for.
+    // The bootstrap node and the masters are the nodes that an agent's reimage waits for, so their
+    // own reimage must not wait for them.
     reimage.requires.removeAll { $0.kind == .reachable }
     reimage.after = []
     return [reimage]
@@ -38,7 +40,8 @@ struct ReimagePlanner {
 }
 
 extension VMMetadata {
-  /// Whether no agent has run since the checkpoint was saved.
+  /// This is true if the Mesos agent has not run since its checkpoint was saved, so the saved copy
+  /// is current.
   var isCheckpointFinal: Bool {
     pending.contains(.recovery) && !pending.isDisjoint(with: [.reimage, .disks])
   }

@@ -2,7 +2,7 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Takes wiped and retired nodes out of the cluster.
+/// This planner takes wiped and retired nodes out of the cluster.
 struct RemovalPlanner {
   let inventory: ClusterInventory
   let nodes: [NodeName: ObservedCluster.Node]
@@ -44,7 +44,9 @@ struct RemovalPlanner {
       && (!rebuildsMasters || request.command == .wipe)
   }
 
-  /// A drain can be undone and marking an agent gone cannot, so that comes as late as it can.
+  /// Returns the steps that drain an agent and mark it gone in Mesos.
+  ///
+  /// The agent is marked gone as late as possible because, unlike a drain, that cannot be undone.
   private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
@@ -59,8 +61,8 @@ struct RemovalPlanner {
       && inventory.mayHaveRegistered(nodeState.node)
     guard !former.isEmpty else { return hasTasks ? [drain] : [] }
     // Mesos forgets the old ID when the new agent registers (`Master::_registerSlave`). Before
-    // DC/OS 2.0, the agent must also not be unreachable yet (MESOS-9545), as it would be after the
-    // five minutes that building a layer may take.
+    // DC/OS 2.0, the agent must also be marked gone before it becomes unreachable (MESOS-9545),
+    // which can happen during the five minutes that building a layer may take.
     let isUrgent = nodeState.layerBuild != nil && !spec.dcos.version.endsUnreachableTasks
     let markGone = step(
       .markGone, name, reason: "its apps give up their persistent volumes",
@@ -69,17 +71,21 @@ struct RemovalPlanner {
     return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
   }
 
-  /// Whether a node leaves Mesos and the ensemble in good order: `wipe --force` spares that to its
-  /// own nodes only.
+  /// Returns true if the node leaves Mesos and the ensemble gracefully.
+  ///
+  /// `wipe --force` skips that, but only for the nodes that it wipes.
   private func drains(_ node: NodeSpec) -> Bool {
     !request.force || !request.wiping.contains(node.name)
   }
 
-  /// The drains that come before a node goes: its own, and before a master, which may lead, those
-  /// of all agents.
+  /// Returns the `drain` steps that must succeed before the node is removed.
+  ///
+  /// An agent waits for its own drain. A master waits for the drains of all agents, because it may
+  /// be the Mesos leader.
   private func drains(before node: NodeSpec) -> [StepID] {
     guard drains(node) else { return [] }
-    // The drains may need the replacement of a master that is off.
+    // A master that is off does not wait for the drains, because they may need its replacement to
+    // be running.
     let mayLead = node.role == .master && inventory.vm(of: node.name)?.record.state != .shutoff
     let agents = mayLead ? spec.nodes.filter(\.role.isAgent) : [node]
     return agents.map { StepID(.drain, $0.name) }
@@ -93,7 +99,7 @@ struct RemovalPlanner {
     return "VM is replaced; " + (erases ? "erases its disks first" : "its disks are erased last")
   }
 
-  /// The masters that may belong to an ensemble and are not about to be made again.
+  /// These masters may belong to a ZooKeeper ensemble, and the plan does not recreate them.
   private var staying: [NodeSpec] {
     spec.nodes(.master).filter { master in
       guard !inventory.transition(master).makes else { return false }
@@ -105,8 +111,9 @@ struct RemovalPlanner {
     }
   }
 
-  /// Whether there may be a Mesos that an agent could be drained from: what does not answer is not
-  /// absent.
+  /// This is true if a Mesos master may be running, so that an agent can be drained.
+  ///
+  /// An unreachable master counts as running.
   private var hasMaster: Bool {
     guard !rebuildsMasters else { return false }
     return spec.nodes(.master).contains { master in
@@ -126,14 +133,17 @@ struct RemovalPlanner {
     }
     let count = spec.dcos.version.limitsAgentRemoval ? departureSteps(after: []).count : 0
     guard count > 1 else { return [] }
-    // The first goes after 20 pings of 15 seconds.
+    // Mesos drops the first agent after 20 pings of 15 seconds, which is 5 minutes.
     return [
       "DC/OS 1.11 drops one agent every 20 minutes: tasks of the \(count) retired agents may "
         + "take \(5 + 20 * (count - 1)) minutes to restart elsewhere; retire one at a time"
     ]
   }
 
-  /// Nodes that left the file: drained, and removed last.
+  /// Returns the `retire` steps that drain and remove the nodes that are no longer in the cluster
+  /// file.
+  ///
+  /// They run after all steps in `everything`.
   func departureSteps(after everything: [StepID]) -> [PlannedStep] {
     guard request.extent.unasked(of: spec).isEmpty, request.command.may(.retire) else { return [] }
     var steps = inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
@@ -141,7 +151,8 @@ struct RemovalPlanner {
         .retire, metadata.node, reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
-    // That is more likely a missing line than an intent.
+    // Retiring every agent needs a confirmation, because a missing line in the cluster file is the
+    // more likely cause.
     if steps.count > 1, !spec.nodes.contains(where: \.role.isAgent) {
       steps[0].losses.append(Loss(.detach, .data, of: nil, "the cluster from all of its agents"))
     }

@@ -1,9 +1,10 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The first plan of `wipe --undo`: it removes what stands in the place of a node's old disks.
+/// This planner creates the first of the two plans of `wipe --undo`, which removes the VMs that
+/// replaced the nodes' old disks.
 ///
-/// The second is that of `up` for these nodes, in their restored generation.
+/// The second plan is an ordinary `up` for these nodes in their restored generation.
 struct UndoPlanner {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -57,14 +58,17 @@ struct UndoPlanner {
     var remove = step(.remove, name, reason: "erases the new VM, to return to \(disk.id.name)")
     remove.losses = step.assessor.removal(of: vm, erases: true)
     guard disk.generation < vm.metadata.generation else {
-      // Only the system disk was replaced, so the data disks and the agent's ID stay.
+      // Only the system disk was replaced, so the data disks and the agent ID are kept.
       let system = inventory.blueprint.identity.disks(of: vm)[0].id
       let volumes = Set(step.assessor.volumes.losses(on: vm))
-      remove.losses.removeAll { volumes.contains($0) || $0.erasedDisk ?? system != system }
+      remove.losses.removeAll { loss in
+        let erasesOtherDisk = loss.erasedDisk != nil && loss.erasedDisk != system
+        return volumes.contains(loss) || erasesOtherDisk
+      }
       remove.losses += step.assessor.volumes.losses(on: vm, systemDiskOnly: true)
       return guardSteps(for: vm) + [remove]
     }
-    // Until the new agent has registered, Mesos may list the old one at the same address.
+    // Until the new agent has registered, Mesos may list the old agent at the same address.
     let selectsMaster = request.undoing.contains { spec.node($0)?.role == .master }
     guard let id = observed.agents[name]?.id, !id.isEmpty, id != disk.metadata?.agentID,
       !request.force, !selectsMaster
@@ -76,7 +80,9 @@ struct UndoPlanner {
     return [drain, remove]
   }
 
-  /// Without this, the question would read like that of the wipe.
+  /// Rewords the step's losses to say that they concern the new VM.
+  ///
+  /// Otherwise the confirmation prompt would read like the one for the wipe itself.
   private func namingTheNewVM(_ step: PlannedStep) -> PlannedStep {
     var step = step
     for (index, loss) in step.losses.enumerated() {
@@ -97,7 +103,8 @@ struct UndoPlanner {
     return [step(.quorumGuard, vm.metadata.node, reason: "the other masters must keep the quorum")]
   }
 
-  /// Masters that were wiped together return together, or the new ones would overwrite the old.
+  /// This refuses to undo the wipe of only some of the masters that were wiped together, because
+  /// the remaining new masters would overwrite the old data.
   private var mastersRefusal: ForgeError? {
     let masters = spec.nodes(.master).map(\.name)
     let replaced = masters.filter { master in
@@ -113,7 +120,8 @@ struct UndoPlanner {
       next: [.undoWipe(names, to: "undo their wipes together")])
   }
 
-  /// Apps may have stored data on the new VM since the wipe.
+  /// Returns a refusal if the step erases persistent volumes, which apps may have created on the
+  /// new VM since the wipe.
   private func volumeRefusal(_ step: PlannedStep) -> ForgeError? {
     let volumes = step.losses.filter { if case .volume = $0.key.object { true } else { false } }
     guard let node = step.id.node, !volumes.isEmpty else { return nil }

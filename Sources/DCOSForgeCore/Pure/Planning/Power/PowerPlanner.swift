@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// The plans that change only whether VMs run.
+/// This planner creates the plans that only start, stop or restart VMs.
 struct PowerPlanner {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -14,7 +14,7 @@ struct PowerPlanner {
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
   private var hostChecks: HostChecks { HostChecks(inventory: inventory) }
 
-  /// The plan of `stop`, `start` or `restart`: VMs stay as they are defined.
+  /// Returns the plan for `stop`, `start` or `restart`, none of which changes a VM's definition.
   func plan(_ action: PowerAction, of nodes: [NodeName]) -> Plan {
     let all = vms
     let mode = request.force ? StopMode.forced : .graceful
@@ -58,10 +58,11 @@ struct PowerPlanner {
     return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
   }
 
-  /// Starts the VMs that are stopped and can start, and waits only for their logins.
+  /// Returns a plan that starts every stopped VM that can start, and waits only until it accepts an
+  /// SSH login.
   func startPlan() -> Plan {
     let stopped = vms.filter { $0.transition != .keep && startRefusal($0) == nil }
-    // Reactivation needs a leading master.
+    // Agents are not reactivated here, because that needs a Mesos leader.
     let steps =
       stopped.flatMap(starts.steps).filter { $0.id.kind != .reactivate }
       + stopped.flatMap(settings.steps)
@@ -79,7 +80,10 @@ struct PowerPlanner {
       .flatMap(HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
   }
 
-  /// Whatever else the cluster file wants of them.
+  /// These are the states of the nodes that are VMs, with each transition reduced to keeping or
+  /// starting the VM.
+  ///
+  /// Other differences from the cluster file are ignored.
   private var vms: [NodeState] {
     nodeStates.filter { $0.node.existing == nil }.map { nodeState in
       var nodeState = nodeState
@@ -103,10 +107,15 @@ struct PowerPlanner {
     return plan
   }
 
-  /// Agents first, so that ZooKeeper serves as long as anyone writes; then its followers; its
-  /// leader, which has every transaction; and last the bootstrap node, which may serve the time.
+  /// Returns the steps that stop the VMs in this order: agents, following masters, the leading
+  /// master, and the bootstrap node.
+  ///
+  /// Agents stop first so that ZooKeeper serves as long as any client writes. The leader outlasts
+  /// the followers because it has every transaction. The bootstrap node stops last because it may
+  /// be the time server.
   func stopSteps(_ nodeStates: [NodeState], _ mode: StopMode) -> [PlannedStep] {
-    // A saved guest is stopped enough for `stop`, but its disks are not consistent.
+    // A saved guest counts as stopped for a plain `stop`, but its disks are not in a consistent
+    // state.
     let stopsSaved = request.command == .snapshot || mode == .forced
     let on = Set(
       nodeStates.compactMap(\.vm).filter {
@@ -146,7 +155,7 @@ struct PowerPlanner {
         || vm.metadata.pending.contains(.reimage)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
         let starts = request.command == .restart || nodeState.transition != .keep
-        // The guard `lastCopy` covers a VM that runs.
+        // If the VM is on, the `lastCopy` guard checks for missing disks instead.
         return (vm.record.state.isOn ? nil : MissingDiskReview(nodeState, inventory).error)
           ?? (starts
             ? UsageRefusals(inventory: inventory).usageRefusal(starting: vm)
@@ -170,7 +179,8 @@ struct PowerPlanner {
 }
 
 extension ObservedCluster {
-  /// About the nodes selected for `stop`, `start` or `restart` whose hypervisor is unreachable.
+  /// Returns an error that names the nodes selected for `stop`, `start` or `restart` whose VM is on
+  /// no reachable hypervisor, or nil if there are none.
   func unlocatedError(of blueprint: Blueprint) -> ForgeError? {
     guard case .power(let action, let nodes) = blueprint.request.action else { return nil }
     let names = nodes.filter(Set(unlocatedNodes(of: blueprint.spec).map(\.name)).contains)

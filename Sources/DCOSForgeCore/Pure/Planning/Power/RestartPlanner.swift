@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Rolling restarts.
+/// This planner plans rolling restarts.
 struct RestartPlanner {
   let blueprint: Blueprint
   let masterOrder: [NodeName]
@@ -11,7 +11,10 @@ struct RestartPlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// A resize that failed keeps its canary: no other node restarts before that one is back.
+  /// Returns a `rejoin` step for each node that has not been seen in the cluster since it was
+  /// resized.
+  ///
+  /// Such a node remains the canary: no other node restarts until it is back.
   func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
     return nodeStates.filter {
@@ -19,7 +22,8 @@ struct RestartPlanner {
     }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
   }
 
-  /// The bootstrap node, then one master at a time with the leader last, then batches of agents.
+  /// Returns the steps that restart the bootstrap node, then one master at a time with the leader
+  /// last, then the agents in batches.
   func steps(_ nodeStates: [NodeState], after others: [StepID]) -> [PlannedStep] {
     let rolling = Dictionary(
       uniqueKeysWithValues: nodeStates.filter(\.needsRollingRestart).map { ($0.node.name, $0) })
@@ -41,7 +45,7 @@ struct RestartPlanner {
       + spec.batched(agents).map { restart($0, after: $1.isEmpty ? single.suffix(1) : $1) }
   }
 
-  /// The masters, with the leader last if it is known.
+  /// The leader is last in this list if the leader is known.
   var orderedMasters: [NodeSpec] {
     masterOrder.isEmpty ? spec.nodes(.master) : masterOrder.compactMap(spec.node)
   }
@@ -60,11 +64,12 @@ struct RestartPlanner {
     }
   }
 
-  /// What a new size means for agents in Mesos.
+  /// Returns warnings about agents that may get a new Mesos agent ID, or fail to start, after a
+  /// resize.
   ///
-  /// Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive), and
-  /// more vCPUs cost the kernel memory. It recovers reservations and volumes under any ID
-  /// (`Slave::recover`).
+  /// Mesos keeps an agent's ID only if no resource shrinks (`reconfiguration_policy=additive`), and
+  /// adding vCPUs shrinks the usable memory because the kernel needs more. Mesos recovers
+  /// reservations and volumes under any ID (`Slave::recover`).
   func resizeWarnings(_ nodeStates: [NodeState]) -> [String] {
     let agents = nodeStates.filter { nodeState in
       guard nodeState.node.role.isAgent else { return false }
@@ -82,13 +87,15 @@ struct RestartPlanner {
     ].filter { !$0.0.isEmpty }.map { "\($0.0): \($0.1)" }
   }
 
-  /// An agent whose checkpointed reservations exceed its resources exits in its recovery, even
+  /// Returns a refusal if a resize would make the agent too small for its reservations.
+  ///
+  /// An agent whose checkpointed reservations exceed its resources exits during recovery, even
   /// under a new ID (`Slave::recover` in Mesos).
   func reservationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let unreserved = nodeState.agent?.unreserved ?? [:]
     return (nodeState.transition.appliedChanges + nodeState.reimageChanges(to: blueprint)).first {
-      $0.reduction ?? 0 > unreserved[$0.part] ?? .infinity
+      ($0.reduction ?? 0) > (unreserved[$0.part] ?? .infinity)
     }.map { change in
       ForgeError(
         .refused, "would be too small for the resources that frameworks have reserved on it",
@@ -113,8 +120,10 @@ struct RestartPlanner {
 }
 
 extension ClusterSpec {
-  /// Each agent with the batch that it waits for: the first is the canary, the others follow in
-  /// batches of `parallel.upgrade_percent`.
+  /// Pairs each agent with the batch of agents that it waits for.
+  ///
+  /// The first agent is the canary and goes alone. The others follow in batches of
+  /// `parallel.upgrade_percent` of all agents.
   func batched(_ agents: [NodeSpec]) -> [(agent: NodeSpec, before: ArraySlice<NodeSpec>)] {
     let size = max(1, nodes.count(where: \.role.isAgent) * parallel.upgradePercent / 100)
     return agents.enumerated().map { index, agent in

@@ -2,18 +2,20 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Cold starts: a node that was installed only needs its VM started.
+/// This planner starts the VMs of nodes that are already installed.
 struct StartPlanner {
   let blueprint: Blueprint
   let step: StepFactory
 
-  /// The steps that bring an installed node back.
+  /// Returns the steps that start an installed node's VM, wait until it is reachable, and finish
+  /// any pending work on it.
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let isUnreachable = nodeState.inside != .notRunning
     var reachable = step(
       .reachable, name, reason: isUnreachable ? nodeState.unknown ?? "" : "already installed")
-    // Masters boot together, or the first would wait for a quorum in its slot.
+    // This step takes no preparation slot. Otherwise the first master would occupy a slot while it
+    // waits for a quorum with masters that cannot boot.
     reachable.prepares = false
     reachable.arguments = .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)
     guard case .start = nodeState.transition else { return [reachable] + stepsAfterBoot(nodeState) }
@@ -45,7 +47,8 @@ struct StartPlanner {
       .joined(separator: "; ")
   }
 
-  /// What a new or resized VM, a pause or an interrupted run leaves to do once the node answers.
+  /// Returns the steps that must run once the node is reachable: setting up new or resized disks,
+  /// correcting the clock after a pause, and reactivating a drained agent.
   func stepsAfterBoot(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node
     let transition = nodeState.transition
@@ -85,7 +88,8 @@ struct StartPlanner {
 }
 
 extension Blueprint {
-  /// What a node that was assumed to be installed lacks of the cluster file; nil for nothing.
+  /// Describes how a node that was assumed to be installed differs from the cluster file, or
+  /// returns nil if it matches.
   package func difference(on node: NodeSpec, _ reported: FactsReport) -> String? {
     let observed = ObservedCluster(hypervisors: [:], nodes: [node.name: .facts(reported)])
     guard case .facts(let facts)? = observed.translated(for: self).nodes[node.name] else {
@@ -104,7 +108,8 @@ extension Blueprint {
         return "DC/OS has another version or configuration"
       }
     }
-    // These settle while the node is still booting.
+    // These prerequisites are ignored, because they may be unmet only while the node is still
+    // booting.
     let transient = ["docker:service", "module", "sysctl:", "port:"]
     let missing = facts.prerequisites.filter { item in
       item.isToDo && !transient.contains { item.item.hasPrefix($0) }

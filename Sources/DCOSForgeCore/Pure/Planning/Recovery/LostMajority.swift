@@ -1,19 +1,23 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Too few masters have the cluster's data for a quorum, or the rebuild after that is unfinished.
+/// This describes a cluster in which too few masters have their data to form a quorum, or in which
+/// the rebuild after such a loss is unfinished.
 struct LostMajority: Sendable {
   var lost: [NodeName]
   var survivors: [NodeName]
-  /// Whether all masters have staged the survivor's data, and some may have run with them since.
+  /// This is true once all masters have staged the surviving master's data.
+  ///
+  /// Some masters may have run with that data since.
   var isCommitted: Bool
-  /// Those of the lost masters whose disks may be in a pool that cannot be listed yet.
+  /// These lost masters may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
-  /// Whether the disks came back before any master had more than its services stopped.
+  /// This is true if the lost disks reappeared when the rebuild had done nothing but stop services.
   var isAbandoned = false
-  /// What must come first, if the data may not be lost at all.
+  /// If the data may not really be lost, the operator must try this remedy before a rebuild.
   var doubt: Remedy?
-  /// Whether a lost master still has its VM or another disk, so that its files may only be away.
+  /// This is true if a lost master still has its VM or another disk, so its missing disk may be
+  /// only temporarily unavailable.
   var mayBeAway = false
 
   var summary: String {
@@ -28,7 +32,7 @@ struct LostMajority: Sendable {
   }
 }
 
-/// Counts the masters that have the cluster's data.
+/// The census counts the masters that have the cluster's data, to detect a lost majority.
 struct MasterCensus {
   let inventory: ClusterInventory
   let masters: [NodeState]
@@ -37,9 +41,9 @@ struct MasterCensus {
 
   private enum Holding {
     case data, nothing
-    /// No quorum gate has opened over the master, and it does not answer.
+    /// The master does not respond, and has never passed the quorum gate.
     case unknown
-    /// DC/OS is installed, and nothing shows that it has joined the others.
+    /// DC/OS is installed on the master, but nothing shows that the master has joined the ensemble.
     case unjoined
   }
 
@@ -49,8 +53,8 @@ struct MasterCensus {
     switch master.transition {
     case .create:
       let mayExist = master.isStray || inventory.emptyPools.contains(inventory.placement[name])
-      return master.reusesSystemDisk || mayExist && !request.wiping.contains(name)
-        ? .data : .nothing
+      let mayHaveHiddenData = mayExist && !request.wiping.contains(name)
+      return master.reusesSystemDisk || mayHaveHiddenData ? .data : .nothing
     case .remake, .replace: return .nothing
     default: if master.storage.outcome == .replacement { return .nothing }
     }
@@ -58,7 +62,7 @@ struct MasterCensus {
     guard let facts = master.facts else { return isProved || isCommitted ? .data : .unknown }
     if facts.dcos == .absent || facts.dcos == .installing { return .nothing }
     if let state = facts.rebuild { return state == .target && !isCommitted ? .nothing : .data }
-    if isProved || facts.master?.electing ?? 0 > 0 { return .data }
+    if isProved || (facts.master?.electing ?? 0) > 0 { return .data }
     return facts.dcos.isFinished ? .unjoined : .nothing
   }
 
@@ -109,9 +113,10 @@ struct MasterCensus {
       && master.vm?.metadata.pending.contains(.uninstalled) == false
   }
 
-  /// False during the first installation.
+  /// Returns true if the masters once formed a quorum, and false during the first installation.
   ///
-  /// Existing machines have no metadata, but agents are installed only behind a quorum.
+  /// Existing machines have no metadata that records a quorum. An installed agent is evidence too,
+  /// because agents are installed only after the quorum is verified.
   private func hadQuorum(_ survivors: [NodeState], with lost: [NodeState]) -> Bool {
     let hasKeptDisk = survivors.contains {
       $0.reusesSystemDisk || $0.vm?.metadata.awaitsProof == false
@@ -126,9 +131,9 @@ struct MasterCensus {
       }
   }
 
-  /// False if the operator has wiped them.
+  /// Returns true if the masters lost their data by accident, and false if the operator wiped them.
   ///
-  /// A wipe raises the generation, and leaves a master without a VM only for a moment.
+  /// A wipe increments the generation, and leaves a master without a VM only briefly.
   private func wereLostByAccident(_ masters: [NodeState]) -> Bool {
     masters.contains { master in
       let node = master.node
@@ -140,9 +145,9 @@ struct MasterCensus {
       if master.outcome != .empty || request.wiping.contains(node.name) { return true }
       let hasBooted = inventory.volumes[inventory.placement[node.name]]?.contains(
         inventory.blueprint.volumes(node).metadataVolume)
-      return hasBooted == true && !inventory.owned.isEmpty
-        || inventory.hasInstalledMember
-          && (inventory.blueprint.generation(node) == 1 || masters.allSatisfy { $0.vm == nil })
+      if hasBooted == true, !inventory.owned.isEmpty { return true }
+      return inventory.hasInstalledMember
+        && (inventory.blueprint.generation(node) == 1 || masters.allSatisfy { $0.vm == nil })
     }
   }
 }

@@ -1,96 +1,100 @@
 package import ForgeModel
 
-/// Something about a cluster's objects that is not as dcosforge left it, with what repairs it.
+/// A problem is a defect of the cluster that `repair` lists, together with its resolution.
 package struct Problem: Hashable, Sendable {
-  /// The kinds of problem, by the names that `repair` prints.
+  /// `repair` prints the raw values of these kinds.
   package enum Kind: String, CaseIterable, Sendable {
-    /// The domain exists and does not run.
+    /// The node's VM exists but is not running.
     case machineStopped = "machine-stopped"
-    /// The domain's network interface is disconnected.
+    /// The VM's network interface is disconnected.
     case linkDown = "link-down"
-    /// The node's clock differs from the other nodes, or from the right time.
+    /// The node's clock differs from the clocks of the other nodes, or from the correct time.
     case clockApart = "clock-apart"
     /// A master's ZooKeeper cannot load its data.
     case zooKeeperData = "zookeeper-data"
-    /// Too few masters have Mesos's replicated log.
+    /// Too few masters have a replica of Mesos's replicated log.
     case replicatedLogLost = "replicated-log-lost"
-    /// Too few masters have their data for a quorum, or their rebuild is unfinished.
+    /// Too few masters have their data to form a quorum, or a rebuild of the masters is unfinished.
     case majorityLost = "majority-lost"
-    /// No master has its data.
+    /// Every master has lost its data.
     case mastersLost = "masters-lost"
-    /// An agent cannot read its checkpoint.
+    /// A Mesos agent cannot read its checkpoint.
     case agentCheckpoint = "agent-checkpoint"
-    /// An agent's ID is marked gone.
+    /// Mesos has marked the agent's ID as gone.
     case agentGone = "agent-gone"
-    /// There is no domain, although the cluster has others.
+    /// The node has no VM, although other parts of the cluster exist.
     case machineMissing = "machine-missing"
-    /// A wipe was decided and has not come to its end.
+    /// A wipe of the node was confirmed, but has not finished.
     case wipeUnfinished = "wipe-unfinished"
-    /// One of the domain's disks is not in its pool.
+    /// One of the VM's disks is missing from its pool.
     case volumeMissing = "volume-missing"
-    /// DC/OS's set-up was cut off, or is there for another role.
+    /// The installation of DC/OS was interrupted, or DC/OS is installed for another role.
     case halfInstalled = "half-installed"
-    /// The machine runs, but under another address than the planned one.
+    /// The VM is running with an address other than the one in the cluster file.
     case addressElsewhere = "address-elsewhere"
-    /// The file wants a machine that is otherwise made.
+    /// The VM's settings differ from those in the cluster file.
     case machineChanged = "machine-changed"
-    /// Something that is not ours has the name or UUID of an object of ours.
+    /// A libvirt object that the cluster does not own has a name or UUID that the cluster needs.
     case foreignObject = "foreign-object"
-    /// The network is stopped, gone, lacks a fixed host, or has lost its VMs.
+    /// The network is stopped or missing, lacks a static host entry, or has VMs that are detached
+    /// from its bridge.
     case network
-    /// The storage pool is stopped or gone.
+    /// The storage pool is stopped or missing.
     case pool
-    /// All objects are in place, and the cluster is not healthy.
+    /// The cluster is unhealthy although all its VMs, networks and pools are in place.
     case unhealthy
   }
 
-  /// What repairs a problem.
+  /// A resolution is the action that `repair` takes for a problem.
   package enum Resolution: String, CaseIterable, Sendable {
-    /// Starts what is stopped, paused or disconnected.
+    /// The repair starts, resumes or reconnects the VM, network or pool.
     case start
-    /// Steps the clock to its time source.
+    /// The repair sets the node's clock from its time source in one step.
     case stepClock = "step-clock"
-    /// Moves ZooKeeper's data aside, so that it synchronizes from the other masters.
+    /// The repair moves ZooKeeper's data aside, so that ZooKeeper synchronizes from the other
+    /// masters.
     case resync
-    /// Lets ZooKeeper derive a torn epoch file from its data.
+    /// The repair lets ZooKeeper recreate a partially written epoch file from its data.
     case repairEpoch = "repair-epoch"
-    /// Copies a surviving replica of Mesos's log to other masters.
+    /// The repair copies a surviving replica of Mesos's replicated log to other masters.
     case copyLog = "copy-log"
-    /// Lets an agent that runs no task register with a new ID.
+    /// The repair lets an agent that runs no tasks register with a new ID.
     case reregister
-    /// Makes what is missing, and installs it.
+    /// The repair creates and installs whatever is missing.
     case make
-    /// Stops the machine and starts it again, so that it takes its planned address.
+    /// The repair stops and starts the VM, so that the VM takes the address from the cluster file.
     case restart
-    /// Makes the machine again, unless that would cost the quorum.
+    /// The repair recreates the VM, unless that would break the quorum.
     case reimage
-    /// Replaces the missing disks, and uses the others.
+    /// The repair replaces the VM's missing disks, and keeps its other disks.
     case replaceDisk = "replace-disk"
-    /// Replaces the lost masters, with the data of a survivor if there is one.
+    /// The repair replaces the lost masters, using the data of a surviving master if there is one.
     case rebuild
-    /// Nothing that dcosforge does by itself; the advice says what.
+    /// dcosforge cannot repair the problem; ``Problem/advice`` tells the operator what to do.
     case byHand = "by-hand"
 
-    /// Whether it works inside a running node, not on VMs.
+    /// This is true if the repair runs inside a running node, and false if it acts on the
+    /// hypervisor or is manual.
     package var isInsideNode: Bool {
       [.stepClock, .resync, .repairEpoch, .copyLog, .reregister].contains(self)
     }
   }
 
   package var kind: Kind
-  /// The node, or nil for what all share.
+  /// This is nil for a problem of the whole cluster, its network or its pool.
   package var node: NodeName?
-  /// What was seen.
+  /// This describes the symptom that was observed.
   package var seen: String
-  /// What repairs it.
   package var resolution: Resolution
-  /// What the operator can do about it.
+  /// These remedies are suggested to the operator.
   package var next: [Remedy]
-  /// What to do where dcosforge does nothing by itself.
+  /// This tells the operator how to repair the problem by hand.
+  ///
+  /// It is empty if dcosforge can repair the problem.
   package var advice: String { resolution == .byHand ? next.text : "" }
-  /// The masters that get the node's replica, for ``Resolution/copyLog``.
+  /// For ``Resolution/copyLog``, these masters receive a copy of the node's replica.
   package var recipients: [NodeName] = []
-  /// False if a ``Resolution/resync`` takes the data of a minority.
+  /// This is false if a ``Resolution/resync`` has to synchronize from a minority of the masters.
   package var hasQuorum = true
 
   package init(

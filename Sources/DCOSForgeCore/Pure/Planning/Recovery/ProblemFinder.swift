@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// What `repair` lists of VMs, networks and pools.
+/// This type finds the problems of VMs, networks and pools that `repair` lists.
 struct ProblemFinder {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]
@@ -10,16 +10,18 @@ struct ProblemFinder {
   let settings: SettingsPlanner
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
 
-  /// What is not as dcosforge left it; empty where nothing of the cluster was ever made.
+  /// Returns the cluster's problems, or none if no part of the cluster exists.
   ///
-  /// `addresses` are those under which the hypervisor knows running machines that did not answer.
+  /// `addresses` contains the addresses that the hypervisor reports for running VMs that did not
+  /// respond.
   func problems(addresses: [NodeName: [IPv4Address]]) -> [Problem] {
     guard inventory.hasObjects else { return [] }
     return inventory.spec.hypervisors.map(\.name).flatMap(sharedProblems) + recovery.problems
       + merging(nodeStates.flatMap { nodeProblems($0, addresses) })
   }
 
-  /// VMs leave their bridge together, so they are one problem of the network.
+  /// Merges the problems of VMs that are detached from the bridge into one network problem, because
+  /// the VMs lose their bridge together.
   private func merging(_ problems: [Problem]) -> [Problem] {
     let detached = problems.filter { $0.kind == .network }.compactMap(\.node)
     guard !detached.isEmpty else { return problems }
@@ -57,10 +59,12 @@ struct ProblemFinder {
         ? error
         : MachineRefusals(inventory: inventory).machineRefusal(nodeState) ?? recovery.refusal
       let shown = refusal?.subject == error.subject ? refusal ?? error : error
+      let automaticRepair: Problem.Resolution =
+        nodeState.outcome == .replacement ? .reimage : .replaceDisk
       return [
         Problem(
           .volumeMissing, on: node.name, seen: "\(shown.summary): \(shown.observed)",
-          refusal != nil ? .byHand : nodeState.outcome == .replacement ? .reimage : .replaceDisk,
+          refusal == nil ? automaticRepair : .byHand,
           next: refusal?.next ?? [.repair])
       ]
     }

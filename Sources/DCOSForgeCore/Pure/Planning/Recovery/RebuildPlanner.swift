@@ -2,17 +2,21 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Empty masters that form a quorum overwrite the survivors' ZooKeeper, so `repair` restores a
-/// survivor's data on all masters before any of them starts.
+/// This planner rebuilds the masters after a majority of them have lost their data.
+///
+/// Empty masters that form a quorum would overwrite the ZooKeeper data of the survivors. `repair`
+/// therefore restores a survivor's data on all masters before any of them starts.
 struct RebuildPlanner {
   let spec: ClusterSpec
   let request: Request
   let lostMajority: LostMajority?
-  /// The persistent volumes that a survivor has no record of.
+  /// The surviving master has no record of these persistent volumes, so the rebuild loses them.
   let doomed: Set<PersistentVolume>
   let step: StepFactory
 
-  /// The loss that this command repairs; a wipe of masters goes on to install them.
+  /// This is the lost majority that the current command rebuilds, or nil if it rebuilds none.
+  ///
+  /// Both `repair` and a wipe of a lost master rebuild the masters.
   var rebuild: LostMajority? {
     guard let loss = lostMajority, loss.unlisted.isEmpty, loss.doubt == nil, !loss.mayBeAway else {
       return nil
@@ -52,8 +56,10 @@ struct RebuildPlanner {
     return rebuild == nil ? [] : [Problem(kind, seen: seen, .rebuild)]
   }
 
-  /// A new Marathon has a new framework ID, and leaves the volumes of any other alone
-  /// (`OfferMatcherReconciler.scala`).
+  /// These warnings tell the operator what the rebuild cannot recover.
+  ///
+  /// Without a restore, a new Marathon has a new framework ID, and ignores the volumes of any other
+  /// framework (`OfferMatcherReconciler.scala`).
   var warnings: [String] {
     guard let loss = rebuild, !loss.isAbandoned else { return [] }
     guard !loss.survivors.isEmpty else {
@@ -78,7 +84,8 @@ struct RebuildPlanner {
     var names = loss.isCommitted ? loss.survivors : masters.map(\.node.name)
     var steps: [PlannedStep] = []
     if loss.survivors.isEmpty || loss.isAbandoned {
-      // Without survivors, the last one was lost in the middle of a rebuild.
+      // If no survivor is left, the last one was lost during an earlier rebuild, and only the
+      // masters that record that rebuild must be resumed.
       names = masters.filter { $0.facts?.rebuild != nil }.map(\.node.name)
     } else {
       steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, nodeStates)
@@ -93,9 +100,11 @@ struct RebuildPlanner {
       }
   }
 
-  /// A survivor on a new system disk needs DC/OS's programs before its data can be saved.
+  /// Makes the `save-survivor` step wait for the installation of each survivor that gets a new
+  /// system disk.
   ///
-  /// It forms no quorum meanwhile: the others are fenced before they are installed.
+  /// Saving a survivor's data needs DC/OS's programs. The survivor cannot form a quorum in the
+  /// meantime, because the other masters are fenced before they are installed.
   func installingSurvivorsFirst(_ steps: [PlannedStep]) -> [PlannedStep] {
     let survivors = rebuild?.survivors.map { StepID(.installMaster, $0) } ?? []
     let installs = steps.map(\.id).filter(survivors.contains)

@@ -2,7 +2,8 @@ package import ForgeModel
 import ForgeSupport
 
 extension Blueprint {
-  /// Why a pool must not be written to: it has none of the disks of the VMs on its hypervisor.
+  /// Returns a refusal if the pool contains none of the system disks of the hypervisor's VMs, which
+  /// suggests that its file system is not mounted.
   package func emptyPoolRefusal(_ contents: PoolContents, _ domains: [DomainRecord]) -> ForgeError?
   {
     let expected = identity.owned(among: domains).filter { record, metadata in
@@ -13,7 +14,8 @@ extension Blueprint {
     let names = Set(expected.compactMap(\.record.diskName))
     guard !request.replacesMissingDisks, !names.isEmpty, names.isDisjoint(with: contents.volumes)
     else { return nil }
-    // One VM has simply lost its disk if the copy of its metadata is still there.
+    // With a single VM, a surviving copy of its metadata shows that the pool is mounted and only
+    // the disk is lost.
     let copies = expected.map {
       identity.volumes(of: $1.node, generation: $1.generation).metadataVolume
     }
@@ -34,11 +36,12 @@ extension Blueprint {
       disposition: .final)
   }
 
-  /// The volumes that a node without a VM has left, if its system disk is among these.
+  /// Returns the volumes that a node without a VM has left behind, or nil if its system disk is not
+  /// among `names`.
   package func keptVolumes(of node: NodeSpec, among names: Set<String>) -> MachineVolumes? {
     let current = volumes(node)
     let plain = volumes(node, format: .plain)
-    // Only a node that has had a VM can have a replaced system disk, which takes a search.
+    // Searching all names for a replaced system disk is necessary only if the node has had a VM.
     let hasHadVM = names.contains(current.metadataVolume) || names.contains(current.seed)
     let candidates = hasHadVM ? names : names.intersection([current.disk])
     if let kept = current.withLatestSystemDisk(among: candidates) { return kept }
@@ -47,12 +50,14 @@ extension Blueprint {
   }
 }
 
-/// What is missing is never an order to make it anew.
+/// These refusals prevent a plan from recreating or dropping a VM, disk or device only because it
+/// is missing from a record or a listing.
 struct AbsenceRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// The state directory counts a wipe that the VM does not record.
+  /// Returns a refusal if the state directory has a later generation for the node than its VM,
+  /// although the VM's metadata records no wipe.
   func unrecordedWipeRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let generation = blueprint.generation(nodeState.node)
@@ -70,7 +75,10 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep the VM"), .wipe(node.name.description)])
   }
 
-  /// Another state directory has wiped the node since this one last saw it.
+  /// Returns a refusal if the node has kept disks of a later generation than the state directory
+  /// knows.
+  ///
+  /// This happens when the node was wiped from another state directory.
   func laterDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let generation = blueprint.generation(nodeState.node)
@@ -84,7 +92,8 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep them"), .wipe(name.description)])
   }
 
-  /// The node runs where no hypervisor of the file shows it.
+  /// Returns a refusal if the node's address responds although no hypervisor in the cluster file
+  /// runs its VM.
   func strayRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     guard nodeState.isStray else { return nil }
@@ -106,7 +115,8 @@ struct AbsenceRefusals {
       ])
   }
 
-  /// A shutdown would drop a device that is not in the VM's definition.
+  /// Returns a refusal if a restart would drop a device that is attached to the running VM but is
+  /// not in its persistent definition.
   func transientDeviceRefusal(_ nodeState: NodeState) -> ForgeError? {
     guard inventory.request.resizes, case .restart = nodeState.transition,
       let record = nodeState.vm?.record,

@@ -3,12 +3,14 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Machines that dcosforge did not make may do other work: they are looked at before they change.
+/// This review checks machines that dcosforge did not create before it changes them, because they
+/// may be in use for other work.
 struct ExistingMachineReview {
   let spec: ClusterSpec
   let nodeStates: [NodeState]
 
-  /// What the existing machines say against their use.
+  /// These refusals name the existing machines that are not adopted, are clones of another node, or
+  /// run other workloads.
   var inspectionRefusals: [ForgeError] {
     let owners = machinesByID
     return nodeStates.flatMap { nodeState -> [ForgeError] in
@@ -40,7 +42,8 @@ struct ExistingMachineReview {
     }
   }
 
-  /// Those that run DC/OS first.
+  /// Within each group of machines with the same machine ID, the machines that have DC/OS installed
+  /// come first.
   private var machinesByID: [String: [NodeState]] {
     let known = nodeStates.filter { $0.facts?.machine?.id.isEmpty == false }
     let ordered = [true, false].flatMap { runs in known.filter { $0.facts?.dcos.isFinished == runs }
@@ -48,7 +51,8 @@ struct ExistingMachineReview {
     return Dictionary(grouping: ordered) { $0.facts?.machine?.id ?? "" }
   }
 
-  /// DC/OS runs on clones that share a machine ID, and a new ID would take a reboot.
+  /// Installed machines that share a machine ID only get a warning, because DC/OS runs on them and
+  /// a new ID would need a reboot.
   var cloneWarnings: [String] {
     machinesByID.values.map { $0.filter { $0.facts?.dcos.isFinished == true } }
       .filter { $0.count > 1 }
@@ -70,7 +74,7 @@ struct ExistingMachineReview {
           .external(.fixNode, "stop them: the installation restarts Docker")
         ))
     }
-    // The prerequisites free port 53.
+    // Port 53 is ignored, because the `prerequisites` step frees it.
     let needed = RequiredPort.list(for: role, spec.dcos.version)
     let taken = ListeningSocket.parse(machine.sockets).filter { socket in
       if role == .bootstrap { return socket.port == spec.dcos.port }
@@ -88,7 +92,9 @@ struct ExistingMachineReview {
     return reasons
   }
 
-  /// Why the cluster can only be read; nil if it can be managed.
+  /// This refusal explains why an imported cluster can be inspected but not managed.
+  ///
+  /// It is nil if the cluster can be managed.
   var unsupportedRefusal: ForgeError? {
     guard spec.imported != nil else { return nil }
     if let unsupported = spec.unsupported { return unsupported }

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension LocalArtifact {
-  /// Its damage, or how it contradicts the cluster file.
+  /// Returns an error if the file is damaged or contradicts the cluster file.
   package func fault(for spec: ClusterSpec) -> ForgeError? {
     if let damage { return damage }
     if isEnterprise, spec.imported?.variant != .enterprise {
@@ -32,7 +32,7 @@ extension LocalArtifact {
       disposition: .final)
   }
 
-  /// Without Docker's defaults.
+  /// Returns the image tag without Docker's default registry, namespace and `:latest` suffix.
   private static func shortTag(_ tag: String) -> Substring {
     let name = tag.trimmingPrefix("index.docker.io/").trimmingPrefix("docker.io/")
       .trimmingPrefix("library/")
@@ -40,14 +40,16 @@ extension LocalArtifact {
   }
 }
 
-/// Which faults of the input files matter to a plan.
+/// This review decides which errors in the input files, such as the image and the installer, block
+/// a plan.
 struct FileReview {
   let blueprint: Blueprint
   let placement: Placement
   let nodeStates: [NodeState]
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// A faulty file stops a plan that would start to use it, and is a warning in any other.
+  /// Returns the errors of the input files: as refusals if the plan would start to use the file,
+  /// and otherwise as warnings.
   func checks(
     _ steps: [PlannedStep], _ planned: [NodeState]
   ) -> (refusals: [ForgeError], warnings: [String]) {
@@ -55,7 +57,8 @@ struct FileReview {
     let kinds = Set(steps.map(\.id.kind))
     let new = planned.filter { $0.transition.makes && !$0.reusesSystemDisk }
     let hasNewBootstrap = new.contains { $0.node.role == .bootstrap }
-    // The steps of a stopped bootstrap node may find their work done.
+    // The steps of a stopped bootstrap node do not count, because they may find their work already
+    // done.
     let bootstrap = planned.first { $0.node.role == .bootstrap }?.facts
     let generates = hasNewBootstrap || kinds.contains(.generate) && bootstrap != nil
     let loads = hasNewBootstrap || kinds.contains(.serve) && bootstrap.map(\.served) == .some(nil)
@@ -70,7 +73,8 @@ struct FileReview {
     }
     let createsDisks = !new.isEmpty || kinds.contains(.reimage)
     add(wanted.image.damage, stops: kinds.contains(.baseImage) && createsDisks)
-    // No cluster was ever installed from a recovered installer of another version.
+    // An undamaged recovered installer with an error is for another version, so the cluster cannot
+    // have been installed from it.
     let isOtherRecovery = wanted.installer.isRecovered && wanted.installer.damage == nil
     add(
       wanted.installer.fault(for: spec),
@@ -83,7 +87,8 @@ struct FileReview {
     return (refusals, warnings)
   }
 
-  /// Whether a node that stays was installed from this installer, under this `dcos.version`.
+  /// This is true if a node that the plan keeps was installed from the current installer with the
+  /// current `dcos.version`.
   private var usesInstaller: Bool {
     guard blueprint.wanted.installer.damage == nil else { return false }
     let installer = GenerationInputs(text: blueprint.generation.inputs)[GenerationInputs.installer]

@@ -2,23 +2,22 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// One thing that a hypervisor must have for the cluster's machines.
+/// This is the result of checking one thing that the cluster's VMs need from a hypervisor.
 ///
-/// `plan` shows its refusals and warnings, `doctor` also what was compared where there are none.
+/// `plan` shows the refusals and warnings. If there are none, `doctor` shows the values that were
+/// compared.
 package struct HostCheck: Hashable, Sendable {
-  /// What is looked at, by the names that `doctor` prints.
+  /// `doctor` prints the raw values as the names of the checks.
   package enum Kind: String, CaseIterable, Sendable {
     case network, pool, memory, processors, disk, kvm
   }
 
   package let kind: Kind
-  /// What was compared.
+  /// This describes the values that were compared, such as the needed and the free memory.
   package var seen: String
-  /// Whether there was something to compare.
+  /// This is false if the values could not be read, as with an inactive pool.
   package var isKnown = true
-  /// What stands in the way.
   package var refusals: [ForgeError] = []
-  /// Doubts that do not stop a run.
   package var warnings: [String] = []
 
   init(_ kind: Kind, seen: String) {
@@ -27,13 +26,13 @@ package struct HostCheck: Hashable, Sendable {
   }
 }
 
-/// Whether the hypervisors have what the VMs need that a plan creates or starts.
+/// This type checks that the hypervisors can support the VMs that a plan creates or starts.
 struct HostChecks {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
 
-  /// Those of the hypervisors that have one of these nodes.
+  /// Returns the refusals of every hypervisor that hosts one of these nodes.
   func refusals(starting nodeStates: [NodeState]) -> [ForgeError] {
     Set(nodeStates.map { inventory.placement[$0.node.name] }).sorted().flatMap {
       checks(nodeStates, on: $0).flatMap(\.refusals)
@@ -51,7 +50,8 @@ struct HostChecks {
     let own = nodeStates.filter {
       $0.node.existing == nil && inventory.placement[$0.node.name] == name
     }
-    // Each with the memory that it takes in addition.
+    // The memory of each node in this list is the amount that it needs in addition to its current
+    // use.
     let starting = own.compactMap { nodeState -> NodeSpec? in
       var node = nodeState.node
       switch nodeState.transition {
@@ -80,7 +80,8 @@ struct HostChecks {
     ]
   }
 
-  /// Network and pool names that are taken, and ranges that clash.
+  /// Returns the refusals for network or pool names that are already in use, and for overlapping
+  /// subnets.
   func sharedRefusals(on name: String) -> [ForgeError] {
     guard let found = inventory.hypervisors[name],
       let hypervisor = spec.hypervisors.first(where: { $0.name == name })
@@ -101,7 +102,7 @@ struct HostChecks {
       seen: "no conflict for subnet \(network.cidr) or network \(network.name)")
     check.refusals = networkRefusals(found)
     let active = found.networks.first { $0.uuid == network.uuid && $0.isActive }
-    // With VMs, each of them refuses the change.
+    // If the cluster has VMs, the check of each VM already refuses a changed subnet.
     if let cidr = active?.cidr, cidr != network.cidr, inventory.owned.isEmpty {
       let stop = hypervisor.virsh(["net-destroy", network.name])
       check.refusals.append(
@@ -112,7 +113,8 @@ struct HostChecks {
     }
     let review = HostReview(spec.network, on: "", network: active, vms: [])
     check.warnings = [review.forwardingFault?.warning].compactMap(\.self)
-    // Once the network runs, its own route is among them.
+    // The host's routes are not checked once the network is active, because they then include the
+    // network's own route.
     guard check.refusals.isEmpty, hypervisor.isLocal, active == nil else { return check }
     for route in blueprint.wanted.workstation?.routes ?? []
     where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {
@@ -139,7 +141,8 @@ struct HostChecks {
     return check
   }
 
-  /// What would keep running VMs unreachable although the plan has run.
+  /// Returns warnings about bridge and MTU faults that would leave running VMs unreachable even
+  /// after the plan has run.
   private func bridgeWarnings(_ found: ObservedHypervisor, on name: String) -> [String] {
     guard let network = found.networks.first(where: { $0.uuid == blueprint.network?.uuid }),
       network.isActive
@@ -227,7 +230,9 @@ struct HostChecks {
     return check
   }
 
-  /// Disks name their backing files by path, so a pool keeps its directory.
+  /// Adds a warning or a refusal to `check` if the existing pool is not in `hypervisor.pool_path`.
+  ///
+  /// A pool cannot move, because disks refer to their backing files by path.
   private func comparePoolPath(
     on host: HypervisorSpec, _ facts: HostFacts, _ check: inout HostCheck
   ) {
@@ -241,7 +246,7 @@ struct HostChecks {
       check.warnings.append("hypervisor.pool_path is ignored for the existing pool: \(seen)")
       return
     }
-    // libvirt keeps the definition of a pool whose directory it could not create.
+    // libvirt keeps the definition of a pool even if it could not create the pool's directory.
     let undefine = Remedy.external(
       .configureHost, "for a new cluster, undefine the pool, which keeps its files",
       command: host.virsh(["pool-undefine", pool.name]))
@@ -252,7 +257,10 @@ struct HostChecks {
           + (inventory.owned.isEmpty ? [undefine] : [])))
   }
 
-  /// A data pool is the operator's, and nothing records its directory.
+  /// Returns the remedies that define or start a pool for data disks.
+  ///
+  /// The operator must supply the directory of an undefined pool, because dcosforge does not manage
+  /// such pools or record their paths.
   private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> [Remedy]
   {
     guard pool == nil else { return host.remedies(startingPool: name) }
@@ -265,7 +273,9 @@ struct HostChecks {
     ]
   }
 
-  /// Another pool keeps the cluster's from being defined, and may hide its disks.
+  /// Returns a refusal if another pool has the name or directory of the cluster's pool.
+  ///
+  /// Such a pool prevents the cluster's pool from being defined, and may hide the cluster's disks.
   func poolConflict(on host: HypervisorSpec) -> ForgeError? {
     let identity = blueprint.identity
     guard inventory.pool(on: host.name) == nil, let found = inventory.hypervisors[host.name] else {
@@ -291,14 +301,16 @@ struct HostChecks {
     let relocate = Remedy.edit(
       "for a new cluster, set hypervisor.pool_path to a dedicated directory, such as "
         + "\(path)/\(identity.poolName)")
-    // libvirt's default pool, and that of another cluster, are not there for this one.
+    // Undefining the other pool is not the first advice if it is libvirt's default pool or belongs
+    // to another cluster.
     let isOfCluster =
       other.uuid == ClusterIdentity.uuid("pool", String(other.name.trimmingPrefix("dcosforge-")))
     let isInUse = ["default", "dcosforge-"].contains { other.name.hasPrefix($0) }
+    let bothRemedies = isInUse ? [relocate, undefine] : [undefine, relocate]
     return ForgeError(
       .refused, "directory is already used by storage pool \(other.name)",
       on: "pool \(identity.poolName)", observed: path,
-      next: isOfCluster ? [relocate] : isInUse ? [relocate, undefine] : [undefine, relocate],
+      next: isOfCluster ? [relocate] : bothRemedies,
       code: .poolPathInUse)
   }
 
@@ -436,7 +448,9 @@ struct HostChecks {
 }
 
 extension HypervisorSpec {
-  /// Shell commands for this hypervisor, quoted because names may come from it.
+  /// Returns a shell command line that runs these `virsh` commands on this hypervisor.
+  ///
+  /// The arguments are quoted, because they may contain names that the hypervisor supplied.
   func virsh(_ commands: [String]...) -> String {
     func quoted(_ word: String) -> String {
       let isPlain = word.allSatisfy { $0.isLetter || $0.isNumber || "-_./:+@".contains($0) }
@@ -457,7 +471,10 @@ extension HypervisorSpec {
 }
 
 extension ObservedHypervisor {
-  /// libvirt cannot look into an inactive pool, but this machine may have seen that it is empty.
+  /// Returns the pool's contents, or nil if they are unknown.
+  ///
+  /// libvirt cannot list an inactive pool, but dcosforge may have seen that the directory of a
+  /// local pool is empty.
   func knownContents(of pool: PoolRecord) -> PoolContents? {
     guard poolContents == nil, pool.isKnownEmpty else { return poolContents }
     return PoolContents(

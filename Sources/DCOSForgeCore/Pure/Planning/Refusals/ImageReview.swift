@@ -1,9 +1,11 @@
 import ForgeModel
 import ForgeSupport
 
-/// A changed image is refused until its rollout has begun, because the change may be an accident.
+/// This review refuses a changed base image until its rollout has begun, because the change may be
+/// an accident.
 ///
-/// From then on it is a warning: a cluster's only master can never follow.
+/// After that, a VM on another image only gets a warning, because the only master of a cluster can
+/// never be reimaged.
 struct ImageReview {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]
@@ -23,18 +25,20 @@ struct ImageReview {
 
   private var toleratesOtherImages: Bool {
     let image = image
-    // A wipe is refused until the upgrade is done.
+    // Other images are tolerated during an upgrade, because a wipe is refused until the upgrade is
+    // done.
     return inventory.request.command == .repair || isUpgrading
       || inventory.owned.contains { $0.metadata.parts[.image] == image }
       || nodeStates.contains { nodeState in
-        // Adding a node says nothing about the image.
+        // Only replacing a node begins the rollout of the image; adding a node does not.
         nodeState.transition.makes && !nodeState.reusesSystemDisk
           && (nodeState.vm != nil || blueprint.generation(nodeState.node) > 1
             || nodeState.keepsDataDisks)
       }
   }
 
-  /// Nil for the only master.
+  /// Returns the command that reimages the node, or nil for a cluster's only master, which cannot
+  /// be reimaged.
   private func reimageRemedy(_ metadata: VMMetadata, naming name: String) -> Remedy? {
     if metadata.role == .master, inventory.spec.nodes(.master).count == 1 { return nil }
     return metadata.role.isAgent && !metadata.dataDisks.isEmpty ? .reimage(name) : .wipe(name)

@@ -1,9 +1,10 @@
 import ForgeModel
 
-/// What the hosts' own interfaces mean for VMs that are about to start.
+/// This type checks the hosts' network interfaces for problems that affect the VMs that are about
+/// to start.
 ///
-/// libvirt's udev backend reports neither the addresses of a bridge nor whether it is up, so these
-/// are known only of this machine.
+/// libvirt's udev backend reports neither a bridge's addresses nor whether it is up, so these facts
+/// are known only for the workstation.
 struct InterfaceChecks {
   let inventory: ClusterInventory
   private var spec: ClusterSpec { inventory.spec }
@@ -12,7 +13,11 @@ struct InterfaceChecks {
     inventory.blueprint.wanted.workstation?.interfaces ?? [:]
   }
 
-  /// A VM would compete with a host for its address, and dcosforge would connect to that host.
+  /// Returns a refusal for each starting node whose address belongs to a hypervisor or the
+  /// workstation.
+  ///
+  /// The VM would compete with that host for the address, and dcosforge would connect to the host
+  /// instead of the VM.
   func hostAddressRefusals(_ starting: [NodeSpec]) -> [ForgeError] {
     var holders: [IPv4Address: String] = [:]
     for hypervisor in spec.hypervisors {
@@ -25,7 +30,7 @@ struct InterfaceChecks {
     return starting.compactMap { node in
       let isLoopback = node.address.rawValue >> 24 == 127
       guard let holder = holders[node.address], !isLoopback else { return nil }
-      // dcosforge may run on that very node.
+      // A running VM is not a conflict, because dcosforge may be running on that node itself.
       guard inventory.vm(of: node.name)?.record.state != .running else { return nil }
       return ForgeError(
         .refused, "address is in use by a host", on: node.name.description,
@@ -43,13 +48,15 @@ struct InterfaceChecks {
     var check = HostCheck(.network, seen: "nodes use host bridge \(name)")
     guard hypervisor.isLocal, !interfaces.isEmpty else { return check }
     guard let bridge = interfaces[name] else {
-      // No refusal: a local socket may lead out of a container.
+      // This is only a warning, because dcosforge may run in a container whose local libvirt socket
+      // leads to the host.
       if startsVMs { check.warnings = ["this machine has no bridge \(name): VMs may not start"] }
       return check
     }
     let routes =
       inventory.blueprint.wanted.workstation?.routes.filter { $0.network.overlaps(cidr) } ?? []
-    // The rest are warnings: a router, or a table other than the main one, may lead to the nodes.
+    // Routing problems are only warnings, because a router or a routing table other than the main
+    // one may lead to the nodes.
     if !bridge.isUp, startsVMs {
       check.refusals = [
         ForgeError(

@@ -1,28 +1,31 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// A node without a VM is compared with what it was.
+/// This review compares a node that has kept disks but no VM with the settings of its last VM.
 struct KeptDiskReview {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
-  /// The kept disks of the node's generation, on all hypervisors.
+  /// Returns the kept disks of the node's current generation on all hypervisors.
   private func disks(of node: NodeSpec) -> [KeptDisk] {
     inventory.keptDisksByNode[node.name, default: []].filter {
       $0.generation == blueprint.generation(node)
     }
   }
 
-  /// The metadata of the node's last VM, as far as it is known; the rest follows the cluster file.
+  /// Returns the metadata of the node's last VM, or nil if nothing records it.
+  ///
+  /// If only the seed image is left, the values that it lacks are taken from the cluster file.
   private func formerMetadata(of node: NodeSpec) -> VMMetadata? {
     if let metadata = disks(of: node).compactMap(\.metadata).first { return metadata }
     guard let seed = disks(of: node).compactMap(\.seed).first else { return nil }
     var metadata = blueprint.metadata(node)
     metadata.parts[.address] = "\(seed.address)"
     metadata.parts[.mac] = seed.mac
-    // `adopt` may have authorized a later user key, and has then recovered the host key too.
+    // The seed's user key is used only if the host key differs too, because `adopt` may have
+    // authorized a later user key and recovered the host key.
     if metadata.parts[.hostKey] != HostKey.line(of: seed.hostKey) {
       metadata.parts[.hostKey] = HostKey.line(of: seed.hostKey)
       metadata.parts[.userKey] = Blueprint.userKeyPart(seed.userPublicLine)
@@ -30,10 +33,12 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// The metadata of a returning node's VM, which names only keys that its disk is known to have.
+  /// Returns the metadata for a VM that is defined over the node's kept disks.
+  ///
+  /// It names only the SSH keys that the system disk is known to have.
   func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
     var metadata = blueprint.metadata(node)
-    // The disk is past its first boot, and its master may belong to the ensemble.
+    // The disk has completed its first boot, and a master on it may already belong to the ensemble.
     metadata.hasAnswered = true
     metadata.awaitsProof = current?.awaitsProof ?? false
     let former = current ?? formerMetadata(of: node)
@@ -45,13 +50,14 @@ struct KeptDiskReview {
       metadata.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
       metadata.keptSerials = former.keptSerials
     }
-    // `wipe --undo` ends before the health check, which would otherwise record the installation.
+    // The pending installation is cleared here, because `wipe --undo` ends before the health check
+    // that would clear it.
     if let former, former.isCondemned, !former.pending.contains(.installation) {
       metadata.pending.remove(.installation)
     }
     if let former { metadata.keepLiveParts(of: former) }
     if current == nil, disks(of: node).allSatisfy({ $0.metadata == nil }) {
-      // Unknown until their steps have run.
+      // The authorized keys and resolvers on the disk are unknown until their steps have run.
       metadata.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
       metadata.parts[.resolvers] = nil
       metadata.keyLabels = []
@@ -60,10 +66,12 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// What only a reimage would change.
+  /// Returns the differences between the node's kept disks and the cluster file that only a reimage
+  /// could apply.
   private func lastingChanges(of node: NodeSpec) -> [MachineChange] {
     guard var former = formerMetadata(of: node) else { return [] }
-    // A data disk that has been deleted since need not return.
+    // A data disk that was deleted and removed from the cluster file does not count as a
+    // difference.
     let pools = inventory.hypervisors[inventory.placement[node.name]]?.dataPools ?? [:]
     former.parts[.dataDisks] = DataDisk.text(
       former.dataDisks.filter { disk in
@@ -76,7 +84,9 @@ struct KeptDiskReview {
     }
   }
 
-  /// The node works with its old values, and the other nodes may have the new ones.
+  /// Returns true if a node may return with its kept disks although this change is not applied.
+  ///
+  /// The node works with its old value, and the other nodes may already have the new value.
   private func isTolerated(_ change: MachineChange) -> Bool {
     change.part == .disk || change.part == .image
       || change.part == .login
@@ -91,7 +101,7 @@ struct KeptDiskReview {
     }
   }
 
-  /// Why a new VM must not be attached to the disks that the node has left.
+  /// Returns a refusal if a new VM must not be attached to the node's kept disks.
   func keptDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let overlaid = disks(of: node).compactMap { disk in
@@ -99,7 +109,7 @@ struct KeptDiskReview {
         $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
       }
     }
-    // Its VM says which copy is the node's.
+    // Duplicate copies need no check here, because the existing VM identifies the node's copy.
     if case .remake = nodeState.transition { return overlaid.first }
     if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
       return refusal
@@ -131,7 +141,8 @@ struct KeptDiskReview {
       next: [.revert("give the node its former values"), .wipe(node.name.description)])
   }
 
-  /// An unmounted pool on a reinstalled host, or an inactive one on another, may hide the disks.
+  /// Returns a refusal if the node's system disk may only be hidden, in an unmounted pool on a
+  /// reinstalled host or in an inactive pool on another host.
   private func hiddenDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let host = inventory.placement[name]
@@ -169,7 +180,10 @@ struct KeptDiskReview {
     }
   }
 
-  /// A migration with storage leaves the old files behind; a shared pool lists one file twice.
+  /// Returns a refusal if a kept disk exists in several copies that may differ.
+  ///
+  /// A migration that copies storage leaves the old files behind. Identical entries are accepted,
+  /// because hypervisors that share a pool each list the same file.
   private func copyRefusal(_ node: NodeSpec) -> ForgeError? {
     let copies = Dictionary(grouping: disks(of: node), by: \.id.name).sorted { $0.key < $1.key }
       .map(\.value).first { copies in
@@ -190,7 +204,8 @@ struct KeptDiskReview {
     )
   }
 
-  /// A node that was installed gets a new system disk, although nobody is wiping it.
+  /// Returns a loss if a previously installed node would start with an empty system disk, although
+  /// the request does not wipe it.
   func emptyReturn(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
     guard !request.wiping.contains(node.name),
       spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),
@@ -198,7 +213,8 @@ struct KeptDiskReview {
         ?? (inventory.hasInstalledMember ? [] : nil),
       blueprint.keptVolumes(of: node, among: names) == nil
     else { return nil }
-    // Kept disks explain an unfinished wipe, and a retired agent that Mesos still lists there.
+    // The missing disk is expected if kept disks show an unfinished wipe, or a retired agent that
+    // Mesos still lists at this address.
     let isExplained =
       inventory.keptDisksByNode[node.name, default: []].contains {
         $0.metadata?.isCondemned == true
@@ -218,7 +234,7 @@ struct KeptDiskReview {
       "the node from its data: no hypervisor has its disk, so it starts empty")
   }
 
-  /// Why a node without a VM must not return to these kept disks.
+  /// Returns a refusal if the kept disks are outdated copies that a migration left behind.
   private func supersededRefusal(_ disks: [KeptDisk]) -> ForgeError? {
     guard let disk = disks.first(where: \.isMarkedSuperseded),
       let host = spec.hypervisors.first(where: { $0.name == disk.id.hypervisor })

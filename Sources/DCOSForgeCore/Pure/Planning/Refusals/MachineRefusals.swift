@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Why a node's VM cannot be created, started or left as it is.
+/// This type finds the reasons why a node's VM cannot be created, started or left as it is.
 struct MachineRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
@@ -9,7 +9,7 @@ struct MachineRefusals {
   private var request: Request { inventory.request }
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
 
-  /// What stands in the way of machines.
+  /// Returns the refusals for the nodes' VMs, their hypervisors and their seed images.
   func machineRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let own =
       inventory.owned.compactMap { $0.metadata.restoreRefusal }
@@ -19,7 +19,9 @@ struct MachineRefusals {
       + majorityRefusals(nodeStates) + seedRefusals(nodeStates)
   }
 
-  /// Without these a run would stop at the first machine, after the upload of the image.
+  /// Returns a refusal if the workstation cannot build seed images.
+  ///
+  /// Without this check, the run would fail only at the first VM, after uploading the base image.
   private func seedRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     guard let workstation = blueprint.wanted.workstation,
       nodeStates.contains(where: \.transition.makes)
@@ -34,7 +36,10 @@ struct MachineRefusals {
     ]
   }
 
-  /// With three open hypervisors or more none gets so many masters that its loss ends the quorum.
+  /// Returns a refusal for each hypervisor on which a new master would give it a majority of the
+  /// masters.
+  ///
+  /// This applies only if at least three hypervisors are not `closed`.
   func majorityRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
@@ -90,7 +95,8 @@ struct MachineRefusals {
       {
         return refusal
       }
-      // Without the keys, any other difference may only mean that the VM is someone else's.
+      // If the keys do not match, the other differences may only mean that the VM belongs to
+      // someone else.
       if changes.contains(where: { $0.need == .keys }), let metadata = nodeState.vm?.metadata {
         return inventory.ownership.error(for: metadata).asRefusal
       }
@@ -131,7 +137,7 @@ struct MachineRefusals {
     return refusals.compactMap(\.self).first
   }
 
-  /// Why an existing machine cannot be the node.
+  /// Returns a refusal if an existing machine cannot be used as this node.
   private func existingRefusal(_ nodeState: NodeState, _ own: DomainRecord?) -> ForgeError? {
     let name = nodeState.node.name.description
     if let own {
@@ -146,7 +152,8 @@ struct MachineRefusals {
         ]
       )
     }
-    // With the cluster that it belonged to went the ensemble that it knows.
+    // If no VM of the cluster is left, the ZooKeeper ensemble that this machine's DC/OS belonged to
+    // is gone too.
     let isOrphan = inventory.owned.isEmpty && spec.existingNodes.count < spec.nodes.count
     guard isOrphan, let dcos = nodeState.facts?.dcos, dcos != .absent else { return nil }
     return ForgeError(
@@ -155,7 +162,8 @@ struct MachineRefusals {
       next: [.reimageMachine])
   }
 
-  /// Two machines of the cluster would have one address, such as after a node was renamed.
+  /// Returns a refusal if another VM of the cluster has the node's address, as happens when a node
+  /// is renamed.
   private func addressRefusal(_ node: NodeSpec) -> ForgeError? {
     inventory.machines[node.address]?.first { $0.metadata.node != node.name }.map { other in
       let own =
@@ -176,7 +184,7 @@ struct MachineRefusals {
     }
   }
 
-  /// A disk holds the image that it starts from.
+  /// Returns a refusal if the node's system disk is smaller than the base image.
   private func diskRefusal(_ node: NodeSpec) -> ForgeError? {
     guard let size = blueprint.wanted.image.virtualSize, size > node.size.disk else { return nil }
     return ForgeError(
@@ -195,10 +203,13 @@ struct MachineRefusals {
     }
   }
 
-  /// Masters and bootstrap nodes that left the file: the ensemble is fixed when it is installed,
-  /// and its majority is not that of the masters that the file still names.
+  /// These refusals prevent the removal of masters and bootstrap nodes from the cluster file.
+  ///
+  /// The ensemble's members are fixed at installation, so a majority of the masters that remain in
+  /// the file may not be a quorum.
   var departureRefusals: [ForgeError] {
-    // The guard of a wipe counts the file's masters, and no node has confirmed their list yet.
+    // Wiping a master is refused while any master has left the cluster file, because the quorum
+    // guard counts only the masters in the file, and no node has confirmed that list yet.
     let wipesMaster = request.wiping.contains { spec.node($0)?.role == .master }
     return inventory.departed.filter {
       !$0.metadata.mayRetire || wipesMaster && $0.metadata.role == .master
@@ -216,7 +227,8 @@ struct MachineRefusals {
     } + undefinedMasterRefusals
   }
 
-  /// Members of the ensemble that left the file, and of which only the disks remain.
+  /// These refusals name the ensemble members that were removed from the cluster file, and have
+  /// kept disks but no VM.
   private var undefinedMasterRefusals: [ForgeError] {
     let members = inventory.keptDisks.filter {
       $0.metadata?.role == .master && $0.metadata?.awaitsProof == false
@@ -235,7 +247,8 @@ struct MachineRefusals {
       }
   }
 
-  /// Whether a difference from the file waits for a later wipe.
+  /// Returns true if the changes can wait, because the request wipes or reimages nodes and a later
+  /// restart or reimage can apply them all.
   private func waits(_ changes: [MachineChange]) -> Bool {
     !(request.wiping.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
@@ -243,7 +256,7 @@ struct MachineRefusals {
 }
 
 extension ChangeNeed {
-  /// The need as a noun for sentences.
+  /// This noun phrase completes a message of the form "the change needs …".
   fileprivate var text: String {
     switch self {
     case .live: "no restart"
@@ -256,7 +269,7 @@ extension ChangeNeed {
 }
 
 extension VMMetadata {
-  /// Some machines are those of the snapshot, and this one is not yet.
+  /// This refusal is set if an interrupted snapshot restore has not reverted this VM yet.
   var restoreRefusal: ForgeError? {
     awaitedSnapshot.map { snapshot in
       ForgeError(

@@ -1,6 +1,9 @@
 import ForgeModel
 
-/// A missing disk may only be away, so most are replaced only once the operator calls them lost.
+/// This review decides how to proceed when disks of a VM are missing.
+///
+/// A missing disk may be only temporarily unavailable, so most are replaced only after the operator
+/// declares them lost.
 struct MissingDiskReview {
   let inventory: ClusterInventory
   let node: NodeName
@@ -18,7 +21,8 @@ struct MissingDiskReview {
     storage = inventory.storage(of: vm)
   }
 
-  /// Why the plan may not go on without the missing disks.
+  /// This refusal is set if replacing the missing disks needs the operator's explicit consent, and
+  /// the request lacks it.
   var refusal: ForgeError? { needsOption && !inventory.request.replacesMissingDisks ? error : nil }
 
   private var needsOption: Bool {
@@ -36,7 +40,9 @@ struct MissingDiskReview {
     return masters.count { $0.missing.isEmpty } <= masters.count / 2
   }
 
-  /// What is missing, and the ways on; nil if nothing is.
+  /// This error lists the missing disks and the remedies.
+  ///
+  /// It is nil if the node has no missing disk to report.
   var error: ForgeError? {
     let kept = storage.kept.map(\.mount).joined(separator: ", ")
     let cure: String
@@ -67,7 +73,11 @@ struct MissingDiskReview {
     inventory.spec.hypervisors.first { $0.name == storage.system.id.hypervisor } ?? HypervisorSpec()
   }
 
-  /// Releases up to 0.3.0 gave a new system disk the name of the missing one, which may be back.
+  /// This refusal is set if an interrupted disk replacement left a system disk that may be either
+  /// blank or the original.
+  ///
+  /// Releases up to 0.3.0 gave a new system disk the name of the missing one, and the operator may
+  /// have put the original back since.
   var tornBootRefusal: ForgeError? {
     guard let vm = inventory.vm(of: node), !vm.metadata.hasAnswered,
       vm.metadata.pending.contains(.newDisks),
@@ -93,7 +103,8 @@ struct MissingDiskReview {
     let disk = inventory.attachedDisks(of: vm).first {
       $0.id == storage.dependingOnMissingFiles.first
     }?.disk
-    // A copy needs no backing file, and `blockpull` makes the disk itself do without.
+    // `blockcopy` writes a disk that needs no backing file. If only a backing file is missing,
+    // `blockpull` merges it into the existing disk.
     let command = disk.map { disk in
       storage.missing.isEmpty
         ? host.virsh(["blockpull", vm.record.name, disk.target, "--wait"]) : blockCopy(disk, of: vm)
@@ -116,13 +127,17 @@ struct MissingDiskReview {
     ])
   }
 
-  /// libvirt lists no volume of a pool that is undefined, or inactive since its directory is gone.
+  /// Returns a refusal if a disk of a running VM is in a pool that cannot be listed, so the disk
+  /// may have been deleted.
+  ///
+  /// libvirt lists no volumes of a pool that is undefined, or that is inactive because its
+  /// directory is gone.
   func unlistedPoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
     guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.metadata.hasAnswered,
       let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
     else { return nil }
     let unlisted = inventory.attachedDisks(of: vm).first { id, disk in
-      // A disk may have been moved into another pool.
+      // The disk may have been moved into another pool, which can be listed.
       !erased.contains(id) && inventory.presence(of: id) == .unlisted
         && !pools.contains { $0.isActive && $0.holds(disk.path) }
     }
@@ -136,11 +151,11 @@ struct MissingDiskReview {
     let copy = Remedy.external(
       .restoreVolume, "if it was deleted, create the directory and copy each disk out of its VM",
       command: blockCopy(disk, of: vm))
-    // The cluster's own pool is listed whenever its directory exists, even without a definition.
-    let ways =
-      isDefined
-      ? host.remedies(startingPool: id.pool)
-      : id.pool == inventory.blueprint.identity.poolName ? [copy] : [define, copy]
+    // Defining the cluster's own pool is not offered, because dcosforge lists it whenever its
+    // directory exists, even without a definition.
+    let isClusterPool = id.pool == inventory.blueprint.identity.poolName
+    let undefinedPoolRemedies = isClusterPool ? [copy] : [define, copy]
+    let ways = isDefined ? host.remedies(startingPool: id.pool) : undefinedPoolRemedies
     let restore = Remedy.external(.restoreVolume, "if its directory was moved, move it back first")
     let force = Remedy.run(
       "stop \(node) --force", to: "skip this check", erasing: "any deleted disk")
@@ -151,7 +166,7 @@ struct MissingDiskReview {
       next: [restore] + ways + [force], disposition: .final)
   }
 
-  /// Of a plan that replaces the missing disks.
+  /// A plan that replaces the missing disks reports this loss.
   var loss: Loss {
     let lost = storage.missing.map(\.purpose)
     let kept = storage.kept.map(\.mount)

@@ -2,7 +2,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Why an agent cannot be reimaged with its data disks.
+/// This type finds the reasons why an agent cannot get a new system disk while keeping its data
+/// disks.
 struct ReimageRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
@@ -37,7 +38,7 @@ struct ReimageRefusals {
     if let refusal = divergenceRefusal(vm) { return refusal }
     if nodeState.storage.missing.contains(where: { $0.data != nil }) {
       var refusal = MissingDiskReview(nodeState, inventory).error
-      // `repair` would only resume this reimage.
+      // `repair` is not offered as a remedy, because it would only resume this reimage.
       if vm.metadata.pending.contains(.reimage) { refusal?.next = [.restoreVolume, .wipe(name)] }
       return refusal
     }
@@ -62,14 +63,17 @@ struct ReimageRefusals {
     }
   }
 
-  /// The new definition names the volumes themselves.
+  /// Returns a refusal if the VM writes to an external snapshot or a moved disk.
+  ///
+  /// The new domain definition would refer to the original volumes instead.
   private func divergenceRefusal(_ vm: VM) -> ForgeError? {
     inventory.divergedDisks(of: vm).first.map {
       UsageRefusals(inventory: inventory).refusal("cannot reimage a disk", $0, of: vm)
     }
   }
 
-  /// A new SSH user or port that the old system disk is not known to accept.
+  /// Returns the change of SSH user or port if the old system disk could not be read, because that
+  /// disk may not accept the new login.
   private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
     guard case .failure? = nodeState.systemVolumes else { return nil }
     return nodeState.reimageChanges(to: blueprint).first {
@@ -77,10 +81,11 @@ struct ReimageRefusals {
     }
   }
 
-  /// These moves, with the reimage that keeps the data disks if that applies the changes.
+  /// Returns `remedies`, with a reimage that keeps the data disks added if such a reimage can apply
+  /// the changes.
   func offeringReimage(in remedies: [Remedy], _ nodeState: NodeState) -> [Remedy] {
     let wanted = blueprint.metadata(nodeState.node)
-    // Saving the checkpoint takes a login.
+    // Saving the agent's checkpoint needs an SSH login.
     guard let metadata = nodeState.vm?.metadata,
       nodeState.facts != nil || nodeState.vm?.record.state != .running,
       metadata.changes(preventingReimageTo: wanted).isEmpty

@@ -1,10 +1,11 @@
 import ForgeModel
 
-/// What virsh and virt-manager may have done to a VM.
+/// These refusals detect changes made with virsh or virt-manager, such as clones, external
+/// snapshots and migrations, that make a VM or disk unsafe to use.
 struct UsageRefusals {
   let inventory: ClusterInventory
 
-  /// Why an existing VM must not start, with these changes.
+  /// Returns a refusal if it is unsafe to start the existing VM and apply `changes` to it.
   func usageRefusal(starting vm: VM, with changes: [MachineChange] = []) -> ForgeError? {
     let written = vm.record.disks.filter { !$0.isReadOnly }.map(\.path)
     return inventory.networkUsage.refusal(starting: vm.record) ?? writeRefusal(written, by: vm)
@@ -12,13 +13,16 @@ struct UsageRefusals {
       ?? (changes.contains(where: \.concernsDisks) ? growthRefusal(vm) : nil)
   }
 
-  /// After a migration without `--persistent`, a shutdown leaves only the source's definition.
+  /// Returns a refusal if a newer copy of the stopped VM's disk exists.
+  ///
+  /// After a migration without `--persistent`, a shutdown leaves only the definition on the source
+  /// host, which refers to the outdated disk.
   private func staleCopyRefusal(_ vm: VM) -> ForgeError? {
     let files = inventory.hypervisors[vm.record.hypervisor]?.files ?? [:]
     let newer = inventory.keptDisksByNode[vm.metadata.node]?.first { copy in
       vm.record.disks.contains {
         $0.path.fileName == copy.id.name
-          && files[$0.path]?.modified ?? .max < copy.volume.modified ?? .min
+          && (files[$0.path]?.modified ?? .max) < (copy.volume.modified ?? .min)
       }
     }
     guard let newer, vm.record.state == .shutoff else { return nil }
@@ -50,7 +54,10 @@ struct UsageRefusals {
     return growing.map { refusal("cannot grow a disk", $0, of: vm) }
   }
 
-  /// Without its domain, nothing would say that the volume is out of date.
+  /// Returns a refusal if the VM cannot be retired safely.
+  ///
+  /// If the VM writes to an external snapshot or a moved disk, only its domain definition records
+  /// that the original volume is out of date.
   func retirementRefusal(_ vm: VM) -> ForgeError? {
     inventory.divergedDisks(of: vm).first {
       inventory.overlayVolumes(of: $0).count < $0.files.count
@@ -69,7 +76,8 @@ struct UsageRefusals {
         + (writeRefusal([path], by: vm)?.next ?? [.external(.restoreVolume, "move the disk back")]))
   }
 
-  /// Why these steps must not erase what they would.
+  /// Returns a refusal for each disk that the steps would erase although it is still in use or its
+  /// pool is inactive.
   func erasureRefusals(_ steps: [PlannedStep], besides own: Set<String>? = nil) -> [ForgeError] {
     let going = Set(steps.flatMap(\.erasedDisks).map(\.name))
     let copies = Set(inventory.keptDisks.filter { $0.supersededOn != nil }.map(\.id))
@@ -84,7 +92,8 @@ struct UsageRefusals {
       }
       let node = Set([loss.key.node.flatMap(inventory.vm)?.record.uuid].compactMap(\.self))
       let own = (own ?? node).union(copies.contains(disk) ? node : [])
-      // Hosts may share a pool; a digest in the name identifies the volume on any of them.
+      // All hypervisors are checked, because they may share a pool and a digest in the volume's
+      // name identifies it on any of them.
       let hosts =
         inventory.blueprint.identity.owner(of: disk.name) == nil
         ? [disk.hypervisor] : inventory.diskUsage.keys.sorted()

@@ -3,14 +3,15 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Changed attributes, one agent at a time.
+/// This planner applies changed Mesos attributes to one agent at a time.
 struct AttributePlanner {
   let spec: ClusterSpec
   let request: Request
   let nodeStates: [NodeState]
   let step: StepFactory
 
-  /// An agent whose change is unfinished goes first, so that a second run stops there too.
+  /// An agent with an unfinished attribute change comes first, so that a change that failed there
+  /// does not reach other agents in the next run.
   var steps: [PlannedStep] {
     guard request.command.may(.attributes) else { return [] }
     let agents = nodeStates.filter(\.node.role.isAgent)
@@ -49,7 +50,8 @@ struct AttributePlanner {
     if let update = attributeUpdate(nodeState), update.isDue {
       return (update.changes(nodeState.agent), update.restart(nodeState.agent))
     }
-    // The metadata speaks for an agent that is off, and the worst is assumed.
+    // For an agent that is off, the VM's metadata gives the applied attributes, and the plan
+    // assumes that the agent needs a new ID.
     guard let metadata = nodeState.retainedMetadata else { return nil }
     let changes = AttributeUpdate.changes(
       from: AgentAttributes(metadata.parts[.attributes] ?? ""), to: AgentAttributes(node.attributes)

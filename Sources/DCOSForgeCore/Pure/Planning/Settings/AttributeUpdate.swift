@@ -2,21 +2,24 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// A three-way merge of an agent's attributes, as in `kubectl apply`.
+/// This is a three-way merge of an agent's Mesos attributes, as in `kubectl apply`.
 ///
-/// Only what has changed in the cluster file since it was last applied changes on the node.
+/// An attribute changes on the node only if it has changed in the cluster file since the file was
+/// last applied.
 package struct AttributeUpdate: Sendable {
   package let record: AttributeRecord
-  /// Those of the cluster file, with `host`.
+  /// These are the attributes from the cluster file, plus the automatic `host` attribute.
   package let wanted: AgentAttributes
-  /// The attributes to set or remove.
+  /// The update sets or removes the attributes with these names.
   package let names: Set<String>
-  /// The new zone, if the VM has left its zone.
+  /// This is the agent's new zone if its VM has moved to another hypervisor, and otherwise nil.
   package let zone: String?
-  /// Whether an unfinished change got as far as writing its attributes.
+  /// This is true if an interrupted change has already written attributes to the node.
   package let isPartlyApplied: Bool
 
-  /// `vm` is nil for an existing machine.
+  /// Computes the update for one agent.
+  ///
+  /// `vm` is nil if the node is an existing machine.
   package init(
     _ record: AttributeRecord, of node: NodeSpec, vm: DomainRecord?, in spec: ClusterSpec
   ) {
@@ -25,17 +28,19 @@ package struct AttributeUpdate: Sendable {
     var wanted = AgentAttributes(node.attributes)
     var applied = record.applied.map { AgentAttributes($0) }
     let had = AgentAttributes(record.configured).values["host"]
-    // An agent that somebody else installed has no `host` of ours.
+    // An imported agent that dcosforge did not install does not get the automatic `host` attribute.
     let hasHost = spec.imported == nil || applied?.values["host"] == [host]
     if wanted.values["host"] == nil, hasHost, !host.isEmpty { wanted.values["host"] = [host] }
-    // Up to release 0.1.0 only the VM's metadata has a record, without the automatic `host`.
+    // Releases up to 0.1.0 recorded the applied attributes only in the VM's metadata, without the
+    // automatic `host`.
     if applied == nil, let metadata = vm?.metadata {
       applied = AgentAttributes(metadata.parts[.attributes] ?? "")
       if applied?.values["host"] == nil, !host.isEmpty {
         applied?.values["host"] = had?.allSatisfy(isHost) == true ? had : [host]
       }
     }
-    // A change that was interrupted and then reverted must be undone.
+    // The pending names are included, so that a change that was interrupted and then reverted in
+    // the cluster file is undone.
     let pending = (record.pending ?? "").split(separator: ";").map(String.init)
     let names = wanted.names(differingFrom: applied ?? wanted).union(pending)
     isPartlyApplied = !AgentAttributes(record.configured).names(differingFrom: applied ?? wanted)
@@ -46,7 +51,7 @@ package struct AttributeUpdate: Sendable {
     self.record = record
     self.wanted = wanted
     zone = hasMoved ? host : nil
-    // DC/OS knows its public agents by it.
+    // `public_ip` is never changed, because DC/OS identifies its public agents by that attribute.
     self.names = names.subtracting(["public_ip"])
   }
 
@@ -54,20 +59,23 @@ package struct AttributeUpdate: Sendable {
 
   package var configured: AgentAttributes { AgentAttributes(record.configured) }
 
-  /// All that the agent is to have; `agent` is nil if it does not respond.
+  /// Returns all the attributes that the agent should have after the update.
+  ///
+  /// `agent` is nil if the agent does not respond.
   package func target(_ agent: AgentStateReport?) -> AgentAttributes {
     var target = configured
-    // A drop-in of the unit may have set them.
+    // The running agent may have further attributes from a systemd drop-in file.
     target.values.merge(agent?.attributes.values ?? [:]) { own, _ in own }
     for name in names { target.values[name] = wanted.values[name] }
     return target
   }
 
-  /// How the agent gets its target; nil if it has it.
+  /// Returns the kind of restart that gives the agent its target attributes, or nil if it already
+  /// has them.
   ///
-  /// An agent that responds has recovered, so its attributes are those of its checkpoint. Under
-  /// DC/OS's `additive` policy it keeps its ID if none changes or goes, and only the first of a
-  /// name is compared (Mesos `src/slave/compatibility.cpp`).
+  /// An agent that responds has finished recovery, so it reports the attributes of its checkpoint.
+  /// Under DC/OS's `additive` policy, the agent keeps its ID if no attribute is changed or removed.
+  /// Mesos compares only the first value of each name (`src/slave/compatibility.cpp`).
   package func restart(_ agent: AgentStateReport?) -> AttributeRequest.Part? {
     guard let agent, zone == nil else { return .replace }
     let target = target(agent)
@@ -76,16 +84,18 @@ package struct AttributeUpdate: Sendable {
     return keepsAll && agent.isAdditive ? .extend : .replace
   }
 
-  /// Such as `rack: r1 → r2`.
+  /// Returns one line for each changed attribute, such as `rack: r1 → r2`.
   package func changes(_ agent: AgentStateReport?) -> [String] {
     Self.changes(from: agent?.attributes ?? configured, to: target(agent))
       + (zone.map { ["@zone: \(record.zone.shortened(to: 80)) → \($0)"] } ?? [])
   }
 
-  /// What would change if the cluster file overruled what was set on the node.
+  /// This lists the attributes that would change if the cluster file overrode the values that were
+  /// set on the node.
   var drift: [String] {
     var forced = target(nil)
-    // An import has Mesos's spelling: 1 for 01, and a blank between ranges.
+    // Values are normalized, because an imported cluster file has Mesos's spelling: 1 for 01, and a
+    // space between ranges.
     func parsed(_ values: Set<String>) -> Set<String> {
       Set(values.map { text in Double(text)?.description ?? text.filter { $0 != " " } })
     }

@@ -1,18 +1,24 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// What `ssh.authorized_keys` changes on a node.
+/// This describes the change that `ssh.authorized_keys` causes on one node.
 ///
-/// A three-way merge of the list, the node's file, and the lines that dcosforge has put there.
+/// It is a three-way merge of the listed keys, the node's `authorized_keys` file, and the lines
+/// that dcosforge added to that file.
 package struct KeyChange: Sendable {
   package private(set) var edit: KeyEdit
-  /// Such as `revoke SHA256:… alice`.
+  /// Each action describes one changed key, such as `revoke SHA256:… alice`.
   package private(set) var actions: [String] = []
-  /// Listed keys that were removed by hand: up to 0.1.0, the only way to revoke one.
+  /// These keys are listed in the cluster file, but were removed from the node by hand.
+  ///
+  /// Up to release 0.1.0, that was the only way to revoke a key.
   private var withdrawn: [AuthorizedKey] = []
   private var foreign: [AuthorizedKey] = []
 
-  /// A lost seed is rebuilt from a later cluster file, whose keys cloud-init does not install.
+  /// Merges the listed keys with the keys that were found on the node.
+  ///
+  /// `isSeedInstalled` is false if a lost seed image was rebuilt from a later cluster file, because
+  /// cloud-init does not install the keys of such a seed.
   init(listed: [AuthorizedKey], own: String, found: KeysReport, isSeedInstalled: Bool) {
     edit = KeyEdit(own: own)
     func byKey(_ lines: some Sequence<String>) -> [String: [AuthorizedKey]] {
@@ -25,7 +31,7 @@ package struct KeyChange: Sendable {
     for blob in Set([file, seed, applied, wanted].flatMap(\.keys)).sorted() where blob != own {
       let present = file[blob] ?? []
       let keys = wanted[blob] ?? []
-      // The seed's keys stay ours, because `cloud-init clean` brings them back.
+      // The seed image's keys always count as managed, because `cloud-init clean` reinstalls them.
       guard present.isEmpty || applied[blob] != nil || seed[blob] != nil else {
         foreign.append(present[0])
         continue
@@ -40,9 +46,10 @@ package struct KeyChange: Sendable {
       edit.remove.append(blob)
       edit.append += keys.map(\.line)
       guard let key = keys.first ?? present.first else { continue }
-      // It claims the key, and equals no listed line.
+      // The prefix records the key as managed during the edit, without matching any listed line.
       edit.during.append("pending " + key.line)
-      actions.append((keys.isEmpty ? "revoke " : present.isEmpty ? "add " : "update ") + key.label)
+      let verb = if keys.isEmpty { "revoke " } else if present.isEmpty { "add " } else { "update " }
+      actions.append(verb + key.label)
     }
   }
 
@@ -77,12 +84,15 @@ extension Blueprint {
       isSeedInstalled: installed != nil)
   }
 
-  /// What a new disk needs beyond its seed.
+  /// This describes the keys that a new disk must get after its first boot because the seed image
+  /// lacks them.
+  ///
+  /// It is nil if there are none.
   var unseededKeySummary: String? {
     unseededKeys.isEmpty ? nil : unseededKeys.map { "add \($0.label)" }.joined(separator: "; ")
   }
 
-  /// The change as far as a VM's metadata tells it.
+  /// Describes the change of authorized keys, using only what the VM's metadata records.
   func keySummary(from metadata: VMMetadata) -> String {
     guard
       !metadata.keyLabels.isEmpty

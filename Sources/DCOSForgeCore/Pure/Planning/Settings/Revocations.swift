@@ -1,35 +1,42 @@
 package import ForgeModel
 
-/// The keys that have left `ssh.authorized_keys`, by fingerprint.
+/// This tracks the fingerprints of the keys that were removed from `ssh.authorized_keys`.
 ///
-/// Only `up` brings one back: other commands often run unattended, with their own copy of the file.
+/// Only `up` authorizes a revoked key again, because other commands often run unattended with an
+/// outdated copy of the cluster file.
 package struct Revocations: Hashable, Sendable {
-  /// Those that stay revoked, or that this run revokes.
+  /// These keys stay revoked, or are revoked by this run.
   package fileprivate(set) var revoked: Set<String> = []
-  /// Those that this run authorizes again.
+  /// These revoked keys are authorized again by this run.
   package fileprivate(set) var lifted: Set<String> = []
   fileprivate(set) var warnings: [String] = []
-  /// Whether the file lists a revoked key, and so may also lack the key that replaced it.
+  /// This is true if the cluster file lists a revoked key.
+  ///
+  /// Such a file may also lack the key that replaced the revoked one.
   fileprivate var isFileOutdated = false
 
-  /// Whether a VM's keys are left as they are.
+  /// Returns true if the VM's keys must be left unchanged, because the cluster file is outdated and
+  /// the VM has no revoked key.
   func spares(_ metadata: VMMetadata) -> Bool {
     isFileOutdated && revoked.isDisjoint(with: metadata.keyLabels.map(Self.fingerprint))
   }
 
-  /// The fingerprint in an ``AuthorizedKey/label``.
+  /// Returns the fingerprint at the start of an ``AuthorizedKey/label``.
   fileprivate static func fingerprint(_ label: String) -> String {
     String(label.prefix { $0 != " " })
   }
 
-  /// Notes in a VM's metadata that its keys now follow the list.
+  /// Updates the set of revoked keys in a VM's metadata, after the key list has been applied to
+  /// that VM.
   package func record(in metadata: inout VMMetadata) {
     metadata.revokedKeys = metadata.revokedKeys.union(revoked).subtracting(lifted)
   }
 }
 
 extension WantedCluster {
-  /// With the revocations that any VM records and, except for `up`, without those keys.
+  /// Returns the wanted cluster with the key revocations that the VMs' metadata records.
+  ///
+  /// For every command except `up`, the revoked keys are also dropped from `ssh.authorized_keys`.
   func honoringRevocations(in observed: ObservedCluster, for command: Command) -> WantedCluster {
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let vmMetadata = vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms

@@ -1,9 +1,9 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Authorized keys and resolvers, which change inside a running VM.
+/// This planner updates the authorized SSH keys and the DNS resolvers inside running VMs.
 ///
-/// Existing machines keep their owner's.
+/// Existing machines keep the keys and resolvers that their owner configured.
 struct SettingsPlanner {
   let blueprint: Blueprint
   let owned: [VM]
@@ -11,7 +11,8 @@ struct SettingsPlanner {
   let step: StepFactory
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
-    // The restart of a node that does not answer applies them itself.
+    // If a node does not respond and is about to restart, the `restart` step applies the settings
+    // itself.
     guard !nodeState.needsRollingRestart || nodeState.facts != nil else { return [] }
     let isSeeded =
       nodeState.transition.makes && !nodeState.reusesSystemDisk
@@ -26,7 +27,8 @@ struct SettingsPlanner {
     }
   }
 
-  /// Brings the keys of these running VMs up to date, where their metadata has others.
+  /// Returns the steps that update the authorized keys of each running VM whose metadata records
+  /// outdated keys.
   func keySteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     nodeStates.flatMap { nodeState -> [PlannedStep] in
       let steps = steps(nodeState)
@@ -54,7 +56,8 @@ struct SettingsPlanner {
     guard let metadata = nodeState.retainedMetadata else { return nil }
     let found = nodeState.facts?.resolvers
     let other = blueprint.otherResolvers(found)
-    guard blueprint.isDue(.resolvers, in: metadata) || other != nil && found?.isManaged == true
+    let hasOutdatedResolvers = other != nil && found?.isManaged == true
+    guard blueprint.isDue(.resolvers, in: metadata) || hasOutdatedResolvers
     else {
       return nil
     }
@@ -94,7 +97,10 @@ struct SettingsPlanner {
       + nodes.map { text, names in "\(names.brief): \(text)" }.sorted()
   }
 
-  /// For commands that apply `ssh.authorized_keys` in passing, and print no steps before they ask.
+  /// Returns warnings about the key changes on these nodes.
+  ///
+  /// They are for commands that apply `ssh.authorized_keys` as a side effect, and do not print
+  /// their steps before asking for confirmation.
   func keyWarnings(on nodes: Set<NodeName>) -> [String] {
     let due = owned.map(\.metadata).filter {
       nodes.contains($0.node) && blueprint.isDue(.login, in: $0)
@@ -107,6 +113,9 @@ struct SettingsPlanner {
 }
 
 extension Plan {
+  /// If a refused plan would have changed authorized keys, this warning says how to change only the
+  /// keys.
+  ///
   /// A refusal must not keep a leaked key valid.
   var blockedKeysWarnings: [String] {
     refusals.isEmpty || !steps.contains { $0.id.kind == .authorizedKeys }
@@ -115,7 +124,8 @@ extension Plan {
 }
 
 extension Blueprint {
-  /// Whether a live change of a part that all VMs share has yet to be recorded.
+  /// Returns true if a setting that all VMs share differs from the VM's metadata, and can be
+  /// applied without a restart.
   package func isDue(_ part: MachinePart, in metadata: VMMetadata) -> Bool {
     if part == .login, self.wanted.revocations.spares(metadata) { return false }
     if part == .login, !metadata.revokedKeys.isDisjoint(with: self.wanted.revocations.lifted) {
@@ -127,7 +137,7 @@ extension Blueprint {
       && MachineChange(part, made: made, wanted: wanted, role: metadata.role).need == .live
   }
 
-  /// Records that the part's step has succeeded.
+  /// Records in the VM's metadata that the step for `part` has applied the wanted value.
   package func record(_ part: MachinePart, in metadata: inout VMMetadata) {
     guard isDue(part, in: metadata) else { return }
     metadata.parts[part] = commonParts[part]
@@ -147,7 +157,8 @@ extension Blueprint {
     return servers.map(\.description).joined(separator: ", ")
   }
 
-  /// What a node needs although its metadata gave no reason to plan it.
+  /// Describes the resolver or key change that a node needs although its metadata is up to date, or
+  /// returns nil if it needs none.
   package func unplannedSetting(_ facts: FactsReport, metadata: VMMetadata) -> String? {
     if !isDue(.resolvers, in: metadata), facts.resolvers?.isManaged == true,
       otherResolvers(facts.resolvers) != nil

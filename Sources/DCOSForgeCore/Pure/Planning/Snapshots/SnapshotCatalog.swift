@@ -1,25 +1,25 @@
 package import ForgeModel
 
-/// The snapshots of a whole cluster: one of each VM, all made while every VM is off.
+/// The catalog lists the cluster's snapshots, each of which consists of one libvirt snapshot per
+/// VM, taken while all VMs are off.
 ///
-/// Nothing is kept outside of the hypervisors: what they list is what there is.
+/// The hypervisors are the only source of this list; dcosforge stores no record of its own.
 package struct SnapshotCatalog {
-  /// One snapshot of the cluster.
   package struct Snapshot: Hashable, Sendable {
-    /// The name that the operator gave it.
+    /// The operator chose this name.
     package var name: String
-    /// libvirt's name.
+    /// This is the snapshot's name in libvirt.
     let id: String
-    /// When the last machine's part was made, in seconds since 1970-01-01 00:00 UTC.
+    /// This is the creation time of the last VM's snapshot, in seconds since 1970-01-01 00:00 UTC.
     package var made: Int64
-    /// The nodes whose machines it holds, in file order.
+    /// The snapshot contains the VMs of these nodes, which are in the order of the cluster file.
     package var nodes: [NodeName]
-    /// The nodes that it does not hold: they were made or added later, it was interrupted, or the
-    /// cluster file names a node without a machine.
+    /// The snapshot lacks these nodes, because their VMs were created later or do not exist, or
+    /// because the snapshot was interrupted.
     package var missing: [NodeName]
   }
 
-  /// The oldest first.
+  /// The oldest snapshot comes first.
   package let snapshots: [Snapshot]
   private let spec: ClusterSpec
   private let machines: [VM]
@@ -97,7 +97,8 @@ package struct SnapshotCatalog {
       next: [.resumeRestore(of: awaited), .abandonRestore(of: awaited)])
   }
 
-  /// Throws unless the snapshot holds every node of the cluster file.
+  /// Returns the named snapshot, or throws if it does not exist, lacks a node of the cluster file,
+  /// or includes a node that is being wiped.
   func restorable(_ name: String, _ keys: ClusterKeys) throws(ForgeError) -> Snapshot {
     let snapshot = try find(name)
     for (_, metadata) in machines
@@ -106,7 +107,8 @@ package struct SnapshotCatalog {
         .refused, "is being wiped, which deletes its part of the snapshot", on: "\(metadata.node)",
         next: [.run("up", to: "finish the wipe")])
     }
-    // The restored Marathon would destroy the persistent volumes of an agent that stayed.
+    // Agents that left the cluster file are retired by the restore. Any other agent must be in the
+    // snapshot, or the restored Marathon would destroy its persistent volumes.
     let retiring = machines.map(\.metadata).filter { $0.mayRetire && spec.node($0.node) == nil }
     let missing = snapshot.missing.filter { !retiring.map(\.node).contains($0) }
     guard !missing.isEmpty else { return snapshot }

@@ -12,9 +12,10 @@ extension Remedy {
   }
 }
 
-/// The plans of `snapshot`.
+/// This planner creates the plans of the `snapshot` command.
 ///
-/// The inventory has every VM as a node, also those that have left `file`.
+/// Its inventory has a node for every VM, including the VMs whose nodes were removed from the
+/// cluster file.
 struct SnapshotPlanner {
   let file: ClusterSpec
   let inventory: ClusterInventory
@@ -48,7 +49,8 @@ struct SnapshotPlanner {
       }
     } catch {
       var error = error
-      // Other commands are refused until then.
+      // Abandoning the restore is offered, because other commands are refused until the restore is
+      // finished or abandoned.
       if phase == .restore, inventory.owned.contains(where: { $0.metadata.awaitedSnapshot == name })
       {
         error.next = error.next.filter(\.command.isEmpty) + [.abandonRestore(of: name)]
@@ -62,7 +64,7 @@ struct SnapshotPlanner {
     let waiting = inventory.owned.filter { $0.metadata.awaitedSnapshot == name }.map(
       \.metadata.node.description)
     if waiting.isEmpty { return plan(deletingSnapshot: try catalog.find(name).id, labeled: name) }
-    // Its parts may have been deleted with virsh.
+    // The snapshot may not be in the catalog, because it can be deleted with virsh.
     var plan = plan(deletingSnapshot: (try? catalog.find(name))?.id ?? name, labeled: name)
     plan.commit = .abandonRestore(snapshot: name)
     plan.steps[0].losses.append(
@@ -75,7 +77,8 @@ struct SnapshotPlanner {
     return plan
   }
 
-  /// The cluster stops as for `stop`, so that masters and agents agree on its state.
+  /// Returns a plan that stops the cluster in the same order as `stop` before the snapshot, so that
+  /// masters and agents agree on the cluster's state.
   private func plan(creatingSnapshot name: String) -> Plan {
     let create = step(.createSnapshot, reason: "all VMs are off; all are started afterwards").with(
       .snapshot(.create, name: name))
@@ -133,7 +136,9 @@ struct SnapshotPlanner {
     inventory.snapshots[vm.record.uuid]?.first { $0.name == name }
   }
 
-  /// libvirt cannot say whether a disk still holds its internal snapshot, only whether it exists.
+  /// Returns a refusal if a disk of the VM's snapshot no longer exists.
+  ///
+  /// libvirt cannot report whether an existing disk still contains its internal snapshot.
   private func missingDiskRefusal(_ part: SnapshotRecord, of vm: VM) -> ForgeError? {
     guard let found = inventory.hypervisors[vm.record.hypervisor] else { return nil }
     var listings = found.dataPools

@@ -2,7 +2,8 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// What was changed outside dcosforge: the configuration of nodes, and the agents in Mesos.
+/// This review reports drift: changes that were made outside dcosforge to the nodes' configuration
+/// or to the set of agents in Mesos.
 struct DriftReview {
   let blueprint: Blueprint
   let upgrade: UpgradeDecision
@@ -11,7 +12,7 @@ struct DriftReview {
   let leaving: Set<IPv4Address>
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// The drift of these nodes that the files lack.
+  /// Returns the changes on these nodes that are not in the cluster file or `genconf/`.
   private func drift(of nodes: [NodeSpec]) -> [Drift] {
     guard !drifts.isEmpty else { return [] }
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
@@ -22,7 +23,7 @@ struct DriftReview {
       })
   }
 
-  /// What an upgrade of these nodes undoes.
+  /// Returns a loss for each outside change that an upgrade of these nodes would undo.
   func losses(on nodes: [NodeSpec]) -> [Loss] {
     nodes.flatMap { node in
       drift(of: [node]).map { drift in
@@ -37,7 +38,8 @@ struct DriftReview {
     agentList?.unlisted(in: spec, leaving: leaving) ?? []
   }
 
-  /// Why an upgrade would undo what somebody else did.
+  /// This refusal is set if the upgrade would undo changes that were made outside dcosforge, unless
+  /// the operator accepts the risk.
   var refusal: ForgeError? {
     let drift = drift(of: upgrade.nodes)
     guard !drift.isEmpty, !blueprint.request.acceptsRisk else { return nil }
@@ -52,7 +54,8 @@ struct DriftReview {
     )
   }
 
-  /// Why an upgrade would leave agents behind.
+  /// This refusal is set if the upgrade would skip agents that Mesos has but the cluster file
+  /// lacks.
   var unlistedRefusal: ForgeError? {
     upgrade.nodes.isEmpty || upgrade.isBegun || blueprint.request.acceptsRisk
       ? nil : spec.refusal(ofUnlisted: unlistedAgents)
@@ -75,7 +78,8 @@ struct DriftReview {
 }
 
 extension ClusterSpec {
-  /// How the files get what was changed on the nodes.
+  /// This advice tells the operator how to bring changes that were made on the nodes into the
+  /// cluster file and `genconf/`.
   package var driftAdvice: String {
     guard imported != nil, let login = nodes(.master).first?.existing?.login else {
       return "put it into the cluster file and genconf/"
@@ -84,7 +88,8 @@ extension ClusterSpec {
       + "or edit the files; then `dcosforge adopt`"
   }
 
-  /// Why no upgrade begins while Mesos has these agents; nil without any.
+  /// Returns the refusal to start an upgrade while Mesos has agents that the cluster file lacks, or
+  /// nil if `agents` is empty.
   package func refusal(ofUnlisted agents: [String]) -> ForgeError? {
     guard !agents.isEmpty else { return nil }
     return ForgeError(

@@ -2,35 +2,39 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Everything that DC/OS is generated from, one named value each: kept on the bootstrap node beside
-/// what was generated, so that a later run can report what changed.
+/// This lists, as named values, everything that DC/OS's install files are generated from.
+///
+/// The list is stored on the bootstrap node beside the generated files, so that a later run can
+/// report what changed.
 package struct GenerationInputs: Hashable, Sendable {
   struct Input: Hashable, Sendable {
-    /// The parameter's name, `version`, `installer`, or the file's name in `genconf/`.
+    /// The name is `version`, `installer`, a DC/OS parameter's name, or the path of a file in
+    /// `genconf/`.
     var name: String
-    /// The value; of secrets, mappings, files and long values the first sixteen digits of the
-    /// SHA-256.
+    /// For secrets, mappings, files and long values, this contains only the first 16 hex digits of
+    /// a SHA-256 digest.
     var value: String
 
     var line: String { "\(name) \(value)" }
   }
 
-  /// The names of inputs that are no parameters.
+  /// This constant and the next name the two inputs that are neither DC/OS parameters nor files.
   package static let version = "version"
   static let installer = "installer"
-  /// Stands among the inputs of a node while its DC/OS is exchanged (`upgrade.sh`).
+  /// `upgrade.sh` adds an input of this name to a node's record while it replaces DC/OS on that
+  /// node.
   static let unfinished = "unfinished"
 
-  /// The version, the installer, the files, then the parameters.
+  /// The order is the version, the installer, the files, and then the parameters.
   let inputs: [Input]
 
-  /// The longest value that is kept as it is.
+  /// A value with more characters than this is recorded as a digest.
   static let longest = 200
 
-  /// In the place of the installer's checksum, on a cluster that was installed by hand.
+  /// This value replaces the installer's checksum on a cluster that was installed by hand.
   static let unknownInstaller = "unknown"
 
-  /// Before a recovered installer's checksum, which differs with each recovery.
+  /// This prefix marks the checksum of a recovered installer, which differs with each recovery.
   private static let recovered = "recovered-"
 
   init(_ wanted: WantedCluster) {
@@ -39,14 +43,17 @@ package struct GenerationInputs: Hashable, Sendable {
       ($0.isRecovered ? Self.recovered : "") + Blueprint.short($0.sum.description)
     }
     if let missing = wanted.missing[.installer] {
-      // A checksum does not say whether its file is a recovered one.
+      // The recorded name is reused, because a checksum alone does not say whether the missing
+      // installer was a recovered one.
       let recorded = wanted.recordedInstaller
       if missing.sum == nil || recorded == name.map({ Self.recovered + $0 }) { name = recorded }
     }
     self.init(wanted.spec.dcos.version, installer: name, wanted.genconf)
   }
 
-  /// What a node runs with; throws category `step` if its configuration cannot be read.
+  /// Derives the inputs from the configuration that is active on a node.
+  ///
+  /// Throws a `step` error if that configuration cannot be read.
   package init(_ active: ActiveConfiguration, of node: String) throws(ForgeError) {
     let genconf = GenconfFiles(try RecoveredGenconf(active.files, of: node))
     let own = Self(active.version ?? DCOSVersion(0, 0, 0), installer: nil, genconf)
@@ -71,7 +78,10 @@ package struct GenerationInputs: Hashable, Sendable {
     self.inputs = inputs + Self.inputs(of: genconf.parameters)
   }
 
-  /// By name; only of a file that DC/OS cannot read, the spellings.
+  /// Returns one input for each parameter, sorted by name.
+  ///
+  /// If no value could be parsed because DC/OS cannot read the file, each input contains the
+  /// parameter's source text instead.
   static func inputs(of parameters: [WrittenParameter]) -> [Input] {
     guard parameters.contains(where: { $0.value != nil }) else {
       return parameters.map { Input(name: $0.name, value: spelling(of: $0)) }
@@ -81,14 +91,17 @@ package struct GenerationInputs: Hashable, Sendable {
       .sorted { $0.name < $1.name }
   }
 
-  /// A value is kept in the clear only where YAML reads that text as the same value, so that it
-  /// cannot be mistaken for a spelling of another.
+  /// Returns the input for a parameter, or nil if the parameter has no parsed value.
+  ///
+  /// A value is recorded in clear text only if YAML parses that text as the same value. It then
+  /// cannot be mistaken for the source text of another value.
   static func input(of parameter: WrittenParameter) -> Input? {
     guard let value = parameter.value else { return nil }
     let name = parameter.name.filter { !$0.isWhitespace }
     let isOneLine = value == value.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    let isHarmlessBoolean = ["true", "false"].contains(value) && !name.contains("password")
     let isShown =
-      ["true", "false"].contains(value) && !name.contains("password")
+      isHarmlessBoolean
       || isOneLine && !value.isEmpty && value.count <= longest
         && !value.contains(where: "@{?".contains) && !isSecret(name)
         && ParameterValue.of(spelling: value) == value
@@ -96,10 +109,12 @@ package struct GenerationInputs: Hashable, Sendable {
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
-  /// A node's record, in which an unknown installer counts as any other of the same version.
+  /// Returns the `recorded` inputs with the wanted installer substituted, if the versions are equal
+  /// and either installer is unknown.
   ///
-  /// So does a recovered one in what a node has `installed`. The bootstrap node generates again,
-  /// which is that installer's proof.
+  /// If `installed` is true, the same applies to a recovered installer. It does not apply to the
+  /// bootstrap node's generated files, because generating them again is what verifies a recovered
+  /// installer.
   func matchingInstaller(in recorded: String, installed: Bool) -> String {
     let old = GenerationInputs(text: recorded)
     guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],
@@ -111,22 +126,24 @@ package struct GenerationInputs: Hashable, Sendable {
       "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
   }
 
-  /// Whether dcosforge has generated what a record describes, and not only found it on the node.
+  /// Returns true if dcosforge generated the installation that `record` describes, and false if it
+  /// only found the installation on the node.
   package static func isGenerated(_ record: String) -> Bool {
     !record.utf8.split(separator: 0x0A, maxSplits: 2).contains {
       $0.elementsEqual("\(installer) \(unknownInstaller)".utf8)
     }
   }
 
-  /// Whether a record is that of a node in the middle of an upgrade.
+  /// Returns true if `record` comes from a node whose upgrade is unfinished.
   package static func isUnfinished(_ record: String) -> Bool {
     GenerationInputs(text: record).unfinishedChange != nil
   }
 
-  /// Reads ``text``; lines that have no value are left out.
+  /// Parses the format of ``text``, and skips lines that have no value.
   init(text: String) {
     inputs = ReportText.lines(text).compactMap { line in
-      // A file's name may have blanks, and its digest has none.
+      // A file's line is split at the last space, because the file name may contain spaces but the
+      // digest cannot.
       if line.hasPrefix("genconf/"), let blank = line.lastIndex(of: " ") {
         return Input(name: String(line[..<blank]), value: String(line[blank...].dropFirst()))
       }
@@ -135,21 +152,21 @@ package struct GenerationInputs: Hashable, Sendable {
     }
   }
 
-  /// A line for each input: its name, a blank, its value.
+  /// The text has one line for each input, with a space between the name and the value.
   package var text: String { inputs.map(\.line).joined(separator: "\n") }
 
-  /// An input that became another value.
+  /// This describes one input that was added, removed or changed.
   package struct Change: Hashable, Sendable, CustomStringConvertible {
     package var name: String
-    /// The values; nil where there was none, or is none any more.
+    /// `old` is nil if the input was added, and `new` is nil if it was removed.
     package var old: String?
     var new: String?
 
-    /// `dns_search: a.de → b.de`.
+    /// The description has the form `dns_search: a.de → b.de`.
     package var description: String { "\(name): \(old ?? "nothing") → \(new ?? "nothing")" }
   }
 
-  /// What became another value from these inputs to others.
+  /// Returns the inputs that are added, removed or changed in `others`.
   package func changes(to others: GenerationInputs) -> [Change] {
     let before = values
     let after = others.values
@@ -165,9 +182,10 @@ package struct GenerationInputs: Hashable, Sendable {
     Dictionary(inputs.map { ($0.name, $0.value) }) { first, _ in first }
   }
 
-  /// The release.
   var version: DCOSVersion? { self[Self.version].flatMap { DCOSVersion($0) } }
-  /// Of a node whose upgrade is unfinished: to which inputs (``Upgrade/note(for:)``).
+  /// This identifies the target of the node's unfinished upgrade (``Upgrade/note(for:)``).
+  ///
+  /// It is nil if no upgrade is unfinished.
   var unfinishedChange: String? { self[Self.unfinished] }
 
   package func has(_ value: String?, for name: String) -> Bool { self[name] == value }
@@ -181,7 +199,8 @@ package struct GenerationInputs: Hashable, Sendable {
     }
   }
 
-  /// What formats 1 to 3 recorded of a parameter: in block style the file's own words.
+  /// Returns a parameter's value as record formats 1 to 3 stored it: its source text from the YAML
+  /// file, or a digest for a secret, compound or long value.
   static func spelling(of parameter: WrittenParameter) -> String {
     let lines = parameter.lines
     let isSecret =

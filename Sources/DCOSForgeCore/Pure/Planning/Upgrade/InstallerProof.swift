@@ -2,18 +2,18 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// The `genconf/` of a running node, from which a recovered installer must generate the ID that
-/// the node runs.
+/// This contains a running node's `genconf/` files, which are used to verify a recovered installer.
 ///
-/// That ID is a hash of the installer's commit, packages and templates and of all parameters.
+/// From these files, the installer must generate the same configuration ID that the node runs. That
+/// ID is a hash of the installer's commit, packages and templates, and of all parameters.
 package struct InstallerProof: Equatable, Sendable {
   package let request: GenerateRequest.Proof
-  /// By the path that the node's parameters name, which starts with `genconf/`.
+  /// Each key is the path that the node's parameters use for the file, and starts with `genconf/`.
   package private(set) var files: [String: [UInt8]] = [:]
-  /// The paths of the check programs on the node, by the same kind of path.
+  /// This maps the `genconf/` path of each check program to its path on the node.
   package private(set) var checkPrograms: [String: String] = [:]
 
-  /// Throws category `step` if the node's configuration cannot be read.
+  /// Throws a `step` error if the node's configuration cannot be read.
   package init(_ node: NodeDescription, of name: NodeName) throws(ForgeError) {
     let genconf = try RecoveredGenconf(node.active.files, of: name.description)
     guard let id = PackageID(node.active.record.id) else {
@@ -23,7 +23,7 @@ package struct InstallerProof: Equatable, Sendable {
     for (path, script) in genconf.originalScripts {
       if let path = Self.mounted(path) { files[path] = script }
     }
-    // An empty directory counts too.
+    // The directory of check programs counts even if it is empty.
     let directory =
       node.about.packages.contains("/custom-check-bins--")
       ? Self.mounted(genconf.values["custom_check_bins_dir"] ?? "genconf/check_bins") : nil
@@ -34,7 +34,9 @@ package struct InstallerProof: Equatable, Sendable {
     }
   }
 
-  /// The generator runs in `/` and sees only `genconf/` of its host.
+  /// Returns the normalized path if it is inside `genconf/`, and otherwise nil.
+  ///
+  /// DC/OS's generator runs in `/` of a container that sees only the host's `genconf/`.
   private static func mounted(_ path: String) -> String? {
     let parts = path.split(separator: "/").filter { $0 != "." }
     return parts.first == "genconf" && !parts.contains("..") ? parts.joined(separator: "/") : nil
@@ -42,8 +44,8 @@ package struct InstallerProof: Equatable, Sendable {
 }
 
 extension Blueprint {
-  /// Why these nodes must not be erased: they are the last that an installer can be recovered from,
-  /// and the recovered one has never run.
+  /// Returns a refusal if the wipe would erase the last nodes that the installer can be recovered
+  /// from, while the recovered installer has never run.
   func unprovedRefusal(wiping nodes: Set<NodeName>, _ observed: ObservedCluster) -> ForgeError? {
     let installer = GenerationInputs(text: generation.inputs)[GenerationInputs.installer]
     var hasInstallation = false

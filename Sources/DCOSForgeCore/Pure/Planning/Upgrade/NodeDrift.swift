@@ -2,22 +2,27 @@ import ForgeGenconf
 import ForgeModel
 package import ForgeNodeProtocol
 
-/// How the configuration that is active on a node differs from its record.
+/// This describes how the configuration that is active on a node differs from the inputs that
+/// dcosforge recorded there.
 package struct NodeDrift: Hashable, Sendable {
-  /// From the record to what is active.
+  /// In each change, `old` is the recorded value and `new` is the active value.
   package private(set) var changes: [GenerationInputs.Change] = []
-  /// The record as it should be.
+  /// These are the recorded inputs, corrected to match the active configuration.
   package private(set) var inputs: GenerationInputs
 
-  /// The name of a change that no parameter or file explains, such as another build.
+  /// A change gets this name if the configuration ID differs although no parameter or file does, as
+  /// with another build of DC/OS.
   static let id = "configuration ID"
-  /// Begins the name of an edited script that has no file in `genconf/`.
+  /// This prefix starts the name of a change to an edited script that has no file in `genconf/`.
   private static let bin = "/opt/mesosphere/bin/"
 
-  /// Whether ``inputs`` or the ID differ from what is recorded.
+  /// This is true if the node's record must be rewritten, because ``inputs`` or the configuration
+  /// ID differ from it.
   package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
-  /// `known` are configurations that say what the digests of an earlier format stand for.
+  /// Compares a node's active configuration with its record.
+  ///
+  /// The `known` configurations are used to resolve the digests in a record of an earlier format.
   package init(_ active: ActiveConfiguration, known: [GenconfFiles]) {
     let record = active.record
     inputs = GenerationInputs(text: record.inputs)
@@ -28,7 +33,8 @@ package struct NodeDrift: Hashable, Sendable {
       let isAdopted = !GenerationInputs.isGenerated(record.inputs)
       let translator = RecordTranslator(actual, GenconfFiles(recovered), others: known)
       inputs = GenerationInputs(text: translator.translate(record.inputs))
-      // A parameter that DC/OS does not use leaves the ID, and so the node's files, as they were.
+      // Changing a parameter that DC/OS does not use leaves the configuration ID unchanged, so the
+      // node's files keep the old value.
       let holds = !isAdopted && record.recordedID == record.id
       let values = Set(known.flatMap { GenerationInputs.inputs(of: $0.parameters) })
       changes = inputs.changes(to: actual).filter { change in
@@ -36,12 +42,15 @@ package struct NodeDrift: Hashable, Sendable {
           Self.isKept(change, by: recovered, isAdopted: isAdopted),
           !known.contains(where: { Self.hasWindowsScript($0, change.name, of: recovered) })
         else { return false }
-        // The digest of a spelling that is not known any more may stand for the same value.
+        // An unrecognized digest is not reported as a change, because it may stand for another
+        // spelling of the same value.
         guard !isAdopted, !hasOtherID, let old = change.old, change.new != nil else { return true }
-        return Self.isScriptEdit(change) || old.count != 16 || !old.allSatisfy(\.isHexDigit)
+        let isDigest = old.count == 16 && old.allSatisfy(\.isHexDigit)
+        return Self.isScriptEdit(change) || !isDigest
           || values.contains(.init(name: change.name, value: old))
       }
-      // Without a recorded ID, only the parameters themselves tell whether it has stayed.
+      // If no ID was recorded, the changes are dismissed when DC/OS ignores all the changed
+      // parameters.
       if !isAdopted, record.recordedID.isEmpty, !changes.isEmpty, let version = active.version,
         version == inputs.version, !changes.contains(where: { $0.name.hasPrefix("genconf/") }),
         recovered.ignores(changes.map(\.name), in: version)
@@ -70,12 +79,15 @@ package struct NodeDrift: Hashable, Sendable {
     }
   }
 
-  /// An edit in place leaves the ID as it was.
+  /// Returns true if the change edits an existing `genconf/` script.
+  ///
+  /// Editing a script on the node does not change the configuration ID.
   private static func isScriptEdit(_ change: GenerationInputs.Change) -> Bool {
     change.old != nil && change.name.hasPrefix("genconf/") && !change.name.contains("/check_bins/")
   }
 
-  /// Whether a node keeps an input in the form that is recorded.
+  /// Returns true if the node stores the changed input in the same form as the record does, so that
+  /// the two can be compared.
   private static func isKept(
     _ change: GenerationInputs.Change, by node: RecoveredGenconf, isAdopted: Bool
   ) -> Bool {
@@ -89,7 +101,10 @@ package struct NodeDrift: Hashable, Sendable {
       || node.scripts[file] != nil && (isAdopted || node.movedPaths.isEmpty && !isInline)
   }
 
-  /// DC/OS installs a script with CR LF as one with LF, and the record is of the file.
+  /// Returns true if the `genconf/` script differs from the installed script only by its CR LF line
+  /// endings.
+  ///
+  /// DC/OS converts them to LF on installation, but the record has the digest of the original file.
   private static func hasWindowsScript(
     _ genconf: GenconfFiles, _ input: String, of node: RecoveredGenconf
   ) -> Bool {
@@ -99,7 +114,8 @@ package struct NodeDrift: Hashable, Sendable {
     return own.contains(0x0D) && own.replacing([0x0D, 0x0A], with: [0x0A]) == installed
   }
 
-  /// What has changed on a node since `base` was imported, and is still as it was in the files.
+  /// Returns the changes on a node since the inputs `base` were imported, for which the local
+  /// `files` still have the old value.
   package static func changes(
     on active: ActiveConfiguration, since base: String, missingFrom files: GenerationInputs
   ) -> [GenerationInputs.Change] {
@@ -109,19 +125,22 @@ package struct NodeDrift: Hashable, Sendable {
     return NodeDrift(active, known: []).changes.filter { files.has($0.old, for: $0.name) }
   }
 
-  /// The changes that applying these inputs would undo.
+  /// Returns the changes that applying the `wanted` inputs would undo.
   package func changes(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes.filter { wanted[$0.name] != $0.new }
   }
 
-  /// The same without those that no file can hold.
+  /// Returns the changes that applying the `wanted` inputs would undo, except those that cannot be
+  /// expressed in the cluster file or `genconf/`.
   package func edits(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes(missingFrom: wanted).filter { $0.name != Self.id && !$0.name.hasPrefix(Self.bin) }
   }
 }
 
 extension GenerationInputs {
-  /// These inputs with the values that `others` have, or lack, for some names.
+  /// Returns a copy in which the named inputs have the values from `others`.
+  ///
+  /// A named input that `others` lacks is removed.
   package func taking(_ names: [String], from others: GenerationInputs?) -> GenerationInputs {
     let taken = names.compactMap { name in others?[name].map { "\(name) \($0)" } }
     let own = inputs.filter { !names.contains($0.name) }.map(\.line)

@@ -2,24 +2,33 @@ import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Translates what nodes have recorded into today's inputs.
+/// This type translates the inputs that nodes have recorded into the current record format.
 ///
-/// Formats 1 to 3 recorded how a parameter was spelled. For an unchanged value that must not count
-/// as a change, or `up` would begin an upgrade that nobody asked for.
+/// Formats 1 to 3 recorded a parameter's source text instead of its value. That difference must not
+/// count as a change, or `up` would start an upgrade that nobody asked for.
 struct RecordTranslator {
   private typealias Input = GenerationInputs.Input
 
   private let wanted: GenerationInputs
   private let parameters: [String: WrittenParameter]
-  /// Today's line for each that an earlier format made of a known file.
+  /// This maps each line that an earlier format recorded for a known configuration to the line in
+  /// the current format.
   private var lines: [String: String] = [:]
-  /// Format 1 misread even the names of a file in braces, or one that is indented as a whole.
+  /// This maps the whole set of parameter lines of a format 1 record to the current inputs.
+  ///
+  /// Format 1 misread even the parameter names if the YAML file was enclosed in braces or indented
+  /// as a whole.
   private var misread: [Set<String>: [Input]] = [:]
 
-  /// The shipped ip-detect, which differs between formats 1 and 2 in its comments only.
+  /// These are the digests of the bundled `ip-detect` script in formats 1 and 2.
+  ///
+  /// The two scripts differ only in their comments.
   private static let shippedDetect = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
 
-  /// `generated` is the configuration on the bootstrap node, which says what a digest stands for.
+  /// Creates a translator to the blueprint's inputs.
+  ///
+  /// `generated` is the configuration on the bootstrap node, which is used to resolve recorded
+  /// digests.
   init(_ blueprint: Blueprint, generated: GenconfFiles?) {
     self.init(
       GenerationInputs(text: blueprint.generation.inputs), blueprint.wanted.genconf,
@@ -51,7 +60,9 @@ struct RecordTranslator {
     "\(parameter.name) \(GenerationInputs.spelling(of: parameter))"
   }
 
-  /// The text of the wanted inputs itself, if the record says the same.
+  /// Returns the record in the current format.
+  ///
+  /// If it is equivalent to the wanted inputs, the result is exactly their text.
   func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in
@@ -65,7 +76,8 @@ struct RecordTranslator {
     return GenerationInputs(text: text).changes(to: wanted).isEmpty ? wanted.text : text
   }
 
-  /// Nil for the marks around a YAML document, which were recorded too.
+  /// Returns the line in the current format, or nil for a YAML document marker or directive, which
+  /// earlier formats also recorded.
   private func translate(line: String) -> String? {
     if let known = lines[line] { return known }
     guard !["---", "...", "%"].contains(where: line.hasPrefix) else { return nil }
@@ -73,7 +85,7 @@ struct RecordTranslator {
     guard words.count == 2 else { return line }
     let name = Self.plain(String(words[0]))
     let text = String(words[1].drop { $0 == " " })
-    // Those formats kept JSON in a string in clear text, secrets included.
+    // Earlier formats recorded a JSON string in clear text, including any secrets in it.
     if text.contains("{") {
       var parameter = WrittenParameter(name: name, lines: [])
       parameter.value = ParameterValue.of(spelling: text) ?? text
@@ -90,7 +102,7 @@ struct RecordTranslator {
     return "\(name) \(isSame ? today : text)"
   }
 
-  /// Format 1 read the configuration by lines, without comments and blank lines.
+  /// Parses the configuration as format 1 did: line by line, skipping comments and blank lines.
   private static func format1(of config: [UInt8]) -> [WrittenParameter] {
     var parameters: [WrittenParameter] = []
     for line in String(decoding: config, as: UTF8.self).split(whereSeparator: \.isNewline) {
@@ -109,7 +121,8 @@ struct RecordTranslator {
 }
 
 extension ObservedCluster {
-  /// The observation with the records of nodes in today's format, and corrected by their drift.
+  /// Returns the observation with each node's recorded inputs translated to the current format and
+  /// corrected for drift.
   func translated(for blueprint: Blueprint) -> ObservedCluster {
     let wanted = blueprint.generation.inputs
     var known = [wanted: wanted]
@@ -154,7 +167,8 @@ extension ObservedCluster {
 }
 
 extension Blueprint {
-  /// Whether a node has recorded other inputs than the file has.
+  /// Returns true if any node has recorded inputs that differ from those of the cluster file and
+  /// `genconf/`.
   package func hasOtherInputs(_ observed: ObservedCluster) -> Bool {
     observed.translated(for: self).nodes.values.contains { node in
       guard case .facts(let facts) = node else { return false }

@@ -2,51 +2,61 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// What becomes of nodes on which DC/OS comes from other inputs than the file has now.
+/// This decides which nodes need an upgrade because they were installed from other inputs than the
+/// wanted ones, and whether each change is allowed.
 package struct UpgradeDecision: Sendable {
-  /// One difference, and whether nodes that run may get it.
+  /// A verdict says whether a changed input may be applied to running nodes.
+  ///
+  /// Its associated value gives the reason.
   enum Verdict: Hashable, Sendable {
-    /// DC/OS documents that it may change in place.
+    /// DC/OS documents that the change can be applied to running nodes.
     case inPlace
-    /// It may, at the operator's own risk; what the risk is.
+    /// The change is applied only if the operator accepts the risk.
     case risky(String)
-    /// Only nodes that are installed later get it; why.
+    /// The change affects only nodes that are installed later.
     case newNodesOnly(String)
-    /// Not on a running cluster; why.
+    /// The change cannot be applied to a running cluster.
     case forbidden(String)
   }
 
-  /// The nodes that change, in the order of the file.
+  /// These nodes need the upgrade.
+  ///
+  /// They are in the order of the cluster file.
   private(set) var nodes: [NodeSpec] = []
-  /// The releases that they have.
+  /// The nodes that need the upgrade currently run these DC/OS versions.
   private(set) var releases: Set<DCOSVersion> = []
-  /// Whether the change has passed its gate and backup in an earlier run.
+  /// This is true if an earlier run has already passed the upgrade's health gate and taken its
+  /// backup.
   private(set) var isBegun = false
-  /// The node that shows it.
+  /// This node's record shows that an earlier run has already begun the upgrade.
   private(set) var witness: NodeName?
-  /// The agents in the middle of a change, which only the upgrade can make healthy.
+  /// These agents were interrupted during an upgrade, and only finishing the upgrade can make them
+  /// healthy.
   private(set) var interruptedAgents: [NodeSpec] = []
-  /// Whether a node that changes runs something that dcosforge has not generated.
+  /// This is true if a node that needs the upgrade runs an installation that dcosforge did not
+  /// generate.
   private(set) var changesForeignNodes = false
-  /// What changes, with what that means.
   private(set) var changes: [(change: GenerationInputs.Change, verdict: Verdict)] = []
-  /// Whether the nodes differ among themselves.
+  /// This is true if the nodes that need the upgrade do not all need the same changes.
   private(set) var isMixed = false
 
-  /// Compares what each node was installed from with what is wanted.
+  /// Compares the inputs that each node was installed from with the wanted inputs.
   ///
-  /// `active` is the release that the node runs, where it says so: in the middle of an upgrade that
-  /// may be another than the inputs name. `hasBegun` says that the change is under way although no
-  /// node shows it. `canGoBack` says whether surely no master has led with a later release than the
-  /// wanted one. `generated` are the nodes whose record dcosforge's own installation or upgrade
-  /// wrote.
+  /// - `active` is the version that a node reports, if any. During an upgrade, it may differ from
+  ///   the version in the node's inputs.
+  /// - `generated` names the nodes whose record was written by dcosforge's own installation or
+  ///   upgrade.
+  /// - `hasBegun` is true if the upgrade is under way although no node's record shows it.
+  /// - `canGoBack` is true if it is certain that no master has been the leader with a later version
+  ///   than the wanted one.
   init(
     _ installed: [(node: NodeSpec, inputs: String, active: DCOSVersion?)], wanted: String,
     generated: Set<NodeName> = [], hasBegun: Bool = false, canGoBack: Bool = false
   ) {
     let new = GenerationInputs(text: wanted)
     var seen: Set<String> = []
-    // How nodes that change differ from what is wanted, without what they keep.
+    // This collects the distinct sets of changes that the nodes need, without the changes that
+    // apply only to new nodes.
     var ways: Set<Set<GenerationInputs.Change>> = []
     var finished: [NodeSpec] = []
     var unfinished: [NodeSpec] = []
@@ -82,7 +92,8 @@ package struct UpgradeDecision: Sendable {
     let foreign = nodes.filter { !generated.contains($0.name) }
     changesForeignNodes = !foreign.isEmpty
     interruptedAgents = unfinished.filter(\.role.isAgent)
-    // Masters go first, so only one of them shows that others may follow without gate and backup.
+    // Masters are upgraded first. While one still needs the upgrade, only a master's record shows
+    // that the gate and the backup can be skipped.
     let changesMasters = nodes.contains { $0.role == .master }
     let hasForeignMaster = foreign.contains { $0.role == .master }
     let done = finished.filter { generated.contains($0.name) && !hasForeignMaster }
@@ -90,7 +101,7 @@ package struct UpgradeDecision: Sendable {
     isBegun = witness != nil || hasBegun && !hasForeignMaster
   }
 
-  /// What a difference means for nodes that run.
+  /// Returns whether one changed input may be applied to running nodes.
   private static func verdict(
     on change: GenerationInputs.Change, _ old: GenerationInputs, _ new: GenerationInputs,
     active: DCOSVersion?, canGoBack: Bool
@@ -116,9 +127,10 @@ package struct UpgradeDecision: Sendable {
     }
   }
 
-  /// What it means to go back to an earlier release.
+  /// Returns the verdict on a rollback to an earlier DC/OS version.
   ///
-  /// The first leader of a later one changes what Marathon, Metronome and Mesos have stored.
+  /// The first master that leads with the later version changes the data that Marathon, Metronome
+  /// and Mesos have stored.
   private static func wayBack(
     from: DCOSVersion, to: DCOSVersion, _ canGoBack: Bool
   ) -> Verdict {
@@ -142,17 +154,18 @@ package struct UpgradeDecision: Sendable {
         + (avoided.isEmpty ? "" : "; avoid \(avoided.joined(separator: ", "))"))
   }
 
-  /// The differences of one kind, a line each: `resolvers: 8.8.8.8 → 1.1.1.1 (why)`.
+  /// Returns a line such as `resolvers: 8.8.8.8 → 1.1.1.1 (reason)` for each change for which
+  /// `reason` does not return nil.
   func lines(_ reason: (Verdict) -> String?) -> [String] {
     changes.compactMap { change, verdict in
       reason(verdict).map { "\(change)" + ($0.isEmpty ? "" : " (\($0))") }
     }
   }
 
-  /// Why running nodes cannot get it.
+  /// Each line describes a change that cannot be applied to running nodes.
   var forbidden: [String] { lines { if case .forbidden(let why) = $0 { why } else { nil } } }
-  /// What the operator must accept.
+  /// Each line describes a risky change that the operator must accept.
   var risks: [String] { lines { if case .risky(let why) = $0 { why } else { nil } } }
-  /// What nodes that run keep as it is.
+  /// Each line describes a change that applies only to newly installed nodes.
   var unaffected: [String] { lines { if case .newNodesOnly(let why) = $0 { why } else { nil } } }
 }

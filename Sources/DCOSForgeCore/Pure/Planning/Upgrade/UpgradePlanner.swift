@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// DC/OS that changes where it runs.
+/// This planner changes the version or configuration of DC/OS on running nodes.
 struct UpgradePlanner {
   let blueprint: Blueprint
   let nodeStates: [NodeState]
@@ -13,7 +13,7 @@ struct UpgradePlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// What to do where nodes that run cannot get what the file says.
+  /// These remedies are offered when the wanted change cannot be applied to running nodes.
   private var recoveryRemedies: [Remedy] {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return [
@@ -31,7 +31,8 @@ struct UpgradePlanner {
     return [.revert(), rebuild]
   }
 
-  /// Why nodes that run cannot get what the file says.
+  /// These refusals explain why the wanted version or configuration cannot be applied to the
+  /// running nodes.
   var refusals: [ForgeError] {
     if defersUpgrade, let new = nodeStates.first(where: { $0.install != nil }) {
       return [
@@ -68,9 +69,11 @@ struct UpgradePlanner {
           [.external(.changeArguments, "omit --drain: tasks keep running during the upgrade")])
       ]
     }
-    // A node that does not get through it may be made again in its middle.
+    // A wipe is allowed once the upgrade has begun, so that a node whose upgrade fails can be
+    // recreated.
     let isWhole = nodeStates.count == spec.nodes.count
-    if !isWhole || !request.wiping.isEmpty && !upgrade.isBegun {
+    let wipesBeforeUpgrade = !request.wiping.isEmpty && !upgrade.isBegun
+    if !isWhole || wipesBeforeUpgrade {
       return [
         refusal(
           "other nodes must be upgraded first", upgrade.lines { _ in "" },
@@ -102,7 +105,8 @@ struct UpgradePlanner {
     return drift.unlistedRefusal.map { [$0] } ?? []
   }
 
-  /// What running nodes keep although the file changed, and what an upgrade brings with it.
+  /// These warnings cover changes that do not reach running nodes, accepted risks, and the known
+  /// issues of the upgrade path.
   var warnings: [String] {
     let steps = upgrade.releases.sorted().flatMap {
       UpgradePaths.warnings(from: $0, to: spec.dcos.version)
@@ -124,7 +128,9 @@ struct UpgradePlanner {
     return warnings
   }
 
-  /// The steps that exchange DC/OS; none where it is as the file says.
+  /// These steps upgrade DC/OS on the nodes.
+  ///
+  /// The list is empty if every node already has the wanted version and configuration.
   var steps: [PlannedStep] {
     guard !upgrade.nodes.isEmpty else { return [] }
     let masters = upgrade.nodes.filter { $0.role == .master }
@@ -133,7 +139,8 @@ struct UpgradePlanner {
       step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
     }
     steps += detectChecks
-    // Of a change that has begun, the nodes are no longer what a backup should hold.
+    // An upgrade that has already begun skips the gate and the backup, because a backup should not
+    // contain partly upgraded nodes.
     if !upgrade.isBegun {
       steps += [
         step(.upgradeGate, reason: "the cluster must be healthy before an upgrade").with(
@@ -155,7 +162,10 @@ struct UpgradePlanner {
     return steps + agentUpgrades(reason)
   }
 
-  /// A script may have been edited on a node because the one in `genconf/` fails there.
+  /// These steps test a changed detection script, such as `ip-detect`, on each node before the
+  /// upgrade.
+  ///
+  /// Someone may have edited the script on a node because the version in `genconf/` fails there.
   private var detectChecks: [PlannedStep] {
     let byName = Dictionary(grouping: nodeStates, by: \.node.name)
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
@@ -184,7 +194,7 @@ struct UpgradePlanner {
     }
   }
 
-  /// An imported cluster may have no bootstrap node.
+  /// This refusal is set if an imported cluster needs an upgrade but has no bootstrap node.
   var bootstrapRefusal: ForgeError? {
     guard spec.imported != nil, spec.bootstrap == nil, !upgrade.nodes.isEmpty,
       upgrade.forbidden.isEmpty,
@@ -206,20 +216,22 @@ struct UpgradePlanner {
 }
 
 extension ObservedCluster {
-  /// What DC/OS on these nodes comes from, where it is installed.
+  /// Returns the recorded inputs and the running version of each of these nodes that has DC/OS
+  /// installed.
   fileprivate func installations(on specs: [NodeSpec]) -> [(NodeSpec, String, DCOSVersion?)] {
     let reports = specs.compactMap { node -> (NodeSpec, FactsReport)? in
       if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
     }
     let records = Set(reports.compactMap(\.1.installedFrom))
-    // A node that lost its record is taken for one like the others, where these are alike.
+    // A node that lost its record is assumed to match the other nodes, if their records all agree.
     let common = records.count == 1 ? records.first ?? "" : ""
     return reports.filter(\.1.dcos.isFinished).map { ($0, $1.installedFrom ?? common, $1.release) }
   }
 }
 
 extension Blueprint {
-  /// A node that shows that the upgrade has passed its gate and backup.
+  /// Returns a node whose record shows that the upgrade has passed its health gate and backup, or
+  /// nil if there is none.
   package func witnessOfUpgrade(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)
@@ -231,7 +243,9 @@ extension Blueprint {
 }
 
 extension UpgradeDecision {
-  /// Each node knows what it was installed from; the bootstrap node may be off, or new.
+  /// Decides the upgrade from each node's own record of its inputs.
+  ///
+  /// The bootstrap node's record is not a reliable source, because that node may be off or new.
   init(_ nodeStates: [NodeState], _ blueprint: Blueprint, _ observed: ObservedCluster) {
     let staying = nodeStates.filter { !$0.transition.makes && $0.facts != nil }.map(\.node)
     let masters = nodeStates.filter { $0.node.role == .master }.map(\.facts?.master)
@@ -242,8 +256,9 @@ extension UpgradeDecision {
       canGoBack: Self.canGoBack(to: blueprint.spec.dcos.version, masters))
   }
 
-  /// Whether the change has begun, and a node is made again that did not get through it: then only
-  /// the bootstrap node may know.
+  /// Returns true if the upgrade has begun and a node that failed it is being recreated.
+  ///
+  /// In that case, only the bootstrap node may still record the upgrade.
   private static func isReimagingMidUpgrade(_ nodeStates: [NodeState], _ blueprint: Blueprint)
     -> Bool
   {
@@ -256,10 +271,10 @@ extension UpgradeDecision {
       }
   }
 
-  /// Whether a node with this record is in the middle of a change to what is wanted.
+  /// Returns true if the `installed` record shows an unfinished upgrade to the wanted inputs.
   ///
-  /// The file may have been corrected since. A later release is no correction: it needs its own
-  /// gate and backup.
+  /// A configuration that was corrected since then counts as the same upgrade. A later DC/OS
+  /// version does not, because it needs its own health gate and backup.
   static func hasBegun(_ installed: String, to wanted: String) -> Bool {
     let old = GenerationInputs(text: installed)
     let new = GenerationInputs(text: wanted)
@@ -267,11 +282,13 @@ extension UpgradeDecision {
     return change == Upgrade.note(for: wanted) || old.version == new.version
   }
 
-  /// Whether surely no master has led with a later release than this.
+  /// Returns true if it is certain that no master has been the leader with a DC/OS version later
+  /// than `version`.
   ///
-  /// A service that loses the lead ends. So when one master has a later release, and the services
-  /// of all others have run since before it got that, one of the others has led all the time. With
-  /// two that is not known: the exchange of the second may have made the first one lead.
+  /// A service exits when it loses the leadership. So if exactly one master has a later version,
+  /// and the services of all other masters have been running since before its upgrade, one of the
+  /// others has led throughout. With two upgraded masters this is unknown, because upgrading the
+  /// second may have made the first the leader.
   package static func canGoBack(
     to version: DCOSVersion, _ masters: [FactsReport.MasterRecord?]
   ) -> Bool {
@@ -286,12 +303,17 @@ extension UpgradeDecision {
       && others.allSatisfy { $0.electing > 0 && $0.electing < activated }
   }
 
-  /// Own nodes may differ where a change has stopped at an agent, so that it can be reverted.
+  /// This is true if nodes that dcosforge installed differ from each other, and no interrupted
+  /// agent upgrade explains it.
+  ///
+  /// Nodes may differ after an upgrade has stopped at an agent, so that the operator can revert
+  /// that upgrade.
   fileprivate var isMixedWithoutCause: Bool {
     isMixed && !changesForeignNodes && interruptedAgents.isEmpty
   }
 
-  /// `1.11.13 → 1.12.5`, or the configuration that changes.
+  /// Returns the version change, such as `1.11.13 → 1.12.5`, or the changed parameters if the
+  /// version stays the same.
   fileprivate func summary(to version: DCOSVersion) -> String {
     let old = releases.subtracting([version]).sorted().map(\.description)
     guard old.isEmpty else { return "\(old.joined(separator: ", ")) → \(version)" }

@@ -2,61 +2,69 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// The ZooKeeper ensemble of a simulated cluster, and the Mesos masters that elect through it.
+/// This is the state of the simulated ZooKeeper ensemble, and of the Mesos masters that use it for
+/// leader election.
 package struct SimulatedEnsemble: Sendable {
-  /// A member as an Exhibitor sees it.
+  /// This is one entry of Exhibitor's cluster status.
   package struct Member: Hashable, Sendable {
     package var address: IPv4Address
-    /// Exhibitor's code: 1 down, 2 not serving, 3 serving.
+    /// Exhibitor's status code is 1 for down, 2 for not serving, and 3 for serving.
     package var code: Int
-    /// Whether it leads.
     package var isLeader: Bool
   }
 
-  /// The addresses that the installed configuration names.
+  /// These are the masters' addresses from the installed configuration.
   package internal(set) var members: [IPv4Address] = []
-  /// The leader that a quorum follows.
+  /// This is the ZooKeeper leader, or nil if no quorum has elected one.
   package internal(set) var leader: IPv4Address?
-  /// A second member that takes itself for the leader, for a moment.
+  /// This member also claims to be the leader while the `twoLeaders` fault lasts.
   package internal(set) var secondLeader: IPv4Address?
-  /// The members that serve clients, sorted; the leader is one of them.
+  /// These members serve clients.
+  ///
+  /// The list is sorted, and includes the leader.
   package internal(set) var serving: [IPv4Address] = []
-  /// Since when every member has served under one leader; nil while that is not so.
+  /// Every member has been serving under a single leader since this moment.
+  ///
+  /// It is nil while that is not the case.
   package internal(set) var completeSince: Moment?
-  /// When every member served under one leader for the first time.
+  /// At this moment, every member served under a single leader for the first time.
   package internal(set) var firstComplete: Moment?
-  /// The leading Mesos master.
+  /// This is the address of the leading Mesos master, or nil if there is none.
   package internal(set) var mesosLeader: IPv4Address?
-  /// The agents that the leading Mesos master lists, sorted.
+  /// These agents are registered with the leading Mesos master.
+  ///
+  /// The list is sorted.
   package internal(set) var registered: [IPv4Address] = []
-  /// The agents that it lists although they have stopped, until they register again.
+  /// These agents have stopped, but the Mesos leader still lists them until they register again.
   var disconnected: Set<IPv4Address> = []
-  /// The agents that a drain has deactivated.
+  /// A drain has deactivated these agents.
   package internal(set) var drained: Set<IPv4Address> = []
-  /// Those of them in the state DRAINING.
+  /// These drained agents are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
-  /// Every agent that was ever admitted, by ID; one that is neither listed nor gone is unreachable.
+  /// This maps the ID of every agent that Mesos has admitted to its disk and agent number.
+  ///
+  /// An admitted agent that is neither listed nor gone is unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
-  /// The unreachable agents that this leader has marked gone only in its registry (MESOS-9545).
+  /// The current Mesos leader has marked these unreachable agents as gone only in its registry
+  /// (MESOS-9545).
   var markingGone: Set<String> = []
-  /// The highest agent number at each address: Mesos gives no ID twice.
+  /// This records the highest agent number at each address, because Mesos never reuses an agent ID.
   var agentNumbers: [IPv4Address: Int] = [:]
 
-  /// The releases of the masters that have ever led Mesos.
+  /// A master has been the Mesos leader with each of these DC/OS versions.
   package internal(set) var led: Set<DCOSVersion> = []
 
   var round = 0
-  /// When that master was elected.
+  /// The current Mesos leader was elected at this moment.
   var mesosElected = Moment(sinceStart: .zero)
 
-  /// How many members make a quorum.
   package var quorum: Int { members.count / 2 + 1 }
-  /// Whether every member serves under exactly one leader.
+  /// This is true if every member is serving under exactly one leader.
   package var isComplete: Bool { completeSince != nil }
 }
 
 extension SimulatedWorld {
-  /// The id that Mesos gives the agent at the address.
+  /// Returns the Mesos ID of the agent at the address.
   func agentID(_ address: IPv4Address) -> String {
     let node = disk(at: address).flatMap { machines[$0] }
     let number =
@@ -64,13 +72,14 @@ extension SimulatedWorld {
     return "S-\(address)" + (number == 0 ? "" : "-\(number)")
   }
 
-  /// Whether the member runs and is on the network.
+  /// Returns true if the master at the address runs ZooKeeper and is connected to the network.
   func isConnected(_ address: IPv4Address) -> Bool {
     guard let disk = disk(at: address), let node = machines[disk] else { return false }
     return node.isUp && node.runsZooKeeper && !isCutOff(disk)
   }
 
-  /// Settles the ensemble after a member came, went, or was cut off.
+  /// Updates the ensemble after a member has started, stopped or lost its network, and schedules an
+  /// election if the leader or the quorum is lost.
   mutating func membershipChanged() {
     let connected = ensemble.members.filter(isConnected)
     let before = (ensemble.leader, ensemble.serving)
@@ -99,7 +108,7 @@ extension SimulatedWorld {
     schedule(.follows(round: ensemble.round), within: timings.follow, disk: disk)
   }
 
-  /// Chooses a leader among the connected members.
+  /// Elects a random ZooKeeper leader among the connected members that can reach a quorum.
   mutating func elect(round: Int) {
     guard round == ensemble.round, ensemble.leader == nil else { return }
     let connected = ensemble.members.filter(isConnected)
@@ -123,7 +132,7 @@ extension SimulatedWorld {
     ensembleChanged()
   }
 
-  /// Lets a member serve under the leader.
+  /// Makes the master on `disk` a serving follower, and copies the leader's data to it.
   mutating func follow(_ disk: String, round: Int) {
     guard round == ensemble.round, ensemble.leader != nil, let address = machines[disk]?.address,
       isConnected(address), canFollow(address), !ensemble.serving.contains(address)
@@ -135,14 +144,14 @@ extension SimulatedWorld {
     ensembleChanged()
   }
 
-  /// Ends the second leader's error.
+  /// Ends the `twoLeaders` fault, in which a second member claims to be the leader.
   mutating func endSecondLeader() {
     guard ensemble.secondLeader != nil else { return }
     ensemble.secondLeader = nil
     ensembleChanged()
   }
 
-  /// Lets the ensemble lose its leader and elect again.
+  /// Removes the ZooKeeper leader, and schedules a new election.
   mutating func flap(round: Int) {
     guard round == ensemble.round, ensemble.leader != nil else { return }
     ensemble.leader = nil
@@ -188,8 +197,10 @@ extension SimulatedWorld {
     }
   }
 
-  /// Whether Mesos can elect: its replicated log is begun by all masters together, and goes on with
-  /// a quorum of those that hold it.
+  /// This is true if Mesos can elect a leader.
+  ///
+  /// Initializing its replicated log needs all masters. After that, a quorum of the masters that
+  /// have the log is enough.
   private var canElectMesos: Bool {
     let holders = ensemble.serving.count {
       disk(at: $0).flatMap { machines[$0]?.hasMesosLog } == true
@@ -197,18 +208,19 @@ extension SimulatedWorld {
     return ensemble.isComplete || holders >= ensemble.quorum
   }
 
-  /// Lets the serving masters catch up with Mesos' replicated log.
+  /// Gives every serving master a replica of Mesos's replicated log.
   private mutating func fillMesosLogs() {
     for disk in ensemble.serving.compactMap(disk) { machines[disk]?.hasMesosLog = true }
   }
 
-  /// Lets one of the serving masters lead Mesos; agents register with it.
+  /// Elects one of the serving masters as the Mesos leader, and schedules the agents' registration
+  /// with it.
   mutating func electMesosMaster(round: Int) {
     guard round == ensemble.round, ensemble.mesosLeader == nil, canElectMesos else { return }
     let serving = ensemble.serving
     let candidates = serving.filter { canWriteLog($0, replicas: serving) }
     guard !candidates.isEmpty else {
-      // Each elected master exits after `registry_fetch_timeout`, and the next one tries.
+      // Each elected master exits after `registry_fetch_timeout`, and another election follows.
       return schedule(.mesosElection(round: round), after: .seconds(60))
     }
     let leader = candidates[draw.index(below: candidates.count)]
@@ -231,7 +243,9 @@ extension SimulatedWorld {
     }
   }
 
-  /// Registers an agent with the leading master; does nothing while none leads.
+  /// Registers the agent on `disk` with the Mesos leader.
+  ///
+  /// Does nothing if there is no leader or the agent cannot register.
   mutating func register(_ disk: String) {
     guard let node = machines[disk], let address = node.address, node.isUp,
       node.installedRole?.isAgent == true, let leader = ensemble.mesosLeader,
@@ -240,7 +254,7 @@ extension SimulatedWorld {
       !faults.contains(.neverRegisters(node.name))
     else { return }
     guard isOpen(address, leader, 5050), isOpen(leader, address, 5051) else {
-      // `REGISTER_RETRY_INTERVAL_MAX` in Mesos's `src/slave/constants.hpp`.
+      // The retry delay is `REGISTER_RETRY_INTERVAL_MAX` from Mesos's `src/slave/constants.hpp`.
       return schedule(.registers, after: .seconds(60), disk: disk)
     }
     if !node.withholdsDisks, let mount = node.unreservedDisks.first {
@@ -248,14 +262,14 @@ extension SimulatedWorld {
     }
     ensemble.registered = (ensemble.registered + [address]).sorted()
     ensemble.disconnected.remove(address)
-    // A new machine is a new agent.
+    // A node that has never registered gets a new agent ID.
     let highest = ensemble.agentNumbers[address] ?? -1
     let number = node.hasRegistered ? node.agentNumber : highest + 1
     if !node.hasRegistered {
       ensemble.drained.remove(address)
       ensemble.draining.remove(address)
     }
-    // The master removes the agent that had this address (`Master::_registerSlave`).
+    // The master removes the previous agent that had this address (`Master::_registerSlave`).
     if !node.hasRegistered, highest >= 0 { ensemble.admitted[agentID(address)] = nil }
     machines[disk]?.hasRegistered = true
     machines[disk]?.attributes.checkpoint = (node.attributes.running, node.boots)
@@ -266,7 +280,7 @@ extension SimulatedWorld {
     schedule(.settles, within: timings.settling, disk: disk)
   }
 
-  /// Lets a master's Exhibitor look at the ensemble, and again after the pause.
+  /// Refreshes the view that a master's Exhibitor has of the ensemble, and schedules its next poll.
   mutating func pollExhibitor(_ disk: String, started: Moment) {
     guard let node = machines[disk], node.exhibitorStarted == started else { return }
     let view = exhibitorView
@@ -277,24 +291,27 @@ extension SimulatedWorld {
     schedule(.exhibitorPolls(started), after: exhibitorPeriod, disk: disk)
   }
 
-  /// Source: dcos/dcos `start_exhibitor.py`.
+  /// Exhibitor polls the ensemble at this interval, which comes from `start_exhibitor.py` in
+  /// dcos/dcos.
   var exhibitorPeriod: Duration {
     ensemble.members.count == 1 ? .seconds(2) : timings.exhibitorPoll
   }
 
-  /// What a poll would find now.
+  /// An Exhibitor that polled the ensemble now would see these member states.
   var exhibitorView: [SimulatedEnsemble.Member] {
     let doubted = doubtedMember
     return ensemble.members.map { address in
       let isServing = ensemble.serving.contains(address) && address != doubted
       let runs = self.disk(at: address).flatMap { machines[$0] }.map { $0.isUp && $0.runsZooKeeper }
+      let codeIfNotServing = runs == true ? 2 : 1
       return SimulatedEnsemble.Member(
-        address: address, code: isServing ? 3 : runs == true ? 2 : 1,
+        address: address, code: isServing ? 3 : codeIfNotServing,
         isLeader: isServing && address == ensemble.leader)
     }
   }
 
-  /// The member that Exhibitors wrongly see as not serving now.
+  /// Exhibitor wrongly reports this member as not serving while the `exhibitorDisagrees` fault
+  /// lasts.
   private var doubtedMember: IPv4Address? {
     for case .exhibitorDisagrees(let lasting) in faults {
       if let first = ensemble.firstComplete, now.since(first) >= lasting { continue }

@@ -4,9 +4,10 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Everything that a simulated node's own account of its health follows from, the time aside.
+/// This contains every input of a simulated node's health report except the time, so it can serve
+/// as the report's cache key.
 struct SimulatedHealth: Hashable {
-  /// A record that a fault puts in the place of the node's own.
+  /// A fault substitutes this JSON for the node's own health records of the same kind.
   private struct Override: Hashable {
     var kind: String
     var json: String
@@ -22,7 +23,7 @@ struct SimulatedHealth: Hashable {
   private let isWell: Bool
   private let runsExhibitor: Bool
   private let hasDocker: Bool
-  /// DC/OS runs its checks on every full minute.
+  /// This is true in the first five seconds of each minute, when DC/OS runs its periodic checks.
   private let isChecking: Bool
   private let failed: [HealthComponent]
   private let overrides: [Override]
@@ -75,17 +76,18 @@ struct SimulatedHealth: Hashable {
       return
     }
     zooKeeper = world.zooKeeper(request.address, from: node)
-    // Exhibitor asks its peers during the request; one that is off costs it 3 s, until ARP fails.
+    // Exhibitor queries its peers during the request, and each peer that is off delays it by 3
+    // seconds until ARP fails.
     let answer = world.exhibitor(node)
     let isLate = seconds / 3 <= 3 && request.peers.contains(where: world.isOff)
     exhibitor = isLate && answer.isGood ? HTTPReading(status: 28, http: 0, url: answer.url) : answer
     mesosMaster = world.mesosMaster(node)
   }
 
-  /// Whether the node's own records of that kind are left out.
+  /// Returns true if a fault replaces or removes the node's health records of this kind.
   func hides(_ kind: String) -> Bool { overrides.contains { $0.kind == kind } }
 
-  /// The output of the health script, but for its last two lines: the time and the end.
+  /// This is the output of the health script, without the final timestamp line and end marker.
   var text: String {
     var text = overrides.filter { !$0.json.isEmpty }.map { $0.json + "\n" }.joined()
     var records = request.role == .bootstrap ? host : host + member
@@ -100,7 +102,7 @@ struct SimulatedHealth: Hashable {
 
   // MARK: records
 
-  /// What the node says of itself, DC/OS aside.
+  /// These records describe the node's operating system rather than DC/OS's services.
   private var host: [HealthReport.Record] {
     [
       .installation(installation), .clock(clock),
@@ -116,7 +118,7 @@ struct SimulatedHealth: Hashable {
     ]
   }
 
-  /// What it says of DC/OS.
+  /// These records describe DC/OS's services on a master or an agent.
   private var member: [HealthReport.Record] {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
@@ -187,7 +189,7 @@ extension SimulatedWorld {
     disk(at: address).flatMap { machines[$0] }?.isUp != true
   }
 
-  /// Whether everything that does not answer for ZooKeeper itself works on the node.
+  /// Returns true if all of the node's DC/OS services other than ZooKeeper and Exhibitor work.
   fileprivate func isWell(_ node: SimulatedNode) -> Bool {
     guard node.isSettled, ensemble.mesosLeader != nil, let address = node.address else {
       return false

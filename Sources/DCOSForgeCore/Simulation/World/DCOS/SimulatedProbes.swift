@@ -4,13 +4,14 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// What a simulated node learns of its paths, its units' ages, and the leader's tasks.
+/// This contains the results of a simulated node's health probes: its peers' ports, its units'
+/// uptimes, and the Mesos leader's tasks.
 struct SimulatedProbes: Hashable {
   private var knocks: [HealthReport.PortProbeRecord] = []
   private var listeners: [Int] = []
   private var ages = ""
   private var listed: [IPv4Address] = []
-  /// The agents on which this Mesos leader has seen tasks fail, and in which minute.
+  /// The Mesos leader reports failed tasks on these agents, with `minute` as their time.
   private var failing: [IPv4Address] = []
   private var minute: Int64 = 0
   private(set) var leadsMesos = false
@@ -30,7 +31,8 @@ struct SimulatedProbes: Hashable {
         world.served(at: url) == nil
         ? HTTPReading(status: status, http: 0, url: url) : HTTPReading(url: url)
     }
-    // Gates read so often that their reports must stay cacheable: they get only dropped packets.
+    // Gates read the health so often that their reports must be cacheable, so those reports include
+    // only dropped packets.
     let isFull = !request.runsChecks
     for target in request.targets
     where node.installedRole != nil && (isFull || !world.faults.isEmpty) {
@@ -53,7 +55,7 @@ struct SimulatedProbes: Hashable {
       guard let unit = component.units(for: request.role).first,
         let age = world.unitAge(component, on: node)
       else { continue }
-      // In whole minutes, for the cache.
+      // The age is rounded down to whole minutes, so that the report can be cached.
       ages += "\(unit) \(min(300, age.wholeSeconds / 60 * 60))\n"
     }
   }
@@ -74,7 +76,7 @@ struct SimulatedProbes: Hashable {
       + #""frameworks":[\#(frameworks.joined(separator: ","))]}"#
   }
 
-  /// The cluster's users keep two apps on each agent.
+  /// This is Mesos's task list as JSON, with two failed tasks for each agent whose executors fail.
   var tasks: String {
     let tasks = failing.flatMap { agent in
       ["web", "db"].map { name -> String in

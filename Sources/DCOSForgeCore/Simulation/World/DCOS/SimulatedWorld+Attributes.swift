@@ -1,15 +1,17 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// The attributes and zone of a simulated agent.
+/// This is the state of a simulated agent's Mesos attributes and zone.
 struct SimulatedAttributes: Sendable {
   var files = AttributeRecord()
-  /// What the agent read at its last start.
+  /// The agent read these attributes when it last started.
   var running = AttributeRecord()
-  /// What it last registered with, and in which boot.
+  /// This records the attributes that the agent last registered with, and the number of the boot in
+  /// which it did so.
   var checkpoint: (info: AttributeRecord, boot: Int)?
 
-  /// Whether the agent exits at every start: `additive` in Mesos's `src/slave/compatibility.cpp`.
+  /// This is true if the agent exits at every start, because its attributes changed in a way that
+  /// the `additive` policy forbids (`src/slave/compatibility.cpp` in Mesos).
   var isIncompatible: Bool {
     guard let old = checkpoint?.info else { return false }
     let pairs = running.configured.split(separator: ";")
@@ -27,7 +29,7 @@ extension SimulatedWorld {
     attributes.running = attributes.files
     machines[disk]?.attributes = attributes
     machines[disk]?.mesosStarted = now
-    // Only after a reboot does `Slave::recover` fall back to a new ID.
+    // Mesos's `Slave::recover` falls back to a new agent ID only after a reboot.
     if attributes.isIncompatible, attributes.checkpoint?.boot != node.boots { dropAgentID(disk) }
     schedule(.registers, within: timings.registration, disk: disk)
   }
@@ -63,7 +65,8 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Makes an agent one that has registered with this attribute, which its operator set by hand.
+  /// Simulates an attribute that the operator set by hand, and that the agent has already
+  /// registered with.
   package func setAttribute(_ name: String, to value: String, on agent: NodeName) {
     change { world in
       guard let node = world.node(agent) else { return }

@@ -1,20 +1,20 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// ZooKeeper's data on one master.
+/// This represents ZooKeeper's data on one simulated master.
 package struct SimulatedData: Hashable, Sendable {
   package var content = "initial"
-  /// Grows with each election, which the server with the highest one wins.
+  /// The epoch increases with each election, and the data with the highest epoch wins the next one.
   var epoch = 0
-  /// The masters that a restore has written into the member lists.
+  /// A restore has written these masters into the data's member lists.
   var members: [IPv4Address] = []
-  /// Whether `currentEpoch` is empty.
+  /// This is true if ZooKeeper's `currentEpoch` file is empty, as after an interrupted write.
   var hasTornEpoch = false
 
   var isEmpty: Bool { epoch == 0 && members.isEmpty }
 }
 
-/// Backups, and the data that they hold.
+/// This extension simulates the backup, restore and repair of ZooKeeper's data.
 extension SimulatedWorld {
   private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
 
@@ -41,7 +41,7 @@ extension SimulatedWorld {
     machines[disk]?.modes[Self.backupPath] = 0o600
   }
 
-  /// The newest data among the voters become those of the leader.
+  /// Gives the new leader the newest data among the voters, and increments its epoch.
   mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
     let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max {
       $0.epoch < $1.epoch
@@ -51,7 +51,10 @@ extension SimulatedWorld {
     machines[disk]?.data = data
   }
 
-  /// The violation if empty servers could elect a leader that overwrites a survivor's data.
+  /// This describes the violation if masters without data could form a quorum and overwrite a
+  /// surviving master's data.
+  ///
+  /// Otherwise it is nil.
   var emptyQuorum: String? {
     let masters = nodes.filter { $0.installedRole == .master }
     guard ensemble.leader == nil,
@@ -108,7 +111,7 @@ extension SimulatedWorld {
   mutating func restore(_ request: RestoreRequest, on disk: String) {
     guard var node = machines[disk] else { return }
     let part = request.part
-    // ZooKeeper's data stand for all stores.
+    // The simulation uses ZooKeeper's data to represent all data stores.
     guard request.stores.contains(.zooKeeper), request.rebuilds || node.rebuild == nil else {
       return
     }

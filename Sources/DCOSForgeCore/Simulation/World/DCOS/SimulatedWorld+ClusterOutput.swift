@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import FoundationEssentials
 
-/// What a simulated master prints when it is asked about the cluster.
+/// This extension simulates a node's responses to queries about the cluster.
 extension SimulatedWorld {
   private struct Answer: Hashable {
     var kind: ClusterQuestion.Request.Kind
@@ -71,7 +71,7 @@ extension SimulatedWorld {
   }
 
   private func agent(_ url: String, _ node: SimulatedNode) -> HTTPReading {
-    // It answers whether or not a master knows it.
+    // An agent responds even if it is not registered with a master.
     guard let address = node.address, node.installedRole?.isAgent == true, !node.isHalfUpgraded,
       !faults.contains(.componentFails(node.name, .mesosAgent)), !node.attributes.isIncompatible
     else {
@@ -90,7 +90,8 @@ extension SimulatedWorld {
         + reservedResources(of: node.name) + "}")
   }
 
-  /// The member of JSON in which an agent and the leader list its persistent volumes.
+  /// Returns the `reserved_resources_full` JSON member, in which both the agent and the Mesos
+  /// leader list the agent's persistent volumes.
   func reservedResources(of agent: NodeName?) -> String {
     var volumes: [String] = []
     for case .hasVolume(agent, let id) in faults {

@@ -6,13 +6,13 @@ import ForgeSupport
 extension SimulatedWorld {
   // MARK: generating
 
-  /// Starts `dcos_generate_config.sh`; it runs on without a connection.
+  /// Starts `dcos_generate_config.sh`, which keeps running even if the SSH connection closes.
   mutating func startGeneration(_ wanted: GenerateRequest, on disk: String) {
     guard var node = machines[disk] else { return }
     let delay = node.draw.duration(in: timings.generate)
     node.generation = (wanted, now.advanced(by: delay))
     node.generationFailure = nil
-    // Without nodes to upgrade the folder that the container serves is made again.
+    // If there are no nodes to upgrade, the directory that the container serves is recreated.
     if wanted.releases.isEmpty {
       node.generated = nil
       node.serving = nil
@@ -55,7 +55,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// As DC/OS keeps a configuration on its nodes, where a list is JSON in a string.
+  /// Returns the configuration in the form that DC/OS stores on its nodes, where `master_list` is a
+  /// JSON array inside a string.
   private static func stored(_ config: [UInt8], masters: [IPv4Address]) -> [UInt8] {
     let others = config.split(separator: 0x0A).filter {
       !$0.starts(with: "master_list:".utf8) && $0.first != UInt8(ascii: "-")
@@ -64,7 +65,8 @@ extension SimulatedWorld {
     return Array(others.joined(separator: [0x0A])) + Array("\nmaster_list: '[\(list)]'\n".utf8)
   }
 
-  /// The addresses under `master_list`, in a list of either style.
+  /// Returns the addresses in the configuration's `master_list`, which may be a YAML block or flow
+  /// sequence.
   static func masters(in config: [UInt8]) -> [IPv4Address] {
     let lines = String(decoding: config, as: UTF8.self).split(whereSeparator: \.isNewline)
     guard let start = lines.firstIndex(where: { $0.hasPrefix("master_list:") }) else { return [] }
@@ -78,7 +80,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// The bootstrap node's generation, when the URL is served now.
+  /// Returns the generated files that the bootstrap node serves at `url`, or nil if nothing is
+  /// served there.
   func served(at url: String) -> SimulatedNode.Generated? {
     let parts = url.dropFirst("http://".count).split(separator: ":")
     guard parts.count == 2, let address = IPv4Address(parts[0]), let port = Int(parts[1]),
@@ -95,10 +98,12 @@ extension SimulatedWorld {
     served(at: url).map { Self.release(in: $0.inputs) }
   }
 
-  /// The part of an installation that downloads and unpacks packages; an assumption.
+  /// Returns the time that an installation spends downloading and unpacking packages.
+  ///
+  /// The share of two thirds is an assumption.
   static func unpacking(in installation: Duration) -> Duration { installation * 2 / 3 }
 
-  /// Starts `dcos_install.sh`; it runs on without a connection.
+  /// Starts `dcos_install.sh`, which keeps running even if the SSH connection closes.
   mutating func startInstallation(_ wanted: Installation, on disk: String) {
     guard var node = machines[disk] else { return }
     if let served = served(at: wanted.bootstrapURL) {
@@ -146,8 +151,10 @@ extension SimulatedWorld {
     startDCOS(disk)
   }
 
-  /// After a reboot the installation goes on by itself if dcos-setup was enabled already; before
-  /// that nothing of it stays.
+  /// Interrupts a running installation, as a reboot does.
+  ///
+  /// In its second half, `dcos-setup` is already enabled, and the installation resumes after the
+  /// boot. In its first half, nothing of it remains.
   mutating func interruptInstallation(_ disk: String) {
     guard let node = machines[disk], let installation = node.installation else { return }
     let passed = now.since(installation.begins)
@@ -163,7 +170,7 @@ extension SimulatedWorld {
     emit(.dcos(name, state))
   }
 
-  /// Lets DC/OS come up after a boot.
+  /// Resumes an interrupted installation or starts DC/OS after the node has booted.
   mutating func resumeDCOS(_ disk: String) {
     guard let node = machines[disk] else { return }
     if let installation = node.installation {
@@ -175,7 +182,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Starts the services of an installed node.
+  /// Starts DC/OS's services on an installed node.
   mutating func startDCOS(_ disk: String) {
     guard let node = machines[disk], let role = node.installedRole, !node.isHalfUpgraded,
       node.failedMounts.isEmpty
@@ -191,9 +198,10 @@ extension SimulatedWorld {
     }
   }
 
-  /// Exhibitor is "latent" until its first poll, which finds ZooKeeper "down" and starts it.
+  /// Starts Exhibitor, and schedules the start of ZooKeeper.
   ///
-  /// Source: dcos/exhibitor `MonitorRunningInstance.java`.
+  /// Exhibitor is "latent" until its first poll, which finds ZooKeeper "down" and starts it
+  /// (`MonitorRunningInstance.java` in dcos/exhibitor).
   mutating func startExhibitor(_ disk: String) {
     guard let delay = machines[disk]?.draw.duration(in: timings.zooKeeperStart),
       let node = machines[disk], node.exhibitorStarted == nil, !node.isFenced
@@ -218,7 +226,7 @@ extension SimulatedWorld {
     machines[disk]?.runsZooKeeper = true
     violation = violation ?? emptyQuorum
     machines[disk]?.electing = now
-    // The period begins when the poll's own work has ended.
+    // The interval starts only when the previous poll has finished, which adds up to half a second.
     let pause = exhibitorPeriod...(exhibitorPeriod + .milliseconds(500))
     schedule(.exhibitorPolls(started), within: pause, disk: disk)
     membershipChanged()

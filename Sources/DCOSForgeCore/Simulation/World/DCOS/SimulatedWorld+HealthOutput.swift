@@ -3,11 +3,12 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// What a simulated node prints when it reads ZooKeeper and its own health.
+/// This extension simulates the output of the node scripts that read the ZooKeeper quorum and the
+/// node's health.
 extension SimulatedWorld {
   // MARK: quorum
 
-  /// Everything that a master's account of the ensemble follows from.
+  /// This contains every input of a quorum report, so it can serve as the report's cache key.
   private struct QuorumView: Hashable {
     var observer: QuorumReport.ObserverRecord
     var servers: [ZooKeeperAnswer.Record]
@@ -18,7 +19,7 @@ extension SimulatedWorld {
 
   func quorum(_ masters: [IPv4Address], _ node: SimulatedNode) -> CommandResult {
     let own = node.address.flatMap { masters.contains($0) ? $0 : nil }
-    // A single server writes no epoch file.
+    // A standalone ZooKeeper server writes no epoch file.
     let isSettled =
       masters.count > 1 && ensemble.completeSince.map { now.since($0) >= .seconds(30) } == true
     let view = QuorumView(
@@ -28,7 +29,7 @@ extension SimulatedWorld {
     return printed(view, \.text)
   }
 
-  /// What a server answers to `srvr` when the node asks.
+  /// Returns the response of a ZooKeeper server to the `srvr` command that `node` sends.
   func zooKeeper(
     _ server: IPv4Address, from node: SimulatedNode
   ) -> ZooKeeperAnswer.Record {
@@ -59,7 +60,7 @@ extension SimulatedWorld {
     return ensemble.leader == server || ensemble.secondLeader == server ? .leader : .follower
   }
 
-  /// What the node's own Exhibitor answers: what it saw at its last look.
+  /// Returns the cluster status from the node's own Exhibitor, which reflects its last poll.
   func exhibitor(_ node: SimulatedNode) -> HTTPReading {
     let url = "http://\(node.address?.description ?? ""):8181/exhibitor/v1/cluster/status"
     guard node.exhibitorStarted != nil else { return Self.refused(url) }
@@ -92,8 +93,8 @@ extension SimulatedWorld {
         account.hides(HealthReport.TimeRecord.kind) ? nil : .init(began: time, ended: time)))
   }
 
-  /// What a node that is slow has printed of its health when its caller's time is up; nil for any
-  /// other node or task.
+  /// Returns the partial health output that a node with the `answersSlowly` fault prints before the
+  /// timeout, or nil for any other node or task.
   func partInTime(of task: NodeTask, on disk: String) -> String? {
     guard case .readHealth(let request) = task, let node = machines[disk] else { return nil }
     for case .answersSlowly(node.name, let count) in faults {

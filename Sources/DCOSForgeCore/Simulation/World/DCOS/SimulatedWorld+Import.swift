@@ -1,7 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Nodes of a cluster that dcosforge did not install.
+/// This extension simulates the node scripts that import and adopt a cluster that dcosforge did not
+/// install.
 extension SimulatedWorld {
   func description(of node: SimulatedNode) -> CommandResult {
     var about = NodeDescription.Record(
@@ -14,7 +15,9 @@ extension SimulatedWorld {
     return Self.printed(NodeDescription.text(about, installation(of: node), active(on: node)))
   }
 
-  /// A simulated node has the names of packages, but no files.
+  /// Returns the node's package listing.
+  ///
+  /// A simulated node has only package names, and no package files.
   func packages(_ request: PackageRequest, of node: SimulatedNode) -> CommandResult {
     guard request == .build else { return Self.printed(NodeReport.end) }
     let version = active(on: node).version ?? .default
@@ -34,7 +37,8 @@ extension SimulatedWorld {
     return active
   }
 
-  /// What a node prints whose record may not hold.
+  /// Returns the node's active configuration if its recorded inputs may be outdated, and otherwise
+  /// nil.
   func drift(on node: SimulatedNode) -> ActiveConfiguration? {
     node.staleRecord == nil || node.unfinishedChange != nil ? nil : active(on: node)
   }

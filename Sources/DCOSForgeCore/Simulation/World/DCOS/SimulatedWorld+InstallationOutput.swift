@@ -1,7 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// What a simulated node prints when it generates, serves, fetches, checks and installs DC/OS.
+/// This extension simulates the output of the node scripts that generate, serve, fetch, preflight
+/// and install DC/OS.
 extension SimulatedWorld {
   func generated(
     _ wanted: GenerateRequest, _ course: TaskSchedule, _ node: SimulatedNode
@@ -104,7 +105,7 @@ extension SimulatedWorld {
       StageReport(course.steps.isEmpty ? .present : .staged, detail: "70 packages").text)
   }
 
-  /// What comes when a node asks for `dcos_install.sh`.
+  /// Returns the result of downloading `dcos_install.sh` from the bootstrap node.
   private func installer(_ wanted: Installation) -> FetchedInstaller {
     let url = wanted.bootstrapURL + "/dcos_install.sh"
     return served(at: wanted.bootstrapURL).map {
@@ -112,7 +113,8 @@ extension SimulatedWorld {
     } ?? FetchedInstaller(url: url, sum: "", status: 7, http: 0, error: "Connection refused")
   }
 
-  /// Whether the `dcos_install.sh` that comes is the wanted one, so that a node runs it.
+  /// Returns true if the served `dcos_install.sh` has the expected checksum, so that a node will
+  /// run it.
   func installs(_ wanted: Installation) -> Bool {
     served(at: wanted.bootstrapURL)?.installer == wanted.installer
   }
@@ -124,10 +126,11 @@ extension SimulatedWorld {
       state: "failed", status: 1, dcos: node.scriptState, roles: node.roleFiles,
       detail: node.scriptDetail)
     if node.installedRole == wanted.role {
-      record.state =
-        !course.steps.isEmpty
-        ? course.hasJoined ? "joined" : "installed"
-        : installedFrom(node) == wanted.inputs ? "unchanged" : "outdated"
+      if course.steps.isEmpty {
+        record.state = installedFrom(node) == wanted.inputs ? "unchanged" : "outdated"
+      } else {
+        record.state = course.hasJoined ? "joined" : "installed"
+      }
       record.status = course.steps.isEmpty ? nil : 0
     } else if node.installedRole != nil {
       record.state = "other-role"
@@ -148,7 +151,7 @@ extension SimulatedWorld {
 }
 
 extension SimulatedNode {
-  /// DC/OS's state in the scripts' word.
+  /// This is the installation state as the node scripts print it.
   var scriptState: String {
     switch dcos {
     case .absent: "absent"
@@ -158,12 +161,13 @@ extension SimulatedNode {
     }
   }
 
-  /// What speaks for the state.
+  /// This is the explanation that the node scripts print with the installation state.
   var scriptDetail: String {
     if case .broken(let detail) = dcos { detail } else { "simulated" }
   }
 
-  /// The files under `/etc/mesosphere/roles`.
+  /// This is the name of the node's role file in `/etc/mesosphere/roles`, or empty if there is
+  /// none.
   var roleFiles: String {
     (installedRole ?? installation?.wanted.role)?.installerArgument ?? ""
   }

@@ -3,27 +3,31 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// What a trial sees of Marathon.
+/// This simulates the parts of Marathon that the `trial` step uses to run a test task on each
+/// agent.
 struct SimulatedMarathon: Sendable {
   struct App: Sendable {
-    /// The value of the trial label; nil for a user's app.
+    /// This is the value of the label that marks a trial app.
+    ///
+    /// It is nil for a user's app.
     var run: String?
     var hostname = ""
     var created = Moment(sinceStart: .zero)
-    /// When a master's watchdog deletes it.
+    /// The watchdog on a master deletes the app at this moment.
     var expires: Moment?
   }
 
   var apps: [String: App] = [:]
-  /// The HTTP statuses with which the next rounds fail.
+  /// The next requests to Marathon fail with these HTTP status codes, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []
-  /// Agents whose offers Mesos withholds without a trace, as for a quota.
+  /// Mesos silently withholds the offers of these agents, as it does to enforce a quota.
   var unoffered: Set<IPv4Address> = []
-  /// Whether the agents have volumes of apps that new masters do not know.
+  /// This is true if the agents have persistent volumes of apps that the new masters do not know.
   var hasOrphanedVolumes = false
 
-  /// The fields of an agent in Mesos's list, each with its comma.
+  /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list,
+  /// each followed by a comma.
   func usage(of agent: IPv4Address) -> String {
     let used = #""used_resources":{"cpus":2,"mem":64},"#
     let volume = #"{"name":"disk","disk":{"persistence":{"id":"db"}}}"#
@@ -33,15 +37,16 @@ struct SimulatedMarathon: Sendable {
 }
 
 extension SimulatedWorld {
-  /// Marathon's `max_running_deployments`.
+  /// This corresponds to Marathon's `max_running_deployments` setting.
   private static let deploymentLimit = 100
 
-  /// Without those that a watchdog has deleted.
+  /// This excludes the trial apps that have expired, which the watchdog would have deleted.
   var marathonApps: [String: SimulatedMarathon.App] {
     marathon.apps.filter { entry in entry.value.expires.map { now < $0 } ?? true }
   }
 
-  /// Applies one round, and returns what its script prints.
+  /// Applies one request of the `trial` step to Marathon, and returns the output of its node
+  /// script.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {
     marathon.apps = marathonApps
     let expires = now.advanced(by: TrialRequest.silence)

@@ -3,18 +3,21 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// The HTTP API of the simulated Mesos masters.
+/// This extension simulates the HTTP API of the Mesos masters.
 ///
-/// Source: Apache Mesos 1.9.0 and 1.11.0, `src/master/http.cpp` and `registrar.cpp`.
+/// It follows `src/master/http.cpp` and `registrar.cpp` in Apache Mesos 1.9.0 and 1.11.0.
 extension SimulatedWorld {
-  /// The status code and body that answer a call of the operator API.
+  /// This is the HTTP status code and body of a response from Mesos's operator API.
   typealias OperatorAnswer = (http: Int, text: String)
 
-  /// How long an elected master takes to recover its registry.
+  /// A newly elected master takes this long to recover its registry.
   private static let registryRecovery = Duration.seconds(2)
-  /// How long a new leader waits for the agents of its registry: `agent_reregister_timeout`.
+  /// A new leader waits this long for the agents in its registry to register again
+  /// (`agent_reregister_timeout`).
   private static let reregistration = Duration.seconds(600)
-  /// In Unix time; only whether an agent registered before or after it is simulated.
+  /// Every agent reports this Unix time as its start time.
+  ///
+  /// The simulation models only whether an agent registered before or after it.
   static let agentStartTime = 1_800_000_000
 
   // MARK: masters
@@ -28,7 +31,9 @@ extension SimulatedWorld {
     ensemble.serving.filter { disk(at: $0).flatMap { machines[$0] }.map(runsMesosMaster) == true }
   }
 
-  /// An election needs only ZooKeeper; recovering the registry needs a quorum of Mesos masters.
+  /// This is the elected Mesos master, if there is one, and whether it has recovered its registry.
+  ///
+  /// An election needs only ZooKeeper, but the recovery needs a quorum of Mesos masters.
   var elected: (address: IPv4Address, isRecovered: Bool)? {
     guard let leader = ensemble.mesosLeader else { return nil }
     guard !isLogLost else { return (leader, false) }
@@ -39,7 +44,8 @@ extension SimulatedWorld {
     return running.first.map { ($0, running.count >= ensemble.quorum) }
   }
 
-  /// A request to the node's Mesos master, which redirects it to the elected one.
+  /// Simulates an HTTP request to the node's Mesos master, which redirects it to the elected
+  /// master.
   func mesos(
     _ path: String, through node: SimulatedNode,
     _ answer: (_ leader: IPv4Address, _ isRecovered: Bool) -> OperatorAnswer
@@ -53,7 +59,10 @@ extension SimulatedWorld {
     return HTTPReading(http: http, url: "http://\(leader):5050\(path)", text: text)
   }
 
-  /// A call of the operator API: unlike the lists, it fails until the registry is recovered.
+  /// Simulates a call of the operator API, which fails with status 503 until the registry is
+  /// recovered.
+  ///
+  /// Mesos's listing endpoints respond even before that.
   func api(
     through node: SimulatedNode, _ answer: (IPv4Address) -> OperatorAnswer
   ) -> HTTPReading {
@@ -133,7 +142,9 @@ extension SimulatedWorld {
       + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#
   }
 
-  /// The agents of the registry that have not registered with the new leader; nil asks for all.
+  /// Returns the agents in the registry that have not yet registered with the new leader.
+  ///
+  /// If `only` is not nil, only that agent is considered.
   private func recovered(among only: IPv4Address?) -> [IPv4Address] {
     guard now.since(ensemble.mesosElected) <= Self.reregistration else { return [] }
     let candidates =
@@ -149,7 +160,7 @@ extension SimulatedWorld {
     Self.printed(OperatorCall.text(api(through: node) { _ in course.mesosAnswer }))
   }
 
-  /// Applies a call of the operator API that the node's master has passed on.
+  /// Applies a call of the operator API that was sent to the node's Mesos master.
   mutating func obey(_ call: OperatorCall, through node: SimulatedNode) -> OperatorAnswer {
     guard getMaster(through: node).isGood, runningMasters.count >= ensemble.quorum else {
       return (503, "")
@@ -190,7 +201,8 @@ extension SimulatedWorld {
     return (200, "")
   }
 
-  /// A drain ends once the schedulers have acknowledged that their tasks were killed.
+  /// Ends the agent's drain, or retries later if a disconnected scheduler cannot acknowledge that
+  /// its tasks were killed.
   mutating func endDrain(_ agent: IPv4Address) {
     guard ensemble.draining.contains(agent) else { return }
     guard !faults.contains(.schedulerDisconnected) else {
@@ -208,7 +220,7 @@ extension SimulatedWorld {
     markGone(agentID(agent))
   }
 
-  /// The machine with that ID registers no more.
+  /// Marks the agent with this ID as gone, so that it can never register again.
   private mutating func markGone(_ id: String) {
     guard let (disk, number) = ensemble.admitted[id], let node = machines[disk],
       node.hasRegistered, node.agentNumber == number, !node.isGone

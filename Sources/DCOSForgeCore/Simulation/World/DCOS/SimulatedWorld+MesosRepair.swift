@@ -2,9 +2,10 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Mesos's replicated log and checkpoints, and their repair.
+/// This extension simulates Mesos's replicated log and agent checkpoints, and their repair.
 extension SimulatedWorld {
-  /// Whether too few replicas vote for an empty one to catch up.
+  /// This is true if fewer than a quorum of masters have a replica of Mesos's log, so that an empty
+  /// replica cannot catch up.
   var isLogLost: Bool {
     let lost = faults.count { if case .replicaLost = $0 { true } else { false } }
     return lost > 0 && ensemble.members.count - lost < ensemble.quorum
@@ -67,7 +68,7 @@ extension SimulatedWorld {
 
   func repairedMesos(_ repair: MesosRepair, _ node: SimulatedNode) -> CommandResult {
     if case .listVolumes = repair {
-      // A simulated agent with data disks has its volumes there.
+      // A simulated agent with data disks keeps its volumes on them, so its system disk has none.
       var ids: [String] = []
       for case .hasVolume(node.name, let id) in faults where node.mounted.isEmpty { ids.append(id) }
       return Self.printed(SystemVolumes(ids: ids).text)

@@ -1,12 +1,15 @@
 import ForgeDCOS
 import ForgeModel
 
-/// The TCP paths between nodes, and what depends on them.
+/// This extension simulates TCP connectivity between nodes, and its effect on ZooKeeper and Mesos.
 ///
-/// The ports are from dcos/dcos `gen/dcos-config.yaml`. They are repeated here so that the world
-/// can contradict the health checks.
+/// The ports come from `gen/dcos-config.yaml` in dcos/dcos. They are deliberately not shared with
+/// the health checks, so that the simulation can expose a wrong port there.
 extension SimulatedWorld {
-  /// Whether packets arrive, whether or not anything listens; none arrive at a VM that is off.
+  /// Returns true if packets from `source` arrive at the port of `target`, even if nothing listens
+  /// there.
+  ///
+  /// Both VMs must be running.
   package func reaches(from source: SimulatedNode, to target: SimulatedNode, port: Int) -> Bool {
     guard source.isUp, target.isUp else { return false }
     return source.disk == target.disk
@@ -24,7 +27,9 @@ extension SimulatedWorld {
     }
   }
 
-  /// Whether no fault drops the packets; the state of the two VMs is left to the caller.
+  /// Returns true if no fault drops packets from `source` to the port of `target`.
+  ///
+  /// It does not check that the VMs are running.
   func isOpen(_ source: IPv4Address, _ target: IPv4Address, _ port: Int) -> Bool {
     guard !faults.isEmpty, source != target, let from = name(at: source), let to = name(at: target)
     else { return true }
@@ -37,14 +42,18 @@ extension SimulatedWorld {
 
   // MARK: ZooKeeper
 
-  /// The server with the higher ID closes a connection and calls back (`QuorumCnxManager.java`).
+  /// Returns true if two ZooKeeper servers can exchange votes, which needs port 3888 in both
+  /// directions.
   ///
-  /// Pessimistic: one direction is enough when that server happens to call first.
+  /// The server with the higher ID closes an incoming connection and connects back
+  /// (`QuorumCnxManager.java`). This model is pessimistic, because one direction is enough if that
+  /// server happens to connect first.
   private func exchangeVotes(_ one: IPv4Address, _ other: IPv4Address) -> Bool {
     isOpen(one, other, 3888) && isOpen(other, one, 3888)
   }
 
-  /// The members that could elect and then follow the candidate, itself included.
+  /// Returns the members that could vote for the candidate and then follow it, including the
+  /// candidate itself.
   func voters(for candidate: IPv4Address, among members: [IPv4Address]) -> [IPv4Address] {
     members.filter { exchangeVotes($0, candidate) && isOpen($0, candidate, 2888) }
   }
@@ -53,10 +62,10 @@ extension SimulatedWorld {
     members.filter { voters(for: $0, among: members).count >= ensemble.quorum }
   }
 
-  /// A follower needs only 2888.
+  /// Returns true if the member can follow the current ZooKeeper leader.
   ///
-  /// One that joins must first hear of the leader from the leader
-  /// itself and from a quorum (`FastLeaderElection.java`).
+  /// An existing follower needs only port 2888. A joining member must first receive votes from the
+  /// leader and from a quorum (`FastLeaderElection.java`).
   func canFollow(_ member: IPv4Address) -> Bool {
     guard let leader = ensemble.leader, isOpen(member, leader, 2888) else { return false }
     let serving = ensemble.serving
@@ -67,12 +76,16 @@ extension SimulatedWorld {
 
   // MARK: Mesos
 
-  /// Both directions count, because libprocess replies over a connection of its own.
+  /// Returns true if the master can reach a quorum of the log's replicas.
+  ///
+  /// Both directions must be open, because libprocess sends its replies over a separate connection.
   func canWriteLog(_ master: IPv4Address, replicas: [IPv4Address]) -> Bool {
     replicas.count { isOpen(master, $0, 5050) && isOpen($0, master, 5050) } >= ensemble.quorum
   }
 
-  /// Whether a task that is launched on the agent now would run; drains are not considered.
+  /// Returns true if a task that is launched on the agent now would run.
+  ///
+  /// It does not check whether the agent is drained.
   package func taskWouldStart(on agent: SimulatedNode) -> Bool {
     guard let elected, elected.isRecovered, let leader = machine(at: elected.address),
       let address = agent.address, ensemble.registered.contains(address)

@@ -3,11 +3,13 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// What runs on a simulated node, since when, and where it listens.
+/// This extension simulates the uptime of a node's systemd units, and the ports that they listen
+/// on.
 extension SimulatedWorld {
-  /// The time since the component's unit last started; nil if it is stopped or has failed.
+  /// Returns the time since the component's unit last started, or nil if the unit is stopped or has
+  /// failed.
   ///
-  /// A unit that still waits for a quorum or a leader counts as started.
+  /// A unit that is still waiting for a quorum or a leader counts as started.
   package func unitAge(_ component: HealthComponent, on node: SimulatedNode) -> Duration? {
     guard node.isUp, !faults.contains(.componentFails(node.name, component)),
       HealthComponent.list(for: node.installedRole ?? .bootstrap).contains(component)
@@ -25,9 +27,10 @@ extension SimulatedWorld {
     return started.map { now.since($0) }
   }
 
-  /// The TCP ports of DC/OS and its installer that accept connections from other nodes, sorted.
+  /// Returns the sorted TCP ports on which DC/OS or its installer accepts connections from other
+  /// nodes.
   ///
-  /// Source: dcos/dcos `gen/dcos-config.yaml` and `packages/`.
+  /// The ports come from `gen/dcos-config.yaml` and `packages/` in dcos/dcos.
   package func listeningPorts(of node: SimulatedNode) -> [Int] {
     guard node.isListening else { return [] }
     var ports: [Int] = []
@@ -55,7 +58,7 @@ extension SimulatedWorld {
     }
     add(.marathon, 8080)
     add(.jobs, 9000)
-    // The simulated schedulers lead where Mesos does.
+    // The simulated Marathon and Metronome have their leader on the same master as Mesos.
     add(.marathon, 15101, if: leader == address)
     add(.jobs, 15201, if: leader == address)
     return ports.sorted()

@@ -4,10 +4,10 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// DC/OS that is exchanged where it runs.
+/// This extension simulates the upgrade of DC/OS on running nodes.
 extension SimulatedWorld {
-  /// What a node installs that runs the upgrade: nothing unless the bootstrap node serves it with a
-  /// script for its release.
+  /// Returns the generated files that the upgrade installs, or nil if the bootstrap node does not
+  /// serve files for the upgrade's inputs.
   private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
     served(at: upgrade.bootstrapURL).flatMap { $0.inputs == upgrade.inputs ? $0 : nil }
   }
@@ -33,7 +33,8 @@ extension SimulatedWorld {
     course.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
   }
 
-  /// Stops all of DC/OS on the node; it runs on without a connection.
+  /// Stops DC/OS on the node and starts the upgrade, which keeps running even if the SSH connection
+  /// closes.
   mutating func startUpgrade(_ wanted: Upgrade, on disk: String) {
     guard var node = machines[disk], node.installedRole != nil else { return }
     if node.upgrade != nil { violation = "upgrade: two upgrades run at once on \(node.name)" }
@@ -99,8 +100,9 @@ extension SimulatedWorld {
     let isDone =
       wanted.part != .exchange || node.installedFrom == wanted.inputs && !node.isHalfUpgraded
     if !isDone, served(for: wanted) == nil { return noScript(wanted) }
+    let finishedState = course.steps.isEmpty ? "current" : "upgraded"
     var record = UpgradeReport.Record(
-      state: !isDone ? "failed" : course.steps.isEmpty ? "current" : "upgraded",
+      state: isDone ? finishedState : "failed",
       status: isDone ? nil : 1, release: release(of: node))
     record.noted = machines[node.disk]?.notedTasks
     return Self.printed(UpgradeReport.text(record))
@@ -121,13 +123,17 @@ extension SimulatedWorld {
     return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
   }
 
-  /// The release that the inputs of a generation name, in their first line.
+  /// Returns the DC/OS version in the first line of the generation inputs, or an empty string if
+  /// there is none.
   static func release(in inputs: String) -> String {
     guard inputs.hasPrefix("version ") else { return "" }
     return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })
   }
 
-  /// A master's part in elections, as it says itself.
+  /// Returns a master's report of its version, when that version was activated, and since when it
+  /// has taken part in elections.
+  ///
+  /// Returns nil for any other node.
   func master(_ node: SimulatedNode) -> FactsReport.MasterRecord? {
     guard node.installedRole == .master else { return nil }
     func seconds(_ moment: Moment) -> Int64 {
@@ -138,7 +144,8 @@ extension SimulatedWorld {
       electing: node.runsZooKeeper ? seconds(node.electing) : 0)
   }
 
-  /// How far DC/OS is installed, with what is active.
+  /// Returns the node's installation state, with the active version and configuration ID if DC/OS
+  /// is installed.
   func installation(of node: SimulatedNode) -> InstallationRecord {
     var record = InstallationRecord(
       state: node.scriptState, roles: node.roleFiles, detail: node.scriptDetail)
@@ -149,7 +156,8 @@ extension SimulatedWorld {
     return record
   }
 
-  /// What a node says that it was installed from.
+  /// Returns the node's record of the inputs that it was installed from, or nil if it has no
+  /// record.
   func installedFrom(_ node: SimulatedNode) -> String? {
     guard node.hasRecord else { return nil }
     let record = node.staleRecord ?? node.installedFrom

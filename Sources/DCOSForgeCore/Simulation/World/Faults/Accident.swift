@@ -1,32 +1,38 @@
 package import ForgeModel
 import ForgeSupport
 
-/// An ordinary mishap between two runs, in which something goes missing that nobody meant to lose.
+/// An accident is an everyday operator or host mistake between two runs, which must not cause
+/// dcosforge to lose data.
 package enum Accident: Hashable, Sendable {
-  /// The cluster file lacks an agent's line.
+  /// An agent was left out of the cluster file by mistake.
   case missingLine(NodeName)
-  /// After a power cut, the file system of the pools is not mounted.
+  /// The file system of the storage pools is not mounted after a power cut.
   case unmountedPool
-  /// `virsh undefine`, and logrotate has renamed the console log.
+  /// The node's domain was removed with `virsh undefine`, and logrotate has renamed its console
+  /// log.
   case undefined(NodeName)
-  /// A disk was attached by hand, and the cluster file changes the node's memory.
+  /// A disk was attached to the VM by hand, and the cluster file changes the node's memory.
   case attachedDisk(NodeName)
-  /// The VM is off, and its first data volume is not in the pool.
+  /// The VM is off, and its first data disk is missing from the pool.
   case missingVolume(NodeName)
-  /// Another domain has the node's system disk too.
+  /// Another domain also uses the node's system disk.
   case sharedDisk(NodeName)
-  /// The state directory counts a wipe of another cluster's node of that name.
+  /// The state directory records a wipe of a node with the same name in another cluster.
   case foreignWipe(NodeName)
   case virsh(VirshAction, NodeName)
 
-  /// From a stream of its own; nil for most seeds, and for a cluster without agents.
+  /// Returns the random accident for a seed, or nil for two thirds of the seeds and for a cluster
+  /// without agents.
+  ///
+  /// It uses a separate random stream, so it does not affect the scenario's other draws.
   static func drawn(seed: UInt64, among nodes: [NodeSpec]) -> Accident? {
     var draw = SeededGenerator(seed: seed, stream: "accident")
     let agents = nodes.filter(\.role.isAgent).map(\.name)
     guard draw.chance(percent: 33), !agents.isEmpty else { return nil }
     let agent = agents[draw.index(below: agents.count)]
     let node = nodes[draw.index(below: nodes.count)].name
-    // A moved master could give one host the majority, which the invariants forbid.
+    // Only agents are migrated, because migrating a master could give one host a majority of the
+    // masters, which the invariants forbid.
     let all: [Accident] =
       [
         .missingLine(agent), .unmountedPool, .undefined(node), .attachedDisk(node),
@@ -35,7 +41,7 @@ package enum Accident: Hashable, Sendable {
     return all[draw.index(below: all.count)]
   }
 
-  /// The node that it happens to.
+  /// This is the affected node, or nil if the accident affects the whole pool.
   package var node: NodeName? {
     switch self {
     case .unmountedPool: nil
@@ -45,7 +51,8 @@ package enum Accident: Hashable, Sendable {
     }
   }
 
-  /// Whether the cluster file changes the node's memory, and means it.
+  /// This is true if the accident comes with an intended change of the node's memory in the cluster
+  /// file.
   package var resizes: Bool {
     switch self {
     case .attachedDisk, .virsh(.snapshot, _), .virsh(.save, _): true
@@ -70,7 +77,7 @@ package enum Accident: Hashable, Sendable {
 extension SimulatedCluster {
   private static let borrower = "f0f0f0f0-0000-4000-8000-0000000000b0"
 
-  /// Lets the hypervisor's part of an accident happen; returns how to put that right.
+  /// Applies the accident's effect on the hypervisor, and returns a closure that repairs it.
   package func suffer(_ accident: Accident) -> @Sendable () -> Void {
     let before = state
     let domain = accident.node.flatMap(before.node).flatMap { before.domains.on(disk: $0.disk) }
@@ -82,7 +89,8 @@ extension SimulatedCluster {
         world.cleanUpAfterVirsh()
         for (key, pool) in before.pools {
           let hidden = pool.volumes.filter { after.pools[key]?.volumes[$0.key] == nil }
-          // What was written under the mount point is out of sight then.
+          // Mounting the file system hides the files that were written under the mount point in the
+          // meantime.
           if accident == .unmountedPool, !hidden.isEmpty { world.pools[key]?.volumes = [:] }
           world.pools[key]?.volumes.merge(hidden) { now, _ in now }
         }

@@ -2,157 +2,157 @@ package import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Something that goes wrong in a simulated world.
+/// A fault is a failure or condition that can be injected into a simulated world.
 package enum Fault: Hashable, Sendable {
-  /// The n-th call of the hypervisor (counted from 1, listing calls included) loses its connection.
+  /// The n-th call to the hypervisor loses its connection.
   ///
-  /// With `afterEffect` the call has done its work, which the caller cannot know.
+  /// Calls are counted from 1, including those that only list objects. If `afterEffect` is true,
+  /// the call takes effect although the caller sees an error.
   case hypervisorCall(Int, afterEffect: Bool)
-  /// The hypervisor of that name answers nothing.
+  /// The named hypervisor never responds.
   case hypervisorSilent(String)
-  /// The hypervisor of that name queues all calls for a while, that long after the world's
-  /// beginning.
+  /// The named hypervisor delays all calls for the duration `lasting`, beginning at the time `at`
+  /// after the start of the simulation.
   case hypervisorStalls(String, at: Duration, lasting: Duration)
-  /// The hypervisor of that name has no space to save a lease.
+  /// The named hypervisor has no disk space to store a lease.
   case noSpaceForLease(String)
-  /// The n-th upload of a volume is cut off in the middle.
+  /// The n-th upload of a volume is interrupted partway.
   case uploadCut(Int)
-  /// The node's sshd refuses so many connections.
+  /// The node's sshd refuses the given number of connections.
   case connectionRefused(NodeName, times: Int)
-  /// The connection breaks in the middle of the n-th command or transfer on the node, counted from
-  /// 1.
+  /// The SSH connection drops during the n-th command or file transfer on the node, counted from 1.
   case connectionDropped(NodeName, atCommand: Int)
-  /// The machine reboots in the middle of the first such task.
+  /// The node reboots during its first task of the given kind.
   case reboot(NodeName, during: TaskKind)
-  /// The first boot takes that much longer.
+  /// The node's first boot takes longer by the given duration.
   case slowBoot(NodeName, by: Duration)
-  /// The machine loses its power that long after the world's beginning.
+  /// The node loses power at the given time after the start of the simulation.
   case powersOff(NodeName, at: Duration)
-  /// The n-th volume that is made finds the hypervisor's disk full, counted from 1; then there is
-  /// room again.
+  /// Creating the n-th volume, counted from 1, fails because the hypervisor's disk is full.
+  ///
+  /// Later volumes succeed.
   case diskFull(atVolume: Int)
-  /// The machine never comes up.
+  /// The node's VM never finishes booting.
   case neverBoots(NodeName)
-  /// At each boot the machine prints this on its console, and nothing else before its login prompt.
+  /// At each boot, the VM prints only this text on its console before the login prompt.
   case prints(NodeName, String)
-  /// The machine does not go down when it is asked to.
+  /// The VM ignores requests to shut down.
   case neverPowersOff(NodeName)
   /// The node's disk has lost its internal snapshots, as after `qemu-img convert`.
   case revertFails(NodeName)
-  /// Cloud-init ends with an error.
+  /// cloud-init finishes with an error on the node.
   case cloudInitFails(NodeName)
-  /// The node shows another host key than the planned one.
+  /// The node presents an SSH host key other than the expected one.
   case wrongHostKey(NodeName)
-  /// A master's port 2181 is blocked from outside, and 2888 and 3888 in both directions.
+  /// The master's port 2181 is blocked for incoming connections, and its ports 2888 and 3888 are
+  /// blocked in both directions.
   case portsBlocked(NodeName)
-  /// Packets from one node to a TCP port of another are dropped; nil is every port.
+  /// Packets from one node to a TCP port of another node are dropped.
+  ///
+  /// A nil port blocks every port.
   case pathBlocked(from: NodeName, to: NodeName, port: Int?)
   /// The agent stays registered, but each executor exits before its task starts.
   case executorsFail(NodeName)
-  /// The bootstrap node's server accepts connections and never responds.
+  /// The bootstrap node's web server accepts connections but never responds.
   case installerHangs
-  /// The clock stays unsynchronised.
+  /// The node's clock never synchronizes with its time source.
   case clockNeverSyncs(NodeName)
-  /// The clock is two minutes ahead until it is stepped.
+  /// The node's clock is two minutes ahead until a repair sets it.
   case clockJumps(NodeName)
-  /// From its next start on, the master's ZooKeeper cannot load its data until they are moved.
+  /// From its next start, the master's ZooKeeper cannot load its data until the data is moved
+  /// aside.
   case zooKeeperCorrupt(NodeName)
-  /// The master's replica of Mesos's log is empty until a quorum of masters has one.
+  /// The master's replica of Mesos's replicated log is empty, and can catch up only when a quorum
+  /// of masters has a replica.
   case replicaLost(NodeName)
-  /// The agent's tasks run on while its Mesos is down.
+  /// The agent's tasks keep running while the Mesos agent is down.
   case executorsRemain(NodeName)
   /// The agent has a persistent volume with this ID.
   case hasVolume(NodeName, String)
-  /// Putting prerequisites right fails so many times; nil for ever.
+  /// Installing the node's prerequisites fails the given number of times, or always if `times` is
+  /// nil.
   case prerequisiteFails(NodeName, times: Int?)
-  /// ip-detect prints this instead of the address.
+  /// The node's `ip-detect` script prints this text instead of the node's address.
   case wrongDetectedIP(NodeName, String)
   /// `dcos_generate_config.sh` rejects a parameter.
   case generationRejected(parameter: String, message: String)
-  /// DC/OS's preflight fails with this check.
+  /// The named check of DC/OS's preflight fails on the node.
   case preflightFails(NodeName, check: String)
-  /// `dcos_install.sh` fails once half-way; the next run goes on.
+  /// `dcos_install.sh` fails halfway once, and the next run can resume the installation.
   case installFails(NodeName)
-  /// `dcos_install.sh` fails and leaves traces that only a wipe removes.
+  /// `dcos_install.sh` fails and leaves a partial installation that only a wipe removes.
   case installBreaks(NodeName)
-  /// Something goes wrong, once, while DC/OS's packages are exchanged; the next run goes on.
+  /// The node's DC/OS upgrade fails once in the given way, and the next run can resume it.
   case upgradeFails(NodeName, UpgradeFault = .exchange)
-  /// The installer of an upgrade is not that of the cluster file's release.
+  /// The installer that is used for an upgrade has a different version than the cluster file.
   case wrongInstaller
-  /// A deployment of Marathon never ends.
+  /// Marathon's deployment of the app never finishes.
   case deploys(app: String)
   /// The agent never registers with the leading master.
   case neverRegisters(NodeName)
-  /// A component of the node stays unhealthy.
+  /// A component of the node never becomes healthy.
   case neverHealthy(NodeName)
-  /// A component of the node fails: its units stop and what they serve is refused.
+  /// A component of the node fails, so its units stop and its ports refuse connections.
   case componentFails(NodeName, HealthComponent)
-  /// When its health is read, the node prints this record in place of its own of that kind; empty
-  /// JSON leaves the record out, as what hangs does.
+  /// The node's health report contains `json` instead of its own record of that kind.
+  ///
+  /// Empty JSON omits the record, as a hanging check does.
   case reports(NodeName, record: String, json: String)
-  /// When its health is read, the node prints so many records before its caller's time is up.
+  /// The node prints only the given number of health records before the query times out.
   case answersSlowly(NodeName, records: Int)
-  /// The leading Mesos master does not take one call of an operator.
+  /// The leading Mesos master rejects one call of its operator API.
   case callRefused
-  /// Marathon is disconnected from Mesos and acknowledges no status update, so no drain ends.
+  /// Marathon is disconnected from Mesos and acknowledges no status updates, so no drain can
+  /// finish.
   case schedulerDisconnected
-  /// After the first election a second master claims to lead for that long.
+  /// After the first election, a second master claims to be the ZooKeeper leader for the given
+  /// duration.
   case twoLeaders(lasting: Duration)
-  /// The Exhibitors see one member as not serving for that long after the first election.
+  /// After the first election, Exhibitor wrongly reports one member as not serving for the given
+  /// duration.
   case exhibitorDisagrees(lasting: Duration)
-  /// The ensemble elects again so many times, each time that long after it was complete.
+  /// The ensemble loses its leader the given number of times, each time at the delay `after` from
+  /// when all members serve.
   case leaderFlaps(times: Int, after: Duration)
 }
 
-/// What can go wrong on a node while DC/OS changes there.
+/// These are the ways in which the upgrade of DC/OS can fail on a node.
 package enum UpgradeFault: CaseIterable, Sendable {
-  /// The packages do not come.
+  /// The download of the new packages fails.
   case fetch
-  /// Exchanging them fails.
+  /// Replacing the old packages with the new ones fails.
   case exchange
-  /// Mesos never starts with them, until the fault is taken away.
+  /// Mesos does not start after the upgrade until the fault is removed.
   case start
-  /// The agent comes back under a new id.
+  /// The agent registers with a new ID after the upgrade.
   case identity
-  /// Docker restarts, which ends the agent's tasks.
+  /// Docker restarts during the upgrade, which kills the agent's tasks.
   case tasks
-  /// Somebody gave the node another release by hand before.
+  /// The node runs an unexpected DC/OS version that someone installed by hand.
   case thirdRelease
 }
 
-/// The kinds of ``NodeTask``, without their values.
+/// This enum mirrors the cases of ``NodeTask`` without their associated values.
 package enum TaskKind: String, CaseIterable, Sendable {
-  /// An operator's own command.
+  /// The task runs a command that the operator supplied.
   case shell
-  /// Waiting for cloud-init.
   case awaitCloudInit = "await-cloud-init"
   case facts
   case configureTime = "configure-time"
-  /// Reading the clock.
   case clock
-  /// Bringing the prerequisites.
+  /// The task installs the node's prerequisites.
   case prepare
-  /// Running ip-detect.
   case detectIP = "detect-ip"
-  /// Looking whether others answer.
   case reachPeers = "reach-peers"
-  /// Reading a file's checksum.
   case checksum
-  /// Generating the installation.
   case generate
   case serve
-  /// Fetching what is served.
   case fetchServed = "fetch-served"
-  /// DC/OS's preflight.
   case preflight
   case stagePackages = "stage-packages"
-  /// Installing DC/OS.
   case install
-  /// Fetching an upgrade's packages.
   case fetchPackages = "fetch-packages"
-  /// Exchanging DC/OS's packages.
   case upgrade
-  /// Keeping what an upgrade could lose.
   case backUp = "back-up"
   case restore, describe, claim, lease
   case inspectServed = "inspect-served"
@@ -162,30 +162,26 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case repairZooKeeper = "repair-zookeeper"
   case repairMesos = "repair-mesos"
   case setAttributes = "set-attributes"
-  /// Reading the ensemble.
   case readQuorum = "read-quorum"
-  /// Reading the list of agents.
   case listAgents = "list-agents"
-  /// A call that changes something on the leading Mesos master.
+  /// The task makes a change through the operator API of the leading Mesos master.
   case callMesos = "call-mesos"
   case trial
   case readHealth = "read-health"
   case readLogs = "read-logs"
   case collectEvidence = "collect-evidence"
-  /// Asking the cluster.
+  /// The task queries the cluster's HTTP APIs, such as those of Mesos and Marathon.
   case ask
-  /// Sealing the disk.
+  /// The task seals the disk of a prepared layer.
   case seal
-  /// A script of the operator.
   case runScript = "run-script"
-  /// Letting a key log in.
+  /// The task authorizes an SSH key on the node.
   case authorize
   case setKeys = "set-keys"
   case setResolvers = "set-resolvers"
 }
 
 extension NodeTask {
-  /// The task's kind.
   package var kind: TaskKind {
     switch self {
     case .shell: .shell
@@ -234,14 +230,13 @@ extension NodeTask {
   }
 }
 
-/// The faults of one simulated world.
+/// A fault plan lists the faults to inject into one simulated world.
 package struct FaultPlan: Hashable, Sendable, ExpressibleByArrayLiteral {
-  /// The faults that have not happened yet, or that last.
+  /// This contains the faults that have not been triggered yet, and the faults that persist.
   package var faults: [Fault]
 
   package init(_ faults: [Fault]) { self.faults = faults }
   package init(arrayLiteral elements: Fault...) { faults = elements }
 
-  /// Nothing goes wrong.
   package static let none: FaultPlan = []
 }

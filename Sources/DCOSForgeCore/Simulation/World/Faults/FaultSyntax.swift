@@ -1,9 +1,10 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Faults as an operator names them: `kind`, `kind=node`, `kind=node@time`, `kind@number`.
+/// This parses faults from the command line, in the forms `kind`, `kind=node`, `kind=node@time` and
+/// `kind@number`.
 package struct FaultSyntax: Sendable {
-  /// What a kind of fault is given besides its name.
+  /// A form describes the arguments that a kind of fault takes.
   private enum Form: Sendable {
     case alone(Fault)
     case ofNode(@Sendable (NodeName) -> Fault)
@@ -44,10 +45,12 @@ package struct FaultSyntax: Sendable {
     ("exhibitor-disagrees", .alone(.exhibitorDisagrees(lasting: .seconds(60)))),
   ]
 
-  /// The forms that are understood, such as `powers-off=NODE@TIME`.
+  /// This lists the syntax of each fault, such as `powers-off=NODE@TIME`.
   package static var patterns: [String] { forms.map { $0.kind + $0.form.pattern } }
 
-  /// Reads a fault; throws category `configuration` for what is none, or names no node of the
+  /// Parses a fault.
+  ///
+  /// Throws a `configuration` error if the text is malformed or names a node that is not in the
   /// cluster.
   package static func fault(_ text: String, of spec: ClusterSpec) throws(ForgeError) -> Fault {
     let words = text.split(separator: "@", maxSplits: 1).map(String.init)

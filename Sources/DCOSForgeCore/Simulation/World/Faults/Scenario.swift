@@ -2,69 +2,82 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// What happens in one simulation run of a simulated cluster: a value that follows from its seed.
+/// A scenario describes one simulation: the starting state, the command, the faults and the
+/// interruption.
+///
+/// A seed can generate all of them.
 package struct Scenario: Hashable, Sendable {
-  /// How a run is cut short.
+  /// An interruption specifies how and when the first command is stopped early.
   package enum Interruption: Hashable, Sendable {
-    /// Killed as soon as it has made so many changes.
+    /// The command is killed as soon as it has made this many changes.
     case killAtChange(Int)
-    /// Killed once so many records of it are in the journal.
+    /// The command is killed as soon as it has written this many journal records.
     case killAtRecord(Int)
-    /// The first Ctrl-C after so many records.
+    /// The command receives a first Ctrl-C, which asks it to stop gracefully, after this many
+    /// journal records.
     case stopAtRecord(Int)
-    /// The second Ctrl-C after so many records.
+    /// The command is canceled, as by a second Ctrl-C, after this many journal records.
     case cancelAtRecord(Int)
-    /// Killed after so many pieces of work, each of which ends at an `await` that waits.
+    /// The command is killed after this many executor jobs.
+    ///
+    /// A job ends at each `await` that suspends.
     case killAtJob(Int)
   }
 
-  /// What there is when a simulation run begins.
+  /// This is the state of the cluster at the start of the simulation.
   package enum Beginning: String, Hashable, Sendable {
-    /// Nothing of the cluster.
+    /// No part of the cluster exists yet.
     case nothing
-    /// A cluster that is up.
+    /// The cluster is installed and healthy.
     case healthy
   }
 
-  /// What the first run of a simulation run is there to do.
+  /// An act is the first command of a scenario, together with any edit of the cluster file that it
+  /// applies.
   package enum Act: Hashable, Sendable {
     case up
-    /// `wipe` of these nodes, with `--rejoin` or without.
+    /// The scenario runs `wipe` on these nodes, with `--rejoin` if `rejoins` is true.
     case wipe([NodeName], rejoins: Bool)
-    /// `wipe --keep-data-disks` of these agents, after an `up` that gives each a data disk.
+    /// The scenario runs `wipe --keep-data-disks` on these agents, after an `up` that gives each of
+    /// them a data disk.
     case reimage([NodeName])
-    /// `up` with another configuration of DC/OS than the cluster has, or with the next release.
+    /// The scenario runs `up` with the next DC/OS version if `isRelease` is true, and otherwise
+    /// with a changed DC/OS configuration.
     case upgrade(isRelease: Bool)
-    /// `stop`, `start` or `restart` of these nodes; before `start` they lose their power.
+    /// The scenario runs `stop`, `start` or `restart` on these nodes.
+    ///
+    /// For `start`, their power is cut first.
     case power(PowerAction, [NodeName])
-    /// `up` with other sizes than the VMs have, and one more disk on the agents.
+    /// The scenario runs `up` with new VM sizes, and with an additional data disk on each agent.
     case resize
-    /// `up` with an attribute that is new to some agents, and has another value on the others.
+    /// The scenario runs `up` with a Mesos attribute that some agents lack and others have with a
+    /// different value.
     case attributes
-    /// `up` with one authorized key replaced, and other resolvers.
+    /// The scenario runs `up` with one authorized key replaced and with different DNS resolvers.
     case reconfigure
     case repair
     case destroy
   }
 
-  /// What times, order and everything else are drawn from.
+  /// The seed determines all durations, the scheduling order, and every other random choice.
   package var seed: UInt64
-  /// What there is at first.
   package var beginning = Beginning.nothing
-  /// What the first run does.
   package var act = Act.up
-  /// What goes wrong.
   package var faults: FaultPlan
-  /// How the first run is cut short, if it is.
+  /// This interrupts the first command.
+  ///
+  /// If it is nil, the command runs to its end.
   package var interruption: Interruption?
-  /// After how many of its changes the removal is killed, if it is.
+  /// The final `destroy` is killed after this many changes.
+  ///
+  /// If this is nil, it is not killed.
   package var destroyKill: Int?
-  /// Whether the base image is kept at first when everything is removed.
+  /// If this is true, `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
-  /// What happens once the cluster is up, if anything.
+  /// This accident happens once the cluster is healthy.
   package var accident: Accident?
 
-  /// Makes a simulation run in which these faults happen and nothing else.
+  /// Creates a scenario with exactly these faults, and no random ones.
   package init(
     seed: UInt64, _ act: Act = .up, of beginning: Beginning = .nothing, faults: FaultPlan = .none,
     interruption: Interruption? = nil
@@ -76,10 +89,10 @@ package struct Scenario: Hashable, Sendable {
     self.interruption = interruption
   }
 
-  /// Draws a simulation run.
+  /// Generates the random scenario for a seed.
   ///
-  /// Wipes and faults are for the machines that dcosforge makes: what breaks on an existing one is
-  /// for its owner to mend.
+  /// Wipes and faults affect only the VMs that dcosforge creates, because an existing machine must
+  /// be repaired by its owner.
   package static func drawn(seed: UInt64, for spec: ClusterSpec) -> Scenario {
     var spec = spec
     spec.nodes.removeAll { $0.existing != nil }
@@ -149,7 +162,10 @@ package struct Scenario: Hashable, Sendable {
 }
 
 extension Scenario.Act {
-  /// Now and then a stop, start, restart or change, from a stream of its own.
+  /// Returns a random stop, start, restart, resize or attribute change for some seeds, and nil for
+  /// the rest.
+  ///
+  /// It uses a separate random stream, so it does not affect the scenario's other draws.
   fileprivate static func operation(on nodes: [NodeSpec], seed: UInt64) -> Self? {
     var draw = SeededGenerator(seed: seed, stream: "operation")
     guard draw.chance(percent: 25) else { return draw.chance(percent: 7) ? .attributes : nil }
@@ -161,7 +177,7 @@ extension Scenario.Act {
     return action.map { .power($0, names.map { nodes[$0].name }) } ?? .resize
   }
 
-  /// Draws what is done with a cluster that is up.
+  /// Returns a random command to run on a healthy cluster.
   fileprivate static func drawn(
     for nodes: [NodeSpec], _ draw: inout SeededGenerator
   ) -> Self {
@@ -182,10 +198,11 @@ extension Scenario.Act {
 }
 
 extension FaultPlan {
-  /// Draws faults of every kind that ends by itself, is repaired from outside, or by a wipe.
+  /// Generates random faults, each of which either ends by itself or can be repaired from outside
+  /// or by a wipe.
   ///
-  /// - Parameter machines: how many machines are to be made, which says how long there is something
-  ///   to disturb.
+  /// `machines` is the number of VMs that the command creates. It scales the range of times at
+  /// which the faults occur.
   static func drawn(
     seed: UInt64, for spec: ClusterSpec, making machines: Int
   ) -> FaultPlan {
@@ -200,7 +217,8 @@ extension FaultPlan {
       } + silentHypervisor(of: spec, &draw))
   }
 
-  /// One of several hypervisors falls silent, now and then.
+  /// Returns a fault that makes one hypervisor unresponsive, for 10% of the seeds of a cluster with
+  /// several hypervisors.
   private static func silentHypervisor(
     of spec: ClusterSpec, _ draw: inout SeededGenerator
   ) -> [Fault] {
@@ -209,7 +227,7 @@ extension FaultPlan {
     return [.hypervisorSilent(silent.name)]
   }
 
-  /// What a patient run may survive.
+  /// Returns a random transient fault, which a run may survive by waiting or retrying.
   private static func passing(
     _ node: NodeName, of count: Int, _ draw: inout SeededGenerator
   ) -> Fault {
@@ -227,7 +245,7 @@ extension FaultPlan {
     }
   }
 
-  /// What ends a run.
+  /// Returns a random fault that is expected to make a run fail.
   private static func lasting(
     _ node: NodeName, of count: Int, _ draw: inout SeededGenerator
   ) -> Fault {
@@ -247,7 +265,7 @@ extension FaultPlan {
 }
 
 extension TaskKind {
-  /// The tasks in whose middle a drawn reboot strikes.
+  /// A randomly generated reboot happens during one of these tasks.
   fileprivate static let rebooting: [TaskKind] = [
     .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
     .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade,

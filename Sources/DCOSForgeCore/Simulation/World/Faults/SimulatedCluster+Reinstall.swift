@@ -1,9 +1,13 @@
 import ForgeModel
 
-/// libvirt loses dcosforge's definitions, and the files stay. So do foreign objects, which the
-/// invariants watch.
+/// This extension simulates a hypervisor that loses the libvirt definitions of dcosforge's objects
+/// but keeps their files.
+///
+/// Foreign objects are kept, because the invariants check that they never change.
 extension SimulatedCluster {
-  /// As `virsh pool-destroy` and `pool-undefine`; the VMs keep running.
+  /// Simulates `virsh pool-destroy` and `virsh pool-undefine`.
+  ///
+  /// The VMs keep running.
   package func undefinePool(on hypervisor: String) {
     change { world in
       for (key, pool) in world.pools
@@ -13,7 +17,8 @@ extension SimulatedCluster {
     }
   }
 
-  /// The VMs lose power, and domains, snapshots, leases, network and pool are undefined.
+  /// Powers off the hypervisor's VMs, and undefines its domains, snapshots, leases, network and
+  /// pool.
   package func reinstallHypervisor(_ name: String) {
     change { world in
       let domains = world.domains.values.filter { $0.record.hypervisor == name }

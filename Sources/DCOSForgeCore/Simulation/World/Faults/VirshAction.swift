@@ -1,14 +1,17 @@
 import ForgeModel
 
-/// What an operator does to a VM with libvirt's own tools.
+/// These are the changes that an operator can make to a VM with libvirt's own tools.
 package enum VirshAction: String, CaseIterable, Sendable {
   case snapshot = "gets an external snapshot, then it is resized"
   case snapshotAndUndefine = "gets an external snapshot, then it is undefined"
   case save = "is saved, then it is resized"
-  /// As `virsh migrate --persistent --copy-storage-all`; nothing happens with one hypervisor.
+  /// This simulates `virsh migrate --persistent --copy-storage-all`.
+  ///
+  /// It leaves no copy if the cluster has only one hypervisor.
   case migrate = "is migrated and stays defined on its source, then it loses power"
   case migrateAndUndefine = "is migrated, then it is undefined"
-  /// As in docs/hosts.md, to the first other hypervisor that has the cluster's pool.
+  /// This follows the procedure in `docs/hosts.md` to move the VM to the first other hypervisor
+  /// that has the cluster's pool.
   case move = "is migrated with its disks"
   case clone = "is off while a clone of it runs"
 }
@@ -58,9 +61,12 @@ extension SimulatedWorld {
     }
   }
 
-  /// The recipe of docs/hosts.md; an aborted migration leaves only its volumes on the target.
+  /// Migrates a running VM as described in `docs/hosts.md`.
   ///
-  /// libvirt refuses a VM that has snapshots, and does not copy autostart (qemu_migration.c).
+  /// An aborted migration leaves only its volumes on the target.
+  ///
+  /// libvirt refuses to migrate a VM that has snapshots, and does not copy the autostart setting
+  /// (`qemu_migration.c`).
   mutating func migrate(_ domain: Domain, to target: String, isAborted: Bool = false) {
     let vm = domain.record
     guard vm.state.isOn, snapshots[vm.uuid, default: []].isEmpty, let old = domain.disk else {
@@ -97,7 +103,8 @@ extension SimulatedWorld {
     moveMachine(from: old, to: new)
   }
 
-  /// The VM stays where it is, and another hypervisor gets what the source of a migration keeps.
+  /// Simulates the remains of a migration without moving the VM: another hypervisor gets outdated
+  /// copies of its disks, and its definition if `isDefined` is true.
   private mutating func leaveCopy(of vm: DomainRecord, isDefined: Bool) {
     guard let name = vm.diskName, let own = pools.values.first(where: { $0.volumes[name] != nil }),
       let source = pools.filter({
@@ -114,7 +121,8 @@ extension SimulatedWorld {
     if isDefined { leftBehind.append(definition) }
   }
 
-  /// What the refusals advise: overlays are committed, and outdated copies removed.
+  /// Follows the advice of dcosforge's refusals: commits the external snapshots, and removes the
+  /// outdated copies of disks and domains.
   mutating func cleanUpAfterVirsh() {
     leftBehind = []
     for (key, pool) in pools {

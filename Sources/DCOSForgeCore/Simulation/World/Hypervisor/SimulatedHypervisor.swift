@@ -1,14 +1,15 @@
 package import ForgeModel
 package import ForgePorts
 
-/// A connection to the hypervisor of a simulated world, held by one run of dcosforge.
+/// This is one run's connection to a hypervisor of the simulated world.
 package struct SimulatedHypervisor: Hypervisor {
   let cluster: SimulatedCluster
   let run: Int
-  /// What the cluster file calls it.
+  /// This is the hypervisor's name in the cluster file.
   var name = ""
 
-  /// Lets a call take its time, then does its work at one moment, unless a fault strikes.
+  /// Simulates one libvirt call: waits for a random latency, and then performs `work` atomically
+  /// unless a fault makes the call fail.
   func call<Value: Sendable>(
     _ verb: String, _ object: String = "", evenWhenCancelled: Bool = false,
     _ work: @Sendable (inout SimulatedWorld) throws(ForgeError) -> Value
@@ -48,7 +49,10 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// A call that libvirt has queued cannot be recalled: it takes effect even in a cancelled task.
+  /// Waits until the current `hypervisorStalls` fault ends.
+  ///
+  /// The wait ignores cancellation, because a call that libvirt has queued cannot be withdrawn and
+  /// still takes effect.
   private func sitOutStall() async {
     let end = cluster.read { world -> Moment? in
       for case .hypervisorStalls(name, let time, let length) in world.faults {
@@ -62,7 +66,8 @@ package struct SimulatedHypervisor: Hypervisor {
     if let end { await cluster.virtualClock.sleepEvenWhenCancelled(until: end) }
   }
 
-  /// Reads the host's facts; running domains use up its memory.
+  /// Returns the host's facts, with the memory of its running domains subtracted from the free
+  /// memory.
   package func host() async throws(ForgeError) -> HostFacts {
     try await call("host") { world throws(ForgeError) in world.hostFacts(of: name) }
   }
@@ -73,12 +78,10 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Lists the networks.
   package func networks() async throws(ForgeError) -> [NetworkRecord] {
     try await call("networks") { world throws(ForgeError) in world.networkRecords }
   }
 
-  /// Defines and starts a network.
   package func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError) {
     try await call("ensure-network", definition.name) { world throws(ForgeError) in
       try world.ensureNetwork(definition)
@@ -91,12 +94,10 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Lists the pools.
   package func pools() async throws(ForgeError) -> [PoolRecord] {
     try await call("pools") { world throws(ForgeError) in world.poolRecords(on: name) }
   }
 
-  /// Looks into a pool.
   package func poolContents(uuid: String) async throws(ForgeError) -> PoolContents? {
     try await call("pool-contents", uuid) { world throws(ForgeError) in
       world.poolContents(uuid: uuid, on: name)
@@ -111,7 +112,6 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Defines and starts a pool.
   package func ensurePool(_ definition: PoolDefinition, adoptingFiles: Bool)
     async throws(ForgeError)
   {
@@ -126,7 +126,6 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Removes a pool with its volumes.
   package func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
@@ -143,7 +142,7 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Uploads a volume in as much virtual time as its size takes.
+  /// Uploads a volume, which takes virtual time in proportion to its size.
   package func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
@@ -177,7 +176,6 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Lists the domains.
   package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await call("domains") { world throws(ForgeError) in world.domainRecords(on: name) }
   }
@@ -188,14 +186,12 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Replaces the mark of a domain.
   package func setMetadata(_ metadata: VMMetadata, uuid: String) async throws(ForgeError) {
     try await call("set-mark", uuid) { world throws(ForgeError) in
       try world.setMetadata(metadata, uuid: uuid)
     }
   }
 
-  /// Starts a domain: its machine begins to boot.
   package func startDomain(uuid: String) async throws(ForgeError) {
     try await call("start-domain", uuid) { world throws(ForgeError) in
       try world.startDomain(uuid: uuid, on: name)
@@ -266,21 +262,19 @@ package struct SimulatedHypervisor: Hypervisor {
     try await call("reattach", uuid) { world throws(ForgeError) in try world.reattach(uuid: uuid) }
   }
 
-  /// Stops a domain at once.
   package func destroyDomain(uuid: String) async throws(ForgeError) {
     try await call("destroy-domain", uuid) { world throws(ForgeError) in
       try world.destroyDomain(uuid: uuid)
     }
   }
 
-  /// Asks a machine to power off, which takes it its time.
+  /// Requests a graceful shutdown, which the guest completes after a random delay.
   package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await call("shut-down-domain", uuid) { world throws(ForgeError) in
       try world.shutDownDomain(uuid: uuid, at: time)
     }
   }
 
-  /// Lists the snapshots.
   package func snapshots() async throws(ForgeError) -> [SnapshotRecord] {
     try await call("snapshots") { world throws(ForgeError) in world.snapshotRecords(on: name) }
   }
@@ -309,7 +303,7 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// The address that the machine has taken.
+  /// Returns the address of the running VM, or no address if the VM is off.
   package func addresses(uuid: String) async throws(ForgeError) -> [IPv4Address] {
     try await call("addresses", uuid) { world throws(ForgeError) in
       guard let disk = world.domains[uuid]?.disk, let node = world.machines[disk], node.isUp
@@ -318,15 +312,16 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// The definition that real libvirt would have been given; a foreign domain has only its name and
-  /// UUID.
+  /// Returns the XML that real libvirt would have received.
+  ///
+  /// The XML of a foreign domain has only its name and UUID.
   package func domainXML(uuid: String) async throws(ForgeError) -> String {
     try await call("domain-xml", uuid) { world throws(ForgeError) in
       try world.domainXML(uuid: uuid)
     }
   }
 
-  /// The simulated console: what the machine has come to, and an echo of what is typed.
+  /// Opens a console that prints the VM's boot output, and then echoes its input.
   package func openConsole(uuid: String) async throws(ForgeError) -> any SerialConsole {
     let text = await consoleTail(uuid: uuid, lines: .max)
     try await call("open-console", uuid) { world throws(ForgeError) in
@@ -341,7 +336,7 @@ package struct SimulatedHypervisor: Hypervisor {
     return SimulatedConsole(cluster: cluster, uuid: uuid, printing: text)
   }
 
-  /// The simulated console: what the machine has come to.
+  /// Returns the last lines of the VM's simulated boot output.
   package func consoleTail(uuid: String, lines: Int) async -> String {
     guard (try? await LeaseFence.pass()) != nil else { return "" }
     await sitOutStall()

@@ -3,7 +3,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import FoundationXML
 
-/// What libvirt would do, each as one indivisible change.
+/// This extension implements libvirt's operations, each as one atomic change of the simulated
+/// world.
 extension SimulatedWorld {
   static func fault(
     _ summary: String, on object: String, disposition: ForgeError.Disposition = .final
@@ -55,17 +56,19 @@ extension SimulatedWorld {
 
   // MARK: storage
 
-  /// What distinguishes an object from those that are called the same on other hypervisors.
+  /// Returns a key that distinguishes an object from objects with the same name on other
+  /// hypervisors.
   static func key(_ object: String, on hypervisor: String) -> String {
     hypervisor.isEmpty ? object : "\(hypervisor):\(object)"
   }
 
-  /// The key of a volume, and of the machine whose system disk it is.
+  /// Returns the key of a volume.
+  ///
+  /// For a system disk, the same key identifies the node in `machines`.
   static func volume(_ name: String, in pool: String, on hypervisor: String) -> String {
     key("\(pool)/\(name)", on: hypervisor)
   }
 
-  /// The pools of a hypervisor.
   private func pools(on hypervisor: String) -> [Pool] {
     pools.values.filter { $0.hypervisor == hypervisor }
   }
@@ -152,7 +155,7 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "remove-pool", object: Self.key(pool.definition.name, on: hypervisor)))
   }
 
-  /// The key of a running pool; throws when there is none of the name.
+  /// Returns the key of the named pool, or throws if the pool does not exist or is not active.
   func activePool(_ name: String, on hypervisor: String) throws(ForgeError) -> String {
     guard let pool = pools(on: hypervisor).first(where: { $0.definition.name == name }) else {
       throw Self.fault("no storage pool of that name", on: name)
@@ -161,7 +164,8 @@ extension SimulatedWorld {
     return Self.key(pool.definition.uuid, on: hypervisor)
   }
 
-  /// Throws when the volume could not be created now.
+  /// Throws if the volume cannot be created, because it already exists or its pool or backing
+  /// volume is unsuitable.
   func checkVolume(
     _ volume: VolumeDefinition, in pool: String, on hypervisor: String
   ) throws(ForgeError) {
@@ -321,7 +325,10 @@ extension SimulatedWorld {
     boot(disk)
   }
 
-  /// Puts seed and disk into the machine, and plugs it into its network.
+  /// Sets up the simulated node for a domain that is about to boot, from its disks, seed image and
+  /// network.
+  ///
+  /// Throws if any of them is missing.
   private mutating func prepareMachine(of domain: Domain) throws(ForgeError) {
     guard let definition = domain.definition, let disk = domain.disk else { return }
     let hypervisor = domain.record.hypervisor
@@ -346,7 +353,7 @@ extension SimulatedWorld {
       ?? SimulatedNode(
         name: definition.metadata.node, disk: disk,
         setUpBy: seed, group: machines.count + 1, seed: self.seed)
-    // What a disk stands on was there before its first boot.
+    // A new disk inherits the content of the prepared layer that backs it.
     if node.boots == 0, let backing = volumes[definition.diskVolume]?.definition.backing,
       let layer = machines[Self.volume(backing, in: definition.pool, on: hypervisor)]
     {
@@ -354,7 +361,7 @@ extension SimulatedWorld {
       node.stage = layer.stage
       node.keys.file += layer.keys.file.filter { !seed.authorizedKeys.contains($0) }
     }
-    // cloud-init stores the user data at every boot, and applies them only at the first.
+    // cloud-init stores the user data at every boot, but applies it only at the first boot.
     node.keys.seed = seed.authorizedKeys
     node.exists = true
     node.address = seed.address ?? hosts.first { $0.mac == definition.mac }?.address
@@ -411,7 +418,8 @@ extension SimulatedWorld {
         data: definition.dataVolumes.map { "\(directory)/\($0.volume.name)" }))
   }
 
-  /// Whether a guest is paused or saved, or has its link down.
+  /// Returns true if the VM on `disk` cannot use the network, because it is paused, saved or
+  /// disconnected.
   func isCutOff(_ disk: String) -> Bool {
     domains.on(disk: disk).map {
       [.paused, .saved].contains($0.record.state) || $0.record.isDisconnected
@@ -452,7 +460,7 @@ extension SimulatedWorld {
     }.sorted { $0.name < $1.name }
   }
 
-  /// The paths of a domain's disks, without backing files.
+  /// Returns the paths of a domain's disks, not including their backing files.
   func diskPaths(of domain: Domain) -> [String] {
     domain.record.disks.map(\.path) + domain.record.extraDevices
   }

@@ -3,16 +3,18 @@ import ForgePorts
 import ForgeSupport
 
 extension SimulatedWorld {
-  /// A lease, and whether its holder renews it by itself.
+  /// This is a lease on a simulated hypervisor, whose holder may renew it automatically.
   struct HeldLease: Sendable {
     var lease: Lease
     var hypervisor = ""
-    /// When it was put there.
+    /// The lease was created at this moment.
     var since: Moment
-    /// How often a holder that is not dcosforge's own run renews it; nil for one that is dead.
+    /// A simulated other run renews the lease at this interval.
+    ///
+    /// If this is nil, the lease is not renewed automatically, as when its holder has died.
     var interval: Duration?
 
-    /// The lease as it reads at a moment.
+    /// Returns the lease with the automatic renewals up to `moment` applied.
     func read(at moment: Moment) -> Lease {
       guard let interval else { return lease }
       let passed = moment.since(since)
@@ -61,8 +63,9 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Gives the cluster's lease to another run, whoever had it; one that is alive renews it from now
-  /// on.
+  /// Replaces the cluster's lease with that of another run.
+  ///
+  /// If `interval` is given, that run is alive and keeps renewing the lease.
   package func plantLease(_ lease: Lease, renewing interval: Duration? = nil) {
     change { world in
       world.leases = world.leases.filter { $0.value.lease.cluster != lease.cluster }
@@ -73,7 +76,6 @@ extension SimulatedCluster {
 }
 
 extension SimulatedHypervisor {
-  /// Reads the lease on a cluster.
   package func lease(of cluster: String) async throws(ForgeError) -> Lease? {
     try await call("lease", cluster) { world throws(ForgeError) in
       world.lease(of: cluster, on: name)
@@ -86,7 +88,8 @@ extension SimulatedHypervisor {
     }
   }
 
-  /// Renews a lease, which is no event: it would drown the others.
+  /// Renews a lease without recording an event, because the frequent renewals would flood the
+  /// trace.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await call("renew-lease", lease.domainName) { world throws(ForgeError) in
       guard world.renewLease(lease) else { return false }
@@ -95,7 +98,7 @@ extension SimulatedHypervisor {
     }
   }
 
-  /// Removes a lease, also in a cancelled task.
+  /// Removes a lease even if the task is canceled.
   package func removeLease(uuid: String) async throws(ForgeError) {
     try await call("remove-lease", uuid, evenWhenCancelled: true) { world throws(ForgeError) in
       world.removeLease(uuid: uuid)

@@ -2,13 +2,12 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// Snapshots of domains, as libvirt keeps them inside their disks.
+/// This extension simulates libvirt's internal snapshots, which are stored inside a domain's disks.
 extension SimulatedWorld {
-  /// What a snapshot holds.
   struct Snapshot: Sendable {
     var record: SnapshotRecord
     var domain: Domain
-    /// The inside of the machine; nil where it never booted.
+    /// This is the guest's state at the time of the snapshot, or nil if the VM had never booted.
     var machine: SimulatedNode?
   }
 
@@ -51,7 +50,7 @@ extension SimulatedWorld {
     domains[uuid] = snapshot.domain
     domains[uuid]?.record.autostarts = domain.record.autostarts
     if let disk = snapshot.domain.disk, var machine = snapshot.machine {
-      // What was scheduled for an earlier boot stays void.
+      // The boot count must not decrease, or alarms from earlier boots would become valid again.
       machine.boots = max(machine.boots, machines[disk]?.boots ?? 0)
       add(machine)
     }
@@ -60,7 +59,7 @@ extension SimulatedWorld {
 
   mutating func deleteSnapshot(_ name: String, uuid: String) throws(ForgeError) {
     guard let place = snapshots[uuid]?.firstIndex(where: { $0.record.name == name }) else { return }
-    // As libvirt 11.3 with QEMU 10.
+    // libvirt 11.3 with QEMU 10 fails in this way.
     if domains[uuid]?.record.state.isOn == true, name.contains(/[^A-Za-z0-9._-]/) {
       var error = Self.fault("cannot delete snapshot \(name)", on: uuid)
       error.observed = "Invalid job ID 'internal-snapshot-delete-\(name)'"

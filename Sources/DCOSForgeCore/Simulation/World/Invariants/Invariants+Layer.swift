@@ -1,8 +1,9 @@
 import ForgeModel
 
-/// What disks stand on.
+/// This extension checks the invariants for prepared layers and other backing volumes.
 extension InvariantState {
-  /// What disks stand on is sealed, its machine gone, and stays as it is.
+  /// Returns a violation if a disk is created on a layer that is not sealed or still has its
+  /// builder VM, or if a backing volume in use is deleted or booted.
   mutating func layer(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     switch verb {
     case "create-volume":
@@ -31,12 +32,12 @@ extension InvariantState {
     return volumes(world)[String(object.dropFirst(poolName.count + 1))]?.definition
   }
 
-  /// The key of a volume that is a disk.
+  /// Returns the key of a volume in the cluster's pool on the current hypervisor.
   private func disk(_ volume: String) -> String {
     SimulatedWorld.volume(volume, in: poolName, on: hypervisor)
   }
 
-  /// The disks that stand on a volume, by name.
+  /// Returns the sorted names of the disks that use this volume as their backing file.
   private func disks(over object: String, _ world: SimulatedWorld) -> [String] {
     let name = String(object.dropFirst(poolName.count + 1))
     return volumes(world).values.filter { $0.definition.backing == name }.map(\.definition.name)

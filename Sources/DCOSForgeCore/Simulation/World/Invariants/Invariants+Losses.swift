@@ -1,10 +1,13 @@
 import ForgeModel
 import ForgePlanning
 
-/// Nothing is lost that was not shown and agreed. What is lost is read from the world, never from a
-/// plan.
+/// This extension checks that a run loses nothing that the operator was not shown and did not agree
+/// to.
+///
+/// The actual losses are derived from the simulated world, never from a plan.
 extension InvariantState {
-  /// Keeps what a VM that has been in use could lose.
+  /// Records the disks and hand-attached devices of a VM that has been in use, so that their loss
+  /// can be detected later.
   mutating func noteHoldings(of domain: SimulatedWorld.Domain) {
     guard domain.record.metadata?.hasAnswered == true, let definition = domain.definition,
       domain.record.metadata?.preparesLayer == false
@@ -17,7 +20,8 @@ extension InvariantState {
     }
   }
 
-  /// What a migration left is no longer a node's data.
+  /// Stops tracking the outdated disk copies that a migration left behind, because deleting them
+  /// loses no data.
   mutating func forgetOutdatedVolumes(in world: SimulatedWorld) {
     for pool in world.pools.values {
       for (name, volume) in pool.volumes where volume.isOutdated {
@@ -27,7 +31,8 @@ extension InvariantState {
     }
   }
 
-  /// A blank disk takes the place of one that a VM has lost only as a listed loss.
+  /// Returns a violation if a blank disk replaces a lost one, although the operator did not agree
+  /// to that loss.
   mutating func replacement(of volume: String) -> String? {
     guard lostVolumes.remove(volume) != nil else { return nil }
     answered.remove(volume)

@@ -1,9 +1,11 @@
 package import ForgeModel
 import ForgePlanning
 
-/// Whose things are.
+/// This extension checks that a run changes only the objects that it owns and needs to change, and
+/// only while it holds the lease.
 extension InvariantState {
-  /// A verb of the hypervisor changes only what carries our UUID or mark.
+  /// Returns a violation if a hypervisor operation changes an object that lacks the cluster's UUID
+  /// or ownership metadata.
   func ownership(of object: String, _ verb: String, _ world: SimulatedWorld) -> String? {
     let isOurs: Bool
     switch verb {
@@ -19,7 +21,8 @@ extension InvariantState {
       isOurs =
         object.hasPrefix(poolName + "/") || object.contains(".data-") && node(of: object) != nil
     default:
-      // A snapshot's name follows that of its domain.
+      // For a snapshot operation, the object is the domain's name, a space, and the snapshot's
+      // name.
       let object = String(object.prefix { $0 != " " })
       let there = world.domains.named(object)
       guard let record = (there ?? world.undefined)?.record, record.name == object else {
@@ -30,7 +33,7 @@ extension InvariantState {
     return isOurs ? nil : "mark: \(verb) of \(object), which is not managed by this cluster"
   }
 
-  /// Nothing is changed but by the run that holds the cluster's lease.
+  /// Returns a violation if a run makes a change without holding the cluster's lease.
   func unlocked(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     guard !leases.isEmpty else { return nil }
     let silent = spec.hypervisors.count { world.faults.contains(.hypervisorSilent($0.name)) }
@@ -38,7 +41,9 @@ extension InvariantState {
     return "lock: \(event.kind.line), and the run does not hold the cluster's lease"
   }
 
-  /// A finished run leaves no lease, except a killed run's while a hypervisor is unreachable.
+  /// Returns a violation if a lease remains after a run has finished.
+  ///
+  /// A killed run's lease may remain while a hypervisor is unreachable.
   mutating func leaseLeft(in world: SimulatedWorld) -> String? {
     checks += 1
     let isPartial = spec.hypervisors.contains { world.faults.contains(.hypervisorSilent($0.name)) }
@@ -47,12 +52,13 @@ extension InvariantState {
       ? nil : "lock: the run finished without releasing its lease"
   }
 
-  /// The leases on the cluster, on all hypervisors.
+  /// Returns the UUIDs of the cluster's leases on all hypervisors.
   private func held(in world: SimulatedWorld) -> Set<String> {
     Set(world.leases.values.lazy.map(\.lease).filter { $0.cluster == spec.name }.map(\.uuid))
   }
 
-  /// Where there are three hypervisors or more, none gets the majority of the masters.
+  /// Returns a violation if a new master gives one hypervisor a majority of the masters, although
+  /// at least three hypervisors are not `closed`.
   func spread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard verb == "define-domain", spec.hypervisors.count(where: { !$0.isClosed }) > 2,
       let made = world.domains.named(object)?.record, made.metadata?.role == .master
@@ -65,7 +71,8 @@ extension InvariantState {
       ? "spread: \(there) of \(masters) masters are on \(made.hypervisor)" : nil
   }
 
-  /// A node that is written to is a machine of ours, or an existing one that says so.
+  /// Returns a violation unless the modified node is a VM of the cluster, or an existing machine
+  /// that the cluster has claimed.
   func ownership(of node: NodeName, _ world: SimulatedWorld) -> String? {
     if spec.node(node)?.existing != nil {
       return world.node(node)?.claim == spec.claim(of: node)
@@ -77,7 +84,9 @@ extension InvariantState {
     return nil
   }
 
-  /// The nodes that the run may change; nil for all and what they share.
+  /// The current run may change only these nodes.
+  ///
+  /// If this is nil, it may change every node and the shared objects.
   private var changing: Set<NodeName>? {
     switch act {
     case .up(let nodes): nodes
@@ -87,24 +96,26 @@ extension InvariantState {
     }
   }
 
-  /// A run that may change some nodes changes no object of others, and none that is shared.
+  /// Returns a violation if a run that is limited to some nodes changes a shared object or an
+  /// object of another node.
   func idle(_ object: String) -> String? {
     guard let changing else { return nil }
     let name = object.split(separator: "/").last.map(String.init) ?? object
-    // A prepared layer comes with the machine that makes it.
+    // A run that may change a node may also build a prepared layer for it.
     if !changing.isEmpty, PreparedLayer.owns(name) { return nil }
     if !changing.isEmpty, name == identity.probeVolume { return nil }
     let isAllowed = node(of: object).map(changing.contains) ?? false
     return isAllowed ? nil : "idle: \(object) is changed unnecessarily"
   }
 
-  /// A run that may change some nodes changes no others.
+  /// Returns a violation if a run that is limited to some nodes changes another node.
   func idle(_ node: NodeName) -> String? {
     guard let changing, !changing.contains(node) else { return nil }
     return "idle: \(node) is changed unnecessarily"
   }
 
-  /// What is left of the cluster on the hypervisor.
+  /// Returns a violation if any domain, pool or network of the cluster remains, or if a foreign
+  /// object has changed.
   mutating func leftovers(_ world: SimulatedWorld) -> String? {
     checks += 1
     let domains = world.domains.values.filter {
@@ -121,7 +132,8 @@ extension InvariantState {
   }
 }
 
-/// The objects that stand on a hypervisor beside the cluster's.
+/// This records the libvirt objects that do not belong to the cluster, to verify that dcosforge
+/// never changes them.
 package struct ForeignObjects: Sendable {
   private var domains: [SimulatedWorld.Domain] = []
   private var networks: [SimulatedWorld.Network] = []
@@ -129,14 +141,14 @@ package struct ForeignObjects: Sendable {
 
   init() {}
 
-  /// Everything that a world holds.
+  /// Records every domain, network and pool of the world as foreign.
   init(_ world: SimulatedWorld) {
     domains = world.domains.values.sorted { $0.record.uuid < $1.record.uuid }
     networks = world.networks.values.sorted { $0.definition.uuid < $1.definition.uuid }
     pools = world.pools.values.sorted { $0.definition.uuid < $1.definition.uuid }
   }
 
-  /// The first of them that is no longer what it was, in words.
+  /// Describes the first foreign object that has changed, or returns nil if none has.
   func violation(in world: SimulatedWorld) -> String? {
     for domain in domains where world.domains[domain.record.uuid]?.record != domain.record {
       return "foreign: domain \(domain.record.name) was changed"
@@ -158,8 +170,9 @@ package struct ForeignObjects: Sendable {
     return nil
   }
 
-  /// Puts foreign domains, a network and a pool beside a cluster, some under names that
-  /// resemble ours.
+  /// Creates foreign domains, a network and a pool on the cluster's first hypervisor.
+  ///
+  /// Some of their names resemble the cluster's own.
   package static func plant(beside spec: ClusterSpec, on cluster: SimulatedCluster) {
     let hypervisor = spec.hypervisors.first?.name ?? ""
     func plant(_ record: DomainRecord) {

@@ -3,13 +3,16 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// What must come before what, and what may happen only once.
+/// This extension checks the invariants about the order of operations, and about operations that
+/// may happen only once.
 extension InvariantState {
-  /// How long ago the whole ensemble may have served when the gate opens: a polling round.
+  /// The whole ensemble must have been serving at most this long before the quorum gate opens.
+  ///
+  /// The value is one polling interval.
   static let proofAge = Duration.seconds(5)
 
-  /// No agent's installation begins before this run's gate opened over the masters that are there
-  /// now.
+  /// Returns a violation if an agent's installation starts before this run's quorum gate has
+  /// verified the current masters.
   func gate(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .install(let installation) = task, installation.role.isAgent else { return nil }
     guard let proof, proof.run == world.run else {
@@ -24,7 +27,8 @@ extension InvariantState {
     return "gate: DC/OS is installed on \(node) although \(master.name) is marked as unverified"
   }
 
-  /// A node is given the checksum of the installer that the bootstrap node has now.
+  /// Returns a violation if a node is told to expect an installer checksum other than that of the
+  /// bootstrap node's current installer.
   func unchecked(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
     let wanted: SHA256Sum
     switch task {
@@ -37,7 +41,8 @@ extension InvariantState {
     return "unchecked: \(node) would run an installer that differs from the bootstrap node's"
   }
 
-  /// The gate opens only over an ensemble that is whole.
+  /// Records that the quorum gate has opened, and returns a violation if it opened without evidence
+  /// or while a master was not serving.
   mutating func open(_ evidence: [String], _ world: SimulatedWorld) -> String? {
     let disks = masterDisks(world)
     proof = (world.run, disks)
@@ -57,7 +62,10 @@ extension InvariantState {
     spec.nodes(.master).map { world.node($0.name)?.disk }
   }
 
-  /// A generation of a node is defined once and boots from one disk, until everything is removed.
+  /// Returns a violation if the same generation of a node is defined twice, or if a disk that has
+  /// booted is created again.
+  ///
+  /// `destroy` resets this check.
   mutating func once(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     if verb == "create-volume",
       answered.contains(SimulatedWorld.key(object, on: hypervisor))
@@ -71,7 +79,8 @@ extension InvariantState {
         defined[metadata.node]?.remove(metadata)
       }
     }
-    // After a torn first boot, a VM with data disks is redefined in place.
+    // VMs with data disks are exempt, because they are redefined in place after an interrupted
+    // first boot.
     guard verb == "define-domain",
       let metadata = world.domains.named(object)?.record.metadata, !metadata.hasAnswered,
       metadata.dataDisks.isEmpty
@@ -89,13 +98,15 @@ extension InvariantState {
     installing.remove(disk)
   }
 
-  /// DC/OS's installer starts once on a disk, and again only after it failed or was undone.
+  /// Returns a violation if DC/OS's installer starts again on a disk, unless its earlier run failed
+  /// or was undone.
   func installedOnce(_ node: NodeName, _ world: SimulatedWorld) -> String? {
     guard let disk = world.node(node)?.disk, installing.contains(disk) else { return nil }
     return "once: DC/OS's installer starts on \(node) a second time"
   }
 
-  /// No verb of ours ends a quorum that was ever proved, unless all masters are to go.
+  /// Returns a violation if a hypervisor operation breaks a verified quorum while some masters are
+  /// meant to stay, or removes storage that a VM still uses.
   func quorum(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     let name = object.split(separator: "/").last.map(String.init) ?? object
     switch verb {
@@ -116,7 +127,9 @@ extension InvariantState {
     }
   }
 
-  /// A step shuts a master down only if the quorum outlasts it, or the whole cluster stops.
+  /// Returns a violation if a step shuts down a master that the quorum needs.
+  ///
+  /// Stopping all masters is allowed once the agents have stopped.
   private func shutdown(of domain: String, _ world: SimulatedWorld) -> String? {
     guard let node = nodesByDomain[domain], node.role == .master, !running.isEmpty,
       !shuttingDown.contains(domain), world.ensemble.members.count > 1,
@@ -127,7 +140,7 @@ extension InvariantState {
         nodes.contains($0.name) || world.node($0.name)?.isUp != true
       })
     {
-      // `stop` skips an unreachable hypervisor.
+      // Agents on an unreachable hypervisor are exempt, because `stop` skips them.
       let agent = spec.nodes.first {
         guard $0.role.isAgent, let host = self.domain($0.name, world)?.record.hypervisor else {
           return false
@@ -144,7 +157,8 @@ extension InvariantState {
       ? nil : "quorum: \(node.name) is shut down while \(staying) other masters run"
   }
 
-  /// Data disks are mounted before Docker and DC/OS come onto a node.
+  /// Returns a violation if Docker or DC/OS is installed on a node before its data disks are
+  /// mounted.
   func unmounted(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard [.prepare, .install].contains(task.kind), let node = world.node(name),
       node.dcos == .absent,
@@ -153,7 +167,7 @@ extension InvariantState {
     return "disks: \(task.kind.rawValue) on \(name) before its data disks are mounted"
   }
 
-  /// A machine stops in whatever way, but not because its disk went.
+  /// Returns a violation if a VM stopped because its system disk was deleted while it was running.
   mutating func diskGone(under node: NodeName, _ world: SimulatedWorld) -> String? {
     guard let disk = world.node(node).map({ parted($0.disk) }), disk.hasPrefix(poolName + "/"),
       volumes(world)[String(disk.dropFirst(poolName.count + 1))] == nil
@@ -161,7 +175,10 @@ extension InvariantState {
     return "quorum: \(disk) is deleted while its VM is running"
   }
 
-  /// Masters whose ZooKeeper runs count, whether or not they have just lost their leader.
+  /// Returns a violation if removing this master breaks a verified quorum.
+  ///
+  /// Every master whose ZooKeeper is running counts toward the quorum, even during a leader
+  /// election.
   private func loss(of node: NodeSpec, _ world: SimulatedWorld) -> String? {
     let running = world.ensemble.members.filter { member in
       world.nodes.contains { $0.address == member && $0.isUp && $0.runsZooKeeper }
@@ -169,14 +186,17 @@ extension InvariantState {
     guard running.contains(node.address), running.count == world.ensemble.quorum, !allMastersGo,
       !proved.isDisjoint(with: masterDisks(world).compactMap(\.self))
     else { return nil }
-    // No guard can see a master fail between its last response and the removal.
+    // A very recent power cut is excused, because no guard can detect a master that fails between
+    // its last response and the removal.
     if let lastMasterPowerCut, world.now.since(lastMasterPowerCut) <= Self.proofAge { return nil }
     return "quorum: \(node.name) is removed from an ensemble of \(running.count) running masters"
   }
 
-  /// No store loses its last replica with a disk, unless all masters are to go.
+  /// Returns a violation if deleting a disk destroys the last replica of ZooKeeper's data or
+  /// Mesos's log, unless all masters are being removed.
   ///
-  /// The simulated etcd and CockroachDB have no data apart from ZooKeeper's.
+  /// etcd and CockroachDB are not checked separately, because the simulation represents their data
+  /// by ZooKeeper's.
   func lastReplica(_ object: String, _ world: SimulatedWorld) -> String? {
     guard proved.contains(SimulatedWorld.key(object, on: hypervisor)),
       !allMastersGo, let owner = node(of: object)

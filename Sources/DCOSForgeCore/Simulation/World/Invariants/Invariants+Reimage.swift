@@ -2,7 +2,8 @@ import ForgeModel
 import ForgePlanning
 
 extension InvariantState {
-  /// A reimaged agent keeps its data disks and its checkpoint, and is never marked gone.
+  /// Returns a violation if a reimaged agent loses a data disk or its checkpoint, or is marked
+  /// gone.
   mutating func reimage(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     switch event.kind {
     case .powerOff(let name) where reimaging.contains(name):
@@ -17,7 +18,7 @@ extension InvariantState {
       guard let domain = world.domains.named(object), let metadata = domain.record.metadata,
         reimaging.contains(metadata.node), !metadata.hasAnswered, let disk = domain.disk
       else { break }
-      // The new system disk has the name of the old one.
+      // The old system disk is forgotten, because the new one has the same name.
       defined[metadata.node] = nil
       dataVolumes[disk] = nil
       answered.remove(disk)

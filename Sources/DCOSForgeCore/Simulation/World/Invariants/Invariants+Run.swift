@@ -5,9 +5,11 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// What a run says, and how it keeps to its limits.
+/// This extension checks a run's own events: that it reports the truth, keeps its time and
+/// concurrency limits, and leaks no secrets.
 extension InvariantState {
-  /// The invariant that an event of the run breaks, in words.
+  /// Returns a description of the invariant that this event of the run violates, or nil if there is
+  /// none.
   mutating func evaluate(_ event: Event, _ world: SimulatedWorld) -> String? {
     checks += 1
     if let violation = silentLoss(event.kind, world) { return violation }
@@ -44,13 +46,13 @@ extension InvariantState {
     }
   }
 
-  /// No more steps at once than the file says.
+  /// Returns a violation if more steps are running than the cluster file's `parallel` limits allow.
   private func crowd(_ world: SimulatedWorld) -> String? {
     let parallel = spec.parallel(
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
     let preparing = Set(
       running.keys.filter { id in
-        // An installed node that boots is not being prepared.
+        // Waiting for an installed node to boot does not count as a preparation.
         let metadata = id.node.flatMap { domain($0, world)?.record.metadata }
         return id.kind.row.prepares
           && (id.kind != .reachable || metadata?.pending.contains(.installation) != false)
@@ -64,9 +66,10 @@ extension InvariantState {
     return rows.first { $0.1 > $0.2 }.map { "limits: \($0.1) \($0.0) at once, \($0.2) are allowed" }
   }
 
-  /// A run that ends with exit 0 leaves a cluster that is up.
+  /// Returns a violation if a run reports success although the cluster is not healthy.
   ///
-  /// What went wrong by itself within the last minute may not have been seen.
+  /// The check is skipped within a minute of an outside disturbance, which the run may not have
+  /// seen.
   private func truth(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
     guard command == "up" || reportedHealthy && !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)
@@ -90,15 +93,15 @@ extension InvariantState {
 
   // MARK: secrets
 
-  /// No private key stands in what a run says.
+  /// Returns a violation if any of an event's texts contains a private key.
   func secrets(_ texts: [String]) -> String? {
     texts.contains { holdsSecret($0.utf8) } ? "secret: a private key appears in an event" : nil
   }
 
-  /// No private key is sent as a command.
+  /// Returns a violation if the arguments of a node task contain a private key.
   func secrets(in task: NodeTask) -> String? { secrets(task.arguments) }
 
-  /// No private key lies in a volume that is no seed image.
+  /// Returns a violation if a volume other than a seed image contains a private key.
   func secrets(in volume: String, _ world: SimulatedWorld) -> String? {
     let name = volume.dropFirst(poolName.utf8.count + 1)
     guard !name.hasSuffix("-seed.iso"),
@@ -107,7 +110,7 @@ extension InvariantState {
     return holdsSecret(content) ? "secret: a private key is stored in volume \(volume)" : nil
   }
 
-  /// No private key lies in a file that was sent to a node.
+  /// Returns a violation if a file that was uploaded to a node contains a private key.
   func secrets(in path: String, on node: NodeName, _ world: SimulatedWorld) -> String? {
     guard case .bytes(let bytes)? = world.node(node)?.files[path], holdsSecret(bytes) else {
       return nil
@@ -128,7 +131,7 @@ extension InvariantState {
 }
 
 extension ForgeError {
-  /// Everything that is shown of it.
+  /// These are the texts of the error that are shown to the operator.
   fileprivate var texts: [String] {
     [summary, subject, observed, advice] + findings.flatMap { [$0.check, $0.detail, $0.fix] }
   }
@@ -142,7 +145,7 @@ extension StepOutcome {
     }
   }
 
-  /// Everything that is shown of it.
+  /// These are the texts of the outcome that are shown to the operator.
   fileprivate var texts: [String] {
     switch self {
     case .changed(let text), .unchanged(let text), .skipped(_, let text): [text]

@@ -1,6 +1,7 @@
 import ForgeModel
 
-/// What may be started, read from the world.
+/// This extension checks that no VM starts as a duplicate of a running VM, from an outdated disk,
+/// or with a stale saved size.
 extension InvariantState {
   func start(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard let vm = world.domains.named(object)?.record else { return nil }

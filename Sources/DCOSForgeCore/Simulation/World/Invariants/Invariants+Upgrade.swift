@@ -5,12 +5,12 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// DC/OS changes where it runs without an outage that is our doing.
+/// This extension checks that an upgrade of DC/OS follows the right order and causes no outage.
 extension InvariantState {
-  /// How long ago a look at the masters may be: what went wrong since then may not have been seen.
+  /// A run's view of the nodes may be this old, so it may have missed a more recent failure.
   private static let lookAge = Duration.seconds(60)
 
-  /// Masters one at a time, agents after all of them.
+  /// Returns a violation unless the masters are upgraded one at a time, and before any agent.
   func upgradeOrder(_ name: NodeName, _ world: SimulatedWorld) -> String? {
     guard let node = spec.node(name) else { return nil }
     if let violation = wayBack(of: name, world) { return violation }
@@ -23,7 +23,8 @@ extension InvariantState {
     return late.map { "upgrade: \(name) is upgraded before \($0.name)" }
   }
 
-  /// No node gets an earlier release than one that a master has led with.
+  /// Returns a violation if a node is rolled back to a DC/OS version older than one that a master
+  /// has led with.
   private func wayBack(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard let inputs = world.node(name)?.upgrade?.wanted.inputs,
       let wanted = DCOSVersion(SimulatedWorld.release(in: inputs)),
@@ -32,7 +33,8 @@ extension InvariantState {
     return "upgrade: \(name) gets DC/OS \(wanted) although a master has led with \(led)"
   }
 
-  /// No master is stopped while another is down, unless that has just happened.
+  /// Returns a violation if a master is stopped for its upgrade while another master is down,
+  /// unless that master failed within the last minute.
   private func outage(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard world.now.since(lastDisturbance) > Self.lookAge else { return nil }
     let down = spec.nodes(.master).first { master in
@@ -43,10 +45,14 @@ extension InvariantState {
     return down.map { "upgrade: \(name) is stopped while \($0.name) is not serving" }
   }
 
-  /// What nodes run stays served: a generation for a new cluster removes it.
+  /// Returns a violation if DC/OS is generated as for a new cluster while nodes still run the old
+  /// files.
+  ///
+  /// Such a generation deletes the files that are being served.
   func oldFiles(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
-    // A node that was away when the run looked cannot count.
+    // The check is skipped after a recent disturbance, because the run may not have seen a node
+    // that was down.
     guard runBegan.since(lastDisturbance) > Self.lookAge else { return nil }
     let old = spec.nodes.compactMap { world.node($0.name) }.first {
       $0.isSettled && $0.installedRole != nil && $0.installedFrom != wanted.inputs
@@ -55,7 +61,8 @@ extension InvariantState {
     return old.map { "upgrade: the files that \($0.name) runs are no longer served" }
   }
 
-  /// No agent's upgrade ends well before somebody has learnt what it lost.
+  /// Returns a violation if an agent's upgrade step succeeds although no run has reported the tasks
+  /// that the agent lost.
   mutating func silentLoss(_ event: Event.Kind, _ world: SimulatedWorld) -> String? {
     switch event {
     case .stepProgress(let id, _, .tasksLost?):
@@ -68,7 +75,8 @@ extension InvariantState {
     return nil
   }
 
-  /// At the end all nodes come from one configuration, and all agents get tasks.
+  /// Returns a violation if, at the end of a successful run, an agent is still drained or the nodes
+  /// have different configurations.
   func mixture(_ world: SimulatedWorld) -> String? {
     let retired = omitted.flatMap(spec.node)?.address
     if let agent = world.ensemble.drained.filter({ $0 != retired }).min() {

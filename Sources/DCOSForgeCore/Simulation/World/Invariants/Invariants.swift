@@ -5,25 +5,27 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The invariants that every run on a simulated world keeps, whatever goes wrong there;
-/// docs/testing.md says each and the event at which it is checked.
+/// This class checks the invariants that every run in a simulated world must keep, whatever faults
+/// occur.
 ///
-/// Watches a world and the events of the runs on it. The first violation is the world's violation:
-/// it ends the simulation that is under way.
+/// It observes the world and the events of each run, and the first violation ends the simulation.
+/// `docs/testing.md` lists each invariant and the event at which it is checked.
 package final class Invariants: Sendable {
-  /// What a run is there to do, which decides what it may change.
+  /// An act is the purpose of a run, which determines what the run may change.
   package enum Act: Hashable, Sendable {
-    /// Bringing the cluster up; on these nodes only, unless that is nil.
+    /// The run brings the cluster up.
+    ///
+    /// If `changing` is not nil, it may change only those nodes.
     case up(changing: Set<NodeName>?)
-    /// Making these nodes again.
+    /// The run wipes and recreates these nodes.
     case wipe(Set<NodeName>)
-    /// Replacing the system disks of these agents.
+    /// The run replaces the system disks of these agents.
     case reimage(Set<NodeName>)
-    /// Stopping, starting or restarting these nodes.
+    /// The run stops, starts or restarts these nodes.
     case power(PowerAction, Set<NodeName>)
     case destroy
 
-    /// Whether the run leaves other nodes out of its health check.
+    /// This is true if the run's health check may leave out the nodes that it did not select.
     var isPartial: Bool {
       switch self {
       case .power, .reimage: true
@@ -34,38 +36,42 @@ package final class Invariants: Sendable {
 
   private let state: Locked<InvariantState>
 
-  /// Makes the invariants for a cluster; `secret` stands in every private key of it and nowhere
-  /// else.
+  /// Creates the invariants for a cluster.
+  ///
+  /// `secret` is a marker that appears in each of the cluster's private keys and nowhere else.
   package init(_ spec: ClusterSpec, secret: String) {
     state = Locked(InvariantState(spec, secret: secret))
   }
 
-  /// Makes the invariants with what is known of a cluster already.
+  /// Creates the invariants from the state that an earlier simulation of the cluster has recorded.
   package init(knowing state: InvariantState) {
     var state = state
     state.checks = 0
     self.state = Locked(state)
   }
 
-  /// What is known of the simulation run so far.
+  /// This is everything that the invariants have recorded so far, from which another simulation can
+  /// continue.
   package var knowledge: InvariantState { state.withLock(\.self) }
 
-  /// Watches a world from now on; what stands there already is foreign.
+  /// Records all objects that exist in the world as foreign, and starts checking the world's
+  /// events.
   package func watch(_ cluster: SimulatedCluster) {
     let world = cluster.state
     state.withLock { $0.foreign = ForeignObjects(world) }
     evaluate(cluster)
   }
 
-  /// Evaluates what happens in a world from now on.
+  /// Starts checking every later event of the world.
   package func evaluate(_ cluster: SimulatedCluster) {
     cluster.observe { [state] event, world in
       state.withLock { $0.evaluate(event, world) }
     }
   }
 
-  /// Says what the coming run is there to do, and the UUIDs of the leases that it takes; none for a
-  /// run that needs none.
+  /// Declares the purpose of the next run, and the UUIDs of the leases that it must hold.
+  ///
+  /// `leases` is empty for a run that needs none.
   package func begin(_ act: Act, leases: Set<String> = []) {
     state.withLock { state in
       state.begin(act)
@@ -73,12 +79,14 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Says what the operator was shown in this run, and has agreed to.
+  /// Records the losses that the operator was shown and has agreed to in the current run.
   package func agree(to losses: [Loss]) {
     state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
   }
 
-  /// Says what has just happened to the world by accident; nil once that is put right.
+  /// Records an accident that has just been applied to the world.
+  ///
+  /// Pass nil once the accident is repaired.
   package func note(_ accident: Accident?, on cluster: SimulatedCluster) {
     cluster.read { world in
       state.withLock { state in
@@ -89,7 +97,9 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Evaluates an event of the run that is under way; events of a run that is over are nobody's.
+  /// Checks an event of the current run.
+  ///
+  /// Events from a run that has ended are ignored.
   package func receive(_ event: Event, on cluster: SimulatedCluster) {
     cluster.change { world in
       guard world.isRunAlive, world.violation == nil else { return }
@@ -99,29 +109,33 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// What is wrong after a run that was not killed; nil when nothing is.
+  /// Returns a violation if a run that was not killed has left a lease behind.
   package func inspectEnd(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.leaseLeft(in: world) } }
   }
 
-  /// What is wrong between two runs; nil when nothing is.
+  /// Returns a violation if a foreign object has changed.
+  ///
+  /// Call it between two runs.
   package func inspect(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.inspect(world) } }
   }
 
-  /// What is left of the cluster on the hypervisor; nil when nothing is.
+  /// Returns a violation if any object of the cluster remains on the hypervisors, or if a foreign
+  /// object has changed.
   package func leftovers(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.leftovers(world) } }
   }
 
-  /// Whether a planned power cut followed the start of the last health check, which may miss it.
+  /// This is true if an injected power cut happened after the last health check started, so that
+  /// the check may have missed it.
   package var hasLatePowerCut: Bool { state.withLock { $0.hasLatePowerCut } }
 
-  /// How many checks were made.
+  /// This counts the invariant checks that were made.
   package var checks: Int { state.withLock { $0.checks } }
 }
 
-/// What the invariants know of a simulation run so far.
+/// This is the history that the invariants need to judge later events of a simulation.
 package struct InvariantState: Sendable {
   let spec: ClusterSpec
   let identity: ClusterIdentity
@@ -129,64 +143,68 @@ package struct InvariantState: Sendable {
   let poolName: String
   let poolUUID: String
   let networkUUID: String
-  /// The nodes by the names of their domains.
   let nodesByDomain: [String: NodeSpec]
 
   private(set) var act = Invariants.Act.up(changing: nil)
-  /// The nodes that a wipe set out to make again, until the cluster is healthy: the next `up` goes
-  /// on with it.
+  /// A wipe has begun to recreate these nodes.
+  ///
+  /// They stay in the set until the cluster is healthy, because the next `up` resumes the wipe.
   private(set) var going: Set<NodeName> = []
-  /// The same for a reimage that keeps the data disks.
+  /// `wipe --keep-data-disks` has begun to reimage these agents.
+  ///
+  /// They stay in the set until the cluster is healthy.
   private(set) var reimaging: Set<NodeName> = []
-  /// The IDs that those agents had when their VMs stopped.
+  /// This records the agent ID that each reimaged agent had when its VM stopped.
   var agentNumbers: [NodeName: Int] = [:]
-  /// The leases that the run must hold for what it changes.
+  /// The current run must hold the leases with these UUIDs whenever it makes a change.
   var leases: Set<String> = []
-  /// The hypervisor that the last event was about.
+  /// The most recent event concerned the hypervisor with this name.
   var hypervisor = ""
   var foreign = ForeignObjects()
   var checks = 0
-  /// How many changes the world counted at the last event.
+  /// This is the world's count of changes at the previous event.
   var changes = 0
-  /// The marks of all domains that were defined, by node.
+  /// This records the metadata of every domain that was defined for each node.
   var defined: [NodeName: Set<VMMetadata>] = [:]
-  /// The disks whose machines are marked as having answered.
+  /// The metadata of the VMs on these disks records that they have responded after booting.
   var answered: Set<String> = []
-  /// The disks on which DC/OS's installer started and has not been undone.
+  /// DC/OS's installer has started on these disks, and has not failed or been undone.
   var installing: Set<String> = []
-  /// The run whose gate opened, and the disks of the masters that it proved.
+  /// This records the run whose quorum gate has opened, and the system disks of the masters that
+  /// the gate verified.
   var proof: (run: Int, disks: [String?])?
-  /// The disks of the masters that a gate has ever opened over.
+  /// A quorum gate has verified the masters on these disks at some time.
   var proved: Set<String> = []
-  /// When the ensemble was complete last.
+  /// At this moment, all ensemble members were last seen serving.
   var lastComplete: Moment?
   var wasComplete = false
-  /// When something last happened to a machine that was not our doing.
+  /// At this moment, a VM last booted or powered off, or a fault last occurred.
   var lastDisturbance = Moment(sinceStart: .zero)
-  /// When a planned fault last struck.
+  /// The most recent injected fault occurred at this moment.
   var lastFault = Moment(sinceStart: .zero)
   var lastMasterPowerCut: Moment?
   var hasLatePowerCut = false
-  /// The domains that were asked to shut down and have not been started since.
+  /// These domains were asked to shut down, and have not been started since.
   var shuttingDown: Set<String> = []
   var runBegan = Moment(sinceStart: .zero)
-  /// The disks of agents that lost tasks in an upgrade, until a run says so.
+  /// The agents on these disks lost tasks during an upgrade, and no run has reported that yet.
   var losses: Set<String> = []
-  /// The losses that the run has shown.
+  /// The operator has agreed to these losses in the current run.
   var agreed: Set<Loss.Key> = []
-  /// The volumes that hold a node's data, by their keys in the world.
+  /// This contains each volume that stores a node's data, under the volume's key in the simulated
+  /// world.
   var dataVolumes: [String: VolumeID] = [:]
-  /// Those that an accident has taken.
+  /// These are the keys of the volumes that were lost by accident.
   var lostVolumes: Set<String> = []
-  /// The devices that were attached by hand, by the name of their domain.
+  /// This maps each domain's name to the devices that were attached to it by hand.
   var devices: [String: [String]] = [:]
-  /// What has happened to the world, and is not put right yet.
+  /// This accident has happened, and has not been repaired yet.
   var accident: Accident?
-  /// The agent that the cluster file lacks by accident.
+  /// This agent was accidentally left out of the cluster file.
   var omitted: NodeName? { if case .missingLine(let node) = accident { node } else { nil } }
   var running: [StepID: StepUnderWay] = [:]
   var command = ""
-  /// Whether the run has reported that every component is well.
+  /// This is true if the run has reported the cluster as healthy.
   var reportedHealthy = false
 
   struct StepUnderWay: Sendable {
@@ -223,25 +241,27 @@ package struct InvariantState: Sendable {
     if case .wipe(let nodes) = act { going.formUnion(nodes) }
   }
 
-  /// A node's domain in the world, by its name: whether it is ours is another question.
+  /// Returns the domain that has the node's domain name, even if the cluster does not own it.
   func domain(_ node: NodeName, _ world: SimulatedWorld) -> SimulatedWorld.Domain? {
     world.domains.named("\(spec.name)-\(node)")
   }
 
-  /// An object without its hypervisor, which is remembered.
+  /// Returns the object's name without its `hypervisor:` prefix, and stores that hypervisor in
+  /// ``hypervisor``.
   mutating func parted(_ object: String) -> String {
     let colon = object.utf8.firstIndex(of: UInt8(ascii: ":"))
     hypervisor = colon.map { String(object[..<$0]) } ?? ""
     return colon.map { String(object[$0...].dropFirst()) } ?? object
   }
 
-  /// The node that a domain or a volume is for, by its name; nil for what all share.
+  /// Returns the node that a domain or volume belongs to according to its name, or nil for a shared
+  /// object.
   func node(of object: String) -> NodeName? {
     let name = object.split(separator: "/").last.map(String.init) ?? object
     return nodesByDomain[name]?.name ?? identity.owner(of: name)
   }
 
-  /// What is in the cluster's pool on the hypervisor that the last event was about.
+  /// Returns the volumes of the cluster's pool on the hypervisor of the most recent event.
   func volumes(_ world: SimulatedWorld) -> [String: SimulatedWorld.Pool.Volume] {
     world.pools[SimulatedWorld.key(poolUUID, on: hypervisor)]?.volumes
       ?? world.undefinedPools.values.first {
@@ -249,7 +269,8 @@ package struct InvariantState: Sendable {
       }?.volumes ?? [:]
   }
 
-  /// The invariant that a world's event breaks, in words.
+  /// Returns a description of the invariant that this event of the world violates, or nil if there
+  /// is none.
   mutating func evaluate(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     checks += 1
     defer { note(event, world) }
@@ -291,7 +312,7 @@ package struct InvariantState: Sendable {
     }
   }
 
-  /// Keeps what later events are evaluated by.
+  /// Updates the recorded history that later events are checked against.
   private mutating func note(_ event: WorldEvent, _ world: SimulatedWorld) {
     changes = world.changes
     switch event.kind {
@@ -306,7 +327,7 @@ package struct InvariantState: Sendable {
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
-      // A domain that was undefined between two runs took its devices along.
+      // The devices of a domain that was undefined between two runs are forgotten.
       devices = devices.filter { world.domains.named($0.key) != nil }
       running = [:]
       proof = nil
@@ -342,7 +363,7 @@ package struct InvariantState: Sendable {
     wasComplete = world.ensemble.isComplete
   }
 
-  /// What is wrong between two runs.
+  /// Returns a violation if a foreign object has changed.
   mutating func inspect(_ world: SimulatedWorld) -> String? {
     checks += 1
     return foreign.violation(in: world)

@@ -3,7 +3,7 @@ package import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// One open connection to a simulated node.
+/// This simulates one open SSH connection to a node.
 package final class SimulatedConnection: NodeConnection {
   private let cluster: SimulatedCluster
   private let run: Int
@@ -25,7 +25,8 @@ package final class SimulatedConnection: NodeConnection {
 
   // MARK: the protocol
 
-  /// Runs a task: its parts one after the other, each at its moment.
+  /// Runs the steps of a task in order, advancing virtual time for each and injecting any planned
+  /// fault halfway.
   package func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult {
@@ -69,7 +70,9 @@ package final class SimulatedConnection: NodeConnection {
     return result
   }
 
-  /// Runs a task and hands on what it printed; `cat` prints its input, nothing else reads any.
+  /// Runs a task and forwards its output.
+  ///
+  /// Only the shell command `cat` reads the input, and echoes it.
   package func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -84,7 +87,7 @@ package final class SimulatedConnection: NodeConnection {
     return result.status
   }
 
-  /// Sends a file in as much virtual time as its size takes.
+  /// Uploads a file, which takes virtual time in proportion to its size.
   package func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -110,7 +113,9 @@ package final class SimulatedConnection: NodeConnection {
     }
   }
 
-  /// Reads a file that was uploaded from memory.
+  /// Downloads a file from the node.
+  ///
+  /// Only files whose content is stored in memory can be read.
   package func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -135,13 +140,12 @@ package final class SimulatedConnection: NodeConnection {
     return file
   }
 
-  /// Ends the connection.
   package func close() async {
     isBroken.withLock { $0 = true }
     cluster.virtualClock.wake(group: group)
   }
 
-  // MARK: parts
+  // MARK: helpers
 
   private func report(_ output: (@Sendable (OutputChunk) -> Void)?, _ result: CommandResult) {
     guard let output else { return }
@@ -151,7 +155,7 @@ package final class SimulatedConnection: NodeConnection {
     if !result.standardError.isEmpty { output(.standardError(Array(result.standardError.utf8))) }
   }
 
-  /// Changes the world, provided that the connection and the run that holds it still live.
+  /// Applies `work` to the world, or throws if the connection is broken or its run has ended.
   private func change<Value: Sendable>(
     _ work: (inout SimulatedWorld) -> Value
   ) throws(ForgeError) -> Value {
@@ -177,7 +181,10 @@ package final class SimulatedConnection: NodeConnection {
     try await wait(until: cluster.virtualClock.now.advanced(by: time), deadline, what)
   }
 
-  /// Waits until the moment; whoever is woken earlier finds out at the next change.
+  /// Waits until `moment`, or throws a timeout error if `deadline` comes first.
+  ///
+  /// An event on the node can end the wait early, and the wait then throws if the connection was
+  /// lost.
   private func wait(
     until moment: Moment, _ deadline: Moment, _ what: String
   ) async throws(ForgeError) {
@@ -189,7 +196,7 @@ package final class SimulatedConnection: NodeConnection {
     }
   }
 
-  /// Lets a planned fault strike in the middle of a step.
+  /// Injects a reboot or a dropped connection halfway through a step of a task.
   private func suffer(
     _ plannedFault: SimulatedWorld.PlannedFault, _ step: SimulatedWorld.TaskStep?,
     _ deadline: Moment

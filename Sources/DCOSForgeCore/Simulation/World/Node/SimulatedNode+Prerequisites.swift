@@ -2,17 +2,18 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The prerequisites of a simulated node, under the names of ``Prerequisites``.
+/// This extension simulates a node's prerequisites, using the item names of ``Prerequisites``.
 extension SimulatedNode {
-  /// What the image of a simulated node lacks at first; everything else is right from the
-  /// beginning.
+  /// The simulated base image lacks these prerequisites.
+  ///
+  /// All others are satisfied from the start.
   static let lacking: Set<String> = [
     "selinux", "firewalld", "repositories", "package:unzip", "package:ipset", "package:bind-utils",
     "package:yum-utils", "docker", "module:overlay", "docker:settings", "docker:service",
     "sysctl:bridge-nf-call-iptables", "group:nogroup", "group:docker", "locale", "port:53",
   ]
 
-  /// Whether an item is right now.
+  /// Returns true if the named prerequisite is currently satisfied.
   func isRight(_ item: String) -> Bool {
     if item == "leftovers" {
       return scriptState != "broken"
@@ -21,8 +22,8 @@ extension SimulatedNode {
     return !Self.lacking.contains(item) || satisfied.contains(item)
   }
 
-  /// The checks of DC/OS's own preflight that are modelled, in its order, each with whether it
-  /// passes.
+  /// Returns the results of the simulated subset of DC/OS's preflight checks, in the order in which
+  /// DC/OS runs them.
   func preflightChecks(_ version: DCOSVersion) -> [(line: String, passes: Bool)] {
     let hasDocker = isRight("docker") && isRight("docker:service")
     var checks = [

@@ -5,130 +5,142 @@ import ForgePorts
 import ForgeSupport
 import FoundationEssentials
 
-/// The inside of one simulated machine; it is on the machine's disk and survives a reboot.
+/// This is the state of one simulated guest.
+///
+/// It belongs to the VM's system disk, and survives a reboot.
 package struct SimulatedNode: Sendable {
-  /// The stages of cloud-init.
+  /// This is the status of cloud-init.
   package enum CloudInit: String, Sendable {
-    /// It has not come to its end.
     case running
-    /// It ended well.
     case done
-    /// It ended with an error.
     case error
   }
 
-  /// A generated installation.
+  /// This represents the install files that `dcos_generate_config.sh` has generated on the
+  /// bootstrap node.
   struct Generated: Sendable {
     var inputs: String
-    /// The releases that it has upgrades for.
+    /// The files include upgrade scripts for nodes that run these DC/OS versions.
     var releases: [DCOSVersion]
-    /// The SHA-256 of its `dcos_install.sh`.
+    /// This is the SHA-256 checksum of the generated `dcos_install.sh`.
     var installer: SHA256Sum
-    /// The masters that its configuration names.
+    /// These are the addresses in the configuration's `master_list`.
     var masters: [IPv4Address]
-    /// As ``ActiveConfiguration/files``.
+    /// These configuration files have the same keys as ``ActiveConfiguration/files``.
     var genconf: [String: [UInt8]] = [:]
   }
 
-  /// The node that the domain's mark names.
+  /// The name comes from the domain's metadata.
   package let name: NodeName
-  /// The disk that holds it: `pool/volume`.
+  /// This is the key of the node's system disk, in the form `pool/volume`.
   package internal(set) var disk: String
-  /// The address it took at its last boot.
+  /// The node got this address at its last boot.
   package internal(set) var address: IPv4Address?
-  /// The host name from its seed.
+  /// The host name comes from the seed image.
   package internal(set) var hostname: String
-  /// The Ed25519 host key from its seed: 32 bytes, or none.
+  /// This is the 32-byte Ed25519 public host key from the seed image, or empty if the seed has
+  /// none.
   package internal(set) var hostKey: [UInt8]
-  /// What an existing machine says that it is: ``ClusterSpec/claim(of:)``.
+  /// An adopted existing machine stores this record of which cluster and node it belongs to
+  /// (``ClusterSpec/claim(of:)``).
   var claim: String?
-  /// The Ed25519 user keys that may log in.
+  /// These Ed25519 public keys may log in to the node.
   package var authorizedKeys: [[UInt8]] { keys.file.compactMap(HostKey.publicKey(inLine:)) }
   package internal(set) var keys: KeysReport
   package internal(set) var resolvers: ResolversReport
-  /// Whether its domain is defined and the disk exists.
+  /// This is false once the node's domain has been undefined or its disk deleted.
   package internal(set) var exists = true
-  /// Whether guest code runs.
+  /// This is true from the start of a boot until the VM is powered off.
   package internal(set) var isUp = false
-  /// How often it has booted.
+  /// This counts the node's boots.
   package internal(set) var boots = 0
-  /// What faults have printed on its console; libvirt appends each boot to the same log.
+  /// This accumulates the text that faults have printed on the console, because libvirt appends
+  /// every boot to the same log.
   var console = ""
-  /// Whether its sshd answers.
+  /// This is true once the node's sshd accepts connections.
   package internal(set) var isListening = false
-  /// Whether its power was cut in its first boot, which tears what cloud-init writes once: it never
-  /// listens.
+  /// This is true if the power was cut during the first boot.
+  ///
+  /// The files that cloud-init writes only once are then incomplete, and sshd never starts.
   package internal(set) var isTorn = false
-  /// Whether nothing on the disk is the machine's own, so that disks made over it boot for the
-  /// first time.
+  /// This is true if the disk was cleared of the node's identity, so that disks that are backed by
+  /// it go through a first boot.
   package internal(set) var isSealed = false
-  /// How far cloud-init is.
   package internal(set) var cloudInit = CloudInit.running
-  /// How time was configured by us; nil for the image's own way.
+  /// dcosforge has applied these time settings.
+  ///
+  /// This is nil while the node uses the image's defaults.
   package internal(set) var time: TimeSettings?
-  /// Whether the kernel counts the clock as synchronised.
+  /// This is true if the kernel considers the clock synchronized.
   package internal(set) var isClockSynchronised = false
-  /// The prerequisites that are right now, by item.
+  /// These prerequisite items have been installed or fixed.
   package internal(set) var satisfied: Set<String> = []
-  /// The digests of the operator's scripts that have succeeded.
+  /// These are the digests of the operator's scripts that have run successfully.
   var scripts: Set<String> = []
-  /// The files that were uploaded, and that of its host key.
+  /// This maps paths to content, for the uploaded files and the private host key.
   package internal(set) var files: [String: ByteSource] = [:]
-  /// Their permission bits.
+  /// This maps the path of each file to its permission bits.
   var modes: [String: UInt16] = [:]
-  /// The container that serves the installation.
+  /// This describes the container that serves the install files, or is nil if none is running.
   package internal(set) var serving: Serving?
-  /// Until then Docker is still starting, and its containers with it.
+  /// Docker and its containers are still starting until this moment.
   var dockerStarted = Moment(sinceStart: .zero)
-  /// The data disks that are mounted.
   package internal(set) var mounted: [DataDisk] = []
-  /// The mount points among them whose disks have no file system.
+  /// The disks at these mount points failed to mount because they have no file system.
   var failedMounts: [String] = []
-  /// Whether DC/OS may be installed over the state that its data disks hold.
+  /// This is true if DC/OS may be installed although the node's data disks contain state from an
+  /// earlier installation.
   var isReimaged = false
-  /// Whether the agent leaves ``unreservedDisks`` out of its resources.
+  /// This is true if the agent excludes ``unreservedDisks`` from the resources that it offers.
   var withholdsDisks = false
-  /// The release whose packages are staged.
+  /// The packages of this DC/OS version are staged on the node.
   package internal(set) var stage: String?
-  /// How far DC/OS is installed.
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)
-  /// Nil while DC/OS's units are stopped.
+  /// DC/OS's units started at this moment.
+  ///
+  /// It is nil while they are stopped.
   var dcosStarted: Moment?
-  /// Nil while its unit is stopped.
+  /// Exhibitor's unit started at this moment.
+  ///
+  /// It is nil while the unit is stopped.
   var exhibitorStarted: Moment?
-  /// When the Mesos master or agent last started apart from the other units.
+  /// The Mesos master or agent was last restarted separately from the other units at this moment.
   var mesosStarted = Moment(sinceStart: .zero)
-  /// Whether Exhibitor has started ZooKeeper.
+  /// This is true once Exhibitor has started ZooKeeper.
   package internal(set) var runsZooKeeper = false
-  /// Whether a Mesos master has ever listed the agent.
+  /// This is true if the agent has registered with a Mesos master under its current ID.
   var hasRegistered = false
-  /// How often the agent has lost its identity, and how often its tasks.
+  /// `agentNumber` increases when the agent gets a new ID, and `taskNumber` increases when it loses
+  /// its tasks.
   var agentNumber = 0
   var taskNumber = 0
-  /// Whether Mesos knows that the agent is gone for good.
+  /// This is true if Mesos has marked the agent as gone.
   var isGone = false
   var attributes = SimulatedAttributes()
-  /// Whether every component that the node's role has answers well.
+  /// This is true once every DC/OS component of the node's role is healthy.
   package internal(set) var isSettled = false
 
-  /// What its Exhibitor saw at its last look.
+  /// The node's Exhibitor saw these member states at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
-  /// What DC/OS was installed from; a fresh disk has none.
+  /// DC/OS was installed from these generation inputs.
+  ///
+  /// This is nil on a fresh disk.
   package internal(set) var installedFrom: String?
-  /// Whether dcosforge has recorded that on the node.
+  /// This is true if dcosforge has recorded the installation's inputs on the node.
   var hasRecord = true
-  /// The record, once DC/OS was changed outside dcosforge.
+  /// If DC/OS was changed outside dcosforge, the node still has this outdated record of its inputs.
   var staleRecord: String?
-  /// The configuration that DC/OS has installed.
+  /// These are the configuration files of the node's DC/OS installation.
   var genconf: [String: [UInt8]] = [:]
   package internal(set) var data = SimulatedData()
   var stagedData: SimulatedData?
-  /// The contents that restores have replaced and kept.
+  /// This lists the ZooKeeper data that restores and repairs have replaced and set aside.
   package internal(set) var replacedData: [String] = []
-  /// Whether a restore keeps ZooKeeper from starting, or a reimage the Mesos agent.
+  /// This is true while a restore prevents ZooKeeper from starting, or a reimage prevents the Mesos
+  /// agent from starting.
   var isFenced = false
-  /// That of an imported cluster, on a master.
+  /// A master of an imported cluster stores the cluster's lease here.
   var lease: Lease?
   var rebuild: RebuildState?
   var generated: Generated?
@@ -136,31 +148,34 @@ package struct SimulatedNode: Sendable {
   var generationFailure: String?
   var installation: (wanted: Installation, begins: Moment, ends: Moment)?
   var installationFailure: String?
-  /// The upgrade that runs.
+  /// This describes the upgrade that is in progress, if any.
   var upgrade: (wanted: Upgrade, ends: Moment)?
-  /// Whether an upgrade has begun and not come to its end: nothing of DC/OS runs.
+  /// This is true if an upgrade has started but not finished, so that no DC/OS service is running.
   package internal(set) var isHalfUpgraded = false
-  /// When DC/OS was last exchanged.
+  /// The node's last DC/OS upgrade started at this moment.
   var activated = Moment(sinceStart: .zero)
-  /// Since when a master's services run; one that loses the lead starts again.
+  /// The master's services have been running since this moment.
+  ///
+  /// Losing the leadership restarts them.
   var electing = Moment(sinceStart: .zero)
-  /// The change that it notes as unfinished.
+  /// This is the marker that the node keeps for an unfinished upgrade.
   var unfinishedChange: String?
-  /// What it noted of its tasks before that.
+  /// The node recorded this list of its tasks before the upgrade began.
   var notedTasks = ""
-  /// The inputs of the upgrades whose packages are there.
+  /// The node has downloaded the upgrade packages for each of these generation inputs.
   var fetched: Set<String> = []
-  /// The masters that its installation names.
+  /// These are the addresses in the `master_list` of the node's installation.
   var masters: [IPv4Address] = []
-  /// Whether a master's copy of Mesos' replicated log is filled.
+  /// This is true if the master has a complete replica of Mesos's replicated log.
   var hasMesosLog = false
-  /// How many commands and transfers have begun on it.
+  /// This counts the commands and file transfers that have started on the node.
   package internal(set) var commandCount = 0
-  /// The clock's group of those who wait for something on this node.
+  /// Tasks that wait for an event on this node sleep in this group of the virtual clock, so they
+  /// can be woken together.
   let group: Int
   var draw: SeededGenerator
 
-  /// Makes the machine that cloud-init makes of its seed.
+  /// Creates a node as cloud-init would configure it from the seed image.
   init(name: NodeName, disk: String, setUpBy nocloud: Seed, group: Int, seed: UInt64) {
     self.name = name
     self.disk = disk
@@ -175,7 +190,7 @@ package struct SimulatedNode: Sendable {
     modes[HostKey.privatePath] = 0o600
   }
 
-  /// Makes a machine that was there before the cluster.
+  /// Creates a node for an existing machine, which dcosforge did not create.
   init(_ machine: ExistingMachine, of node: NodeSpec, keys: [[UInt8]], group: Int, seed: UInt64) {
     self.init(
       name: node.name, disk: "existing/\(node.name)", setUpBy: Seed([]), group: group, seed: seed)
@@ -196,28 +211,31 @@ package struct SimulatedNode: Sendable {
     dcosStarted = nil
   }
 
-  /// The role that DC/OS was installed for.
+  /// This is nil unless DC/OS is completely installed.
   package var installedRole: NodeRole? {
     if case .installed(let role) = dcos { role } else { nil }
   }
 }
 
 extension SimulatedNode {
-  /// What a guest finds in a NoCloud seed whose files lie in it as they are.
+  /// These are the settings that a simulated guest reads from its NoCloud seed image, which
+  /// contains its files as plain text.
   struct Seed: Sendable {
     var hostname: String?
     var hostKey: [UInt8] = []
     var privateHostKey: String?
     var authorizedKeys: [String] = []
     var resolvers: [IPv4Address] = []
-    /// The address that the seed's own network settings give; it takes the place of DHCP's.
+    /// This is the static address from the seed's network configuration, which takes precedence
+    /// over DHCP.
     var address: IPv4Address?
 
-    /// Reads the few lines that matter, in YAML or JSON.
+    /// Parses only the lines of the seed's YAML or JSON that the simulation needs.
     init(_ bytes: [UInt8]) {
       var list: String?
       for line in bytes.split(separator: 0x0A) {
-        // The line with everybody's addresses is as long as the cluster.
+        // Only the start of each line is parsed, because the line that lists all nodes' addresses
+        // grows with the cluster.
         let start = String(decoding: line.prefix(2000), as: UTF8.self)
         let words = line.prefix(2000).split { " \"',:".utf8.contains($0) }
           .map { String(decoding: $0, as: UTF8.self) }
@@ -241,7 +259,7 @@ extension SimulatedNode {
       }
     }
 
-    /// The string behind the name in a line of JSON.
+    /// Returns the JSON string that follows the first colon of the line.
     private static func value(in line: String) -> String? {
       guard let colon = line.firstIndex(of: ":"), let end = line.lastIndex(of: "\"") else {
         return nil
@@ -253,7 +271,7 @@ extension SimulatedNode {
 }
 
 extension SimulatedNode {
-  /// As `lease.sh` does it.
+  /// Applies a lease request in the same way as the node script `lease.sh`.
   mutating func apply(_ request: LeaseRequest) {
     switch request {
     case .write(let new) where claim != nil && (lease?.uuid ?? new.uuid) == new.uuid: lease = new

@@ -1,15 +1,18 @@
 package import ForgeModel
 package import ForgePorts
 
-/// The way onto the nodes of a simulated world, held by one run of dcosforge.
+/// This simulates one run's SSH access to the nodes of a simulated world.
 package struct SimulatedShell: RemoteShell {
   let cluster: SimulatedCluster
   let run: Int
-  /// The Ed25519 key that logs in; nil for one that every node lets in.
+  /// The shell logs in with this Ed25519 public key.
+  ///
+  /// If it is nil, every node accepts the login.
   var identity: [UInt8]?
 
-  /// Opens a connection once the exchange is through; nobody at the address takes the whole
-  /// timeout.
+  /// Opens a connection after a random handshake delay.
+  ///
+  /// If no running node has the address, it fails only after the whole timeout.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
@@ -35,7 +38,8 @@ package struct SimulatedShell: RemoteShell {
 }
 
 extension SimulatedWorld {
-  /// Logs in to the node at the endpoint.
+  /// Logs in to the node at the endpoint, or throws if sshd refuses the connection, or the host key
+  /// or user key is wrong.
   mutating func connect(
     to endpoint: NodeEndpoint, for shell: SimulatedShell
   ) throws(ForgeError) -> SimulatedConnection {

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The part of a node that is on one of its disks.
+/// This is the part of a simulated node's state that is stored on one of its disks.
 struct SimulatedFileSystem: Sendable {
   var files: [String: ByteSource] = [:]
   var zooKeeper = SimulatedData()
@@ -10,11 +10,13 @@ struct SimulatedFileSystem: Sendable {
 }
 
 extension SimulatedNode {
-  /// The mount points of the reserved MOUNT disks, a line each.
+  /// In the simulation, this file lists the mount points of the reserved `MOUNT` disks, one per
+  /// line.
   static let reservationsPath = "/var/lib/mesos/slave/meta/resources/resources.info"
   static let zooKeeperPath = "/var/lib/dcos/exhibitor/zookeeper"
 
-  /// Nil for the system disk.
+  /// Returns the mount point of the data disk that contains `path`, or nil if the path is on the
+  /// system disk.
   func mountPoint(of path: String) -> String? {
     mounted.map(\.mount).filter { (path + "/").hasPrefix($0 + "/") }.max()
   }
@@ -41,7 +43,9 @@ extension SimulatedNode {
     }
   }
 
-  /// Mesos offers such a MOUNT disk as free, and erases it with the next volume there
+  /// These are the `MOUNT` disks that contain files but have no reservation.
+  ///
+  /// Mesos offers such a disk as free, and erases it when the next volume is created there
   /// (`syncCheckpointedResources` in `src/slave/slave.cpp`).
   var unreservedDisks: [String] {
     var reserved: [Substring] = []
@@ -54,7 +58,9 @@ extension SimulatedNode {
   }
 }
 
-/// A data disk's content is in its node while that runs, and in its volume otherwise.
+/// This extension simulates data disks.
+///
+/// A disk's content is kept in its node while the node runs, and in its volume otherwise.
 extension SimulatedWorld {
   private func volume(of data: DataDisk, on disk: String) -> (pool: String, name: String)? {
     guard let domain = domains.on(disk: disk),
@@ -71,7 +77,9 @@ extension SimulatedWorld {
     }
   }
 
-  /// At boot: the mount unit of a blank disk fails, and DC/OS's units require it.
+  /// Records the blank data disks as failed mounts when the node boots.
+  ///
+  /// DC/OS then does not start, because its units require those mounts.
   mutating func checkMounts(on disk: String) {
     let blank = machines[disk]?.mounted.filter { data in
       volume(of: data, on: disk).map { pools[$0]?.volumes[$1]?.fileSystem == nil } ?? false

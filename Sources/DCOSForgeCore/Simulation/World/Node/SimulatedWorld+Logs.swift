@@ -5,9 +5,9 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// What a simulated node prints of its journals, and as evidence.
+/// This extension simulates a node's systemd journal, and the output of the scripts that read logs
+/// and collect evidence.
 extension SimulatedWorld {
-  /// A line of a node's journal.
   struct JournalLine: Sendable {
     var moment: Moment
     var node: NodeName
@@ -15,10 +15,12 @@ extension SimulatedWorld {
     var text: String
   }
 
-  /// How long one exchange follows a simulated journal.
+  /// One request that follows a simulated journal lasts this long.
   static let followTime = Duration.seconds(20)
 
-  /// What units log at an event: the real programs' messages, without their log prefixes.
+  /// Returns the journal lines that systemd units write for an event.
+  ///
+  /// They use the real programs' messages, without log prefixes.
   func journalLines(_ event: WorldEvent) -> [JournalLine] {
     func line(_ node: NodeName, _ unit: String, _ text: String) -> JournalLine {
       JournalLine(moment: event.moment, node: node, unit: unit, text: text)
@@ -56,7 +58,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Calendar time in microseconds since 1970-01-01 00:00 UTC.
+  /// Converts a moment to microseconds since 1970-01-01 00:00 UTC.
   private func microseconds(_ moment: Moment) -> Int64 {
     (VirtualClock.calendarStart + moment.sinceStart.wholeMilliseconds) * 1000
   }
@@ -96,7 +98,7 @@ extension SimulatedWorld {
 
   func evidence(_ request: EvidenceRequest, _ node: SimulatedNode) -> CommandResult {
     let own = journal.filter { $0.node == node.name }.map { line in
-      // As `journalctl -o short-iso`.
+      // The format imitates `journalctl -o short-iso`.
       "\(EventRecord.iso(microseconds(line.moment) / 1000)) \(node.hostname) \(line.unit)[1]: "
         + "\(line.text)\n"
     }
@@ -120,7 +122,7 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Writes a line to a node's journal, as a unit of it would.
+  /// Appends a line to a node's journal on behalf of a systemd unit.
   package func log(_ node: NodeName, unit: String, _ text: String) {
     change { world in
       world.journal.append(.init(moment: world.now, node: node, unit: unit, text: text))

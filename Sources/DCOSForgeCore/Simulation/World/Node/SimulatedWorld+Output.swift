@@ -3,10 +3,10 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// What simulated nodes print: the records that follow from their state, as text by each task's
-/// room in `NodeProtocol`.
+/// This extension produces the output of simulated node tasks from the node's state, using each
+/// task's report format from `NodeProtocol`.
 extension SimulatedWorld {
-  /// How a task ended and what it printed.
+  /// Returns the exit status and output of a task whose steps have finished.
   func result(of task: NodeTask, _ course: TaskSchedule, on disk: String) -> CommandResult {
     guard let node = machines[disk] else { return Self.failed("no such VM") }
     switch task {
@@ -81,13 +81,16 @@ extension SimulatedWorld {
     }
   }
 
-  // MARK: forms
+  // MARK: building results
 
   static func printed(_ text: String) -> CommandResult {
     CommandResult(status: .exited(0), standardOutput: text)
   }
 
-  /// What is printed of records, from the cache; records of one type are printed in one way.
+  /// Returns a successful result with the formatted records, and caches the text.
+  ///
+  /// The cache key is only the records, so all callers must format a given type of records in the
+  /// same way.
   func printed<Records: Hashable>(_ records: Records, _ text: (Records) -> String) -> CommandResult
   {
     Self.printed(cache.value(of: records) { text(records) })
@@ -99,7 +102,9 @@ extension SimulatedWorld {
 
   // MARK: an operator's commands
 
-  /// How long an operator's command takes: `sleep` as long as it says, others no time.
+  /// Returns the duration of an operator's shell command.
+  ///
+  /// Only `sleep` takes any time.
   static func time(of command: String) -> Duration {
     let words = command.split(separator: " ")
     guard words.first == "sleep", words.count == 2, let seconds = Double(words[1]) else {
@@ -108,12 +113,14 @@ extension SimulatedWorld {
     return .milliseconds(Int64(max(0, min(seconds, 1_000_000)) * 1000))
   }
 
-  /// A simulated script fails when its last line is `false`.
+  /// Returns true if the script's last line is `false`, which makes a simulated script fail.
   static func fails(_ script: OperatorScript) -> Bool {
     script.content.split(separator: "\n").last == "false"
   }
 
-  /// The few commands that a simulated node knows.
+  /// Simulates the few shell commands that a node supports.
+  ///
+  /// Any other command exits with status 127.
   private static func shell(_ command: String) -> CommandResult {
     let words = command.split(separator: " ", maxSplits: 1).map(String.init)
     let rest = words.count > 1 ? words[1] : ""
@@ -161,7 +168,8 @@ extension SimulatedWorld {
   }
 
   func clock(_ node: SimulatedNode) -> ClockRecord {
-    // A server that trusts its own clock leaves the kernel's flag alone.
+    // A time server that uses its own clock as the source does not set the kernel's synchronized
+    // flag.
     if node.isClockSynchronised, node.time?.servesTo != nil, node.time?.servers == [] {
       return ClockRecord(
         isSynchronised: false, errorMilliseconds: 16000, source: ClockRecord.local)
@@ -189,13 +197,16 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// The checksum of the `dcos_install.sh` that a simulated node generates from these inputs.
+  /// Returns the checksum of the `dcos_install.sh` that a simulated bootstrap node generates from
+  /// these inputs.
   package static func installer(of inputs: String) -> SHA256Sum {
     SHA256Sum(hashing: Array(inputs.utf8))
   }
 
-  /// The checksum by which a simulated node knows a content: the real one of bytes, and for a local
-  /// file, which the simulation does not read, one that follows from its path and size.
+  /// Returns the checksum that a simulated node reports for the content.
+  ///
+  /// Bytes in memory get their real SHA-256. A local file is never read, so its checksum is derived
+  /// from its path and size.
   package static func checksum(of content: ByteSource) -> SHA256Sum {
     let bytes: [UInt8] =
       switch content {

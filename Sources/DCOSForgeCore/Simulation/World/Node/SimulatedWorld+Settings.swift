@@ -1,9 +1,11 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Authorized keys and resolvers on simulated nodes.
+/// This extension simulates changes to a node's authorized keys and DNS resolvers.
 extension SimulatedWorld {
-  /// One file that a script replaces; a run can be killed between any two.
+  /// Each case is one file that a node script replaces.
+  ///
+  /// A run can be killed between any two replacements.
   enum Setting: Sendable {
     case keyRecord([String])
     case keyFile(KeyEdit)
@@ -33,7 +35,7 @@ extension SimulatedWorld {
     change(.changed(node.name, "settings"))
   }
 
-  /// The violation if a VM has other keys or resolvers than the cluster file.
+  /// Returns a violation if a VM's authorized keys or resolvers differ from the cluster file.
   package func staleSetting(of spec: ClusterSpec, userKey: String) -> String? {
     func accepted(_ lines: [String]) -> Set<String> {
       Set(lines.filter { !$0.hasPrefix("#") }.map(AuthorizedKey.listedLine))

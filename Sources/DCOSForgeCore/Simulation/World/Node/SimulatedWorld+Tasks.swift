@@ -3,17 +3,17 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// What tasks do on simulated nodes.
+/// This extension simulates the duration and the effects of node tasks.
 extension SimulatedWorld {
-  /// A part of a task.
+  /// A simulated task consists of a sequence of these steps.
   enum TaskStep: Sendable {
-    /// Takes its time, then has its effect.
+    /// The step takes the given time, and then applies its effect.
     case work(Duration, Effect)
-    /// Waits until something on the node has ended.
+    /// The step waits until a background process on the node has finished.
     case wait(Waiting)
   }
 
-  /// What a part of a task brings about.
+  /// An effect is the change that a step of a task makes to the simulated world.
   enum Effect: Sendable {
     case nothing
     case configureTime(TimeSettings)
@@ -41,39 +41,41 @@ extension SimulatedWorld {
     case lease(LeaseRequest)
   }
 
-  /// What a task can wait for on its node.
+  /// A task can wait for one of these background processes on its node.
   enum Waiting: Sendable {
     case cloudInit, generation, installation, upgrade
   }
 
-  /// What happens in the middle of a task by plan.
+  /// A planned fault drops the connection or reboots the node in the middle of a task.
   enum PlannedFault: Sendable {
     case drop, reboot
   }
 
-  /// Why a task will not do its work.
+  /// These are the reasons why a simulated task can refuse to do its work.
   enum Refusal: Sendable {
     case noDirectory, corrupt, noDocker, unproved
   }
 
-  /// A task under way: its parts, and what they found.
+  /// This contains the steps of a running task, and the results that they have produced.
   struct TaskSchedule: Sendable {
     var steps: [TaskStep] = []
     var reports: [PrerequisiteRecord] = []
-    /// Why the task will not do its work.
+    /// This is nil unless the task refuses to do its work.
     var refusal: Refusal?
-    /// What Mesos answers to the task's call; unavailable unless the call was applied.
+    /// This is Mesos's response to the task's operator API call.
+    ///
+    /// It stays at status 503 unless the call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
     var trialOutput = ""
-    /// Whether it waits for work that another connection began.
+    /// This is true if the task waits for work that another connection has already started.
     var hasJoined = false
-    /// What DC/OS's preflight printed.
+    /// These are the output lines of DC/OS's preflight.
     var preflight: [String] = []
-    /// How many of its checks failed.
+    /// This counts the preflight checks that failed.
     var failures: Int { preflight.count { $0.hasPrefix("FAIL") || $0.hasSuffix("FAIL") } }
   }
 
-  /// Plans a task's parts from the state of its node.
+  /// Returns the steps that the task will perform, given the current state of its node.
   mutating func begin(_ task: NodeTask, on disk: String) -> TaskSchedule {
     var course = TaskSchedule()
     guard let node = machines[disk] else { return course }
@@ -222,7 +224,7 @@ extension SimulatedWorld {
     guard node.dcos == .absent, let release = servedRelease(at: url), node.stage != release
     else { return [] }
     machines[node.disk]?.stage = nil
-    // Two CPUs unpack at once.
+    // Staging takes half the time, because two CPUs unpack the packages in parallel.
     return [.work(Self.unpacking(in: drawn(timings.install, node.disk)) / 2, .stage(url: url))]
   }
 
@@ -240,7 +242,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// What DC/OS's preflight prints on the node.
+  /// Returns the output lines of DC/OS's preflight on the node.
   private func preflight(for wanted: Installation, _ node: SimulatedNode) -> [String] {
     var checks = node.preflightChecks(wanted.version)
     for case .preflightFails(node.name, let check) in faults {
@@ -254,7 +256,7 @@ extension SimulatedWorld {
 
   // MARK: effects
 
-  /// Lets a part of a task have its effect.
+  /// Applies the effect of one step of a task to the node on `disk`.
   mutating func apply(_ effect: Effect, _ course: inout TaskSchedule, on disk: String) {
     guard let node = machines[disk] else { return }
     switch effect {
@@ -334,7 +336,8 @@ extension SimulatedWorld {
     schedule(.shutsDown, within: timings.powerOff, disk: disk)
   }
 
-  /// When that what is waited for will have ended, as it stands now; nil once it has.
+  /// Returns the moment at which the background process is currently expected to finish, or nil if
+  /// it is not running.
   func end(of what: Waiting, on disk: String) -> Moment? {
     guard let node = machines[disk] else { return nil }
     return switch what {
@@ -346,7 +349,9 @@ extension SimulatedWorld {
     }
   }
 
-  /// The planned fault of a task (nil: a transfer) that begins now.
+  /// Counts a new command on the node, and returns the fault that is planned for it, if any.
+  ///
+  /// `kind` is nil for a file transfer.
   mutating func plannedFault(of kind: TaskKind?, on disk: String) -> PlannedFault? {
     machines[disk]?.commandCount += 1
     guard let node = machines[disk] else { return nil }

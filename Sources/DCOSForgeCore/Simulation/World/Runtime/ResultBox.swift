@@ -1,11 +1,13 @@
 import ForgeSupport
 
-/// Carries the result of a run's root task to the driver.
+/// This box passes the result of a run's root task to the simulation's driver.
 final class ResultBox<Value: Sendable>: Sendable {
   private let result = Locked<Result<Value, any Error>?>(nil)
   private let hasResult = Locked(false)
 
-  /// Whether there is a result; this costs far less than a copy of it.
+  /// This is true once a result is stored.
+  ///
+  /// Reading it is much cheaper than copying the result.
   var isSet: Bool { hasResult.withLock { $0 } }
 
   func set(_ value: Result<Value, any Error>) {

@@ -1,66 +1,65 @@
 package import ForgePorts
 import ForgeSupport
 
-/// Runs asynchronous code on a simulated world, on the calling thread, deterministically by seed.
+/// This runs asynchronous code against a simulated world on the calling thread.
+///
+/// The same seed always produces the same execution.
 package enum Simulation {
-  /// How much a run may take before it counts as endless.
+  /// A run that exceeds one of these limits counts as never finishing.
   package struct Limits: Hashable, Sendable {
-    /// Virtual time from the run's beginning.
+    /// This limits the virtual time since the start of the run.
     package var virtualTime = Duration.seconds(24 * 3600)
-    /// Scheduled pieces of work.
+    /// This limits the number of executor jobs.
     package var jobs = 2_000_000
 
-    /// Makes the standard limits: a day, and two million pieces of work.
     package init() {}
 
     package static let standard = Limits()
   }
 
-  /// What a run came to.
+  /// This is the result of a run that finished.
   package struct Outcome<Value: Sendable>: Sendable {
-    /// What the body returned.
+    /// The run's body returned this value.
     package var value: Value
-    /// A digest of every scheduling choice and every event; the same for the same seed in every
-    /// process.
+    /// This digest covers every scheduling choice and every event.
+    ///
+    /// The same seed gives the same digest in every process.
     package var digest: UInt64
-    /// Virtual time that the run took.
+    /// The duration is measured in virtual time.
     package var elapsed: Duration
-    /// Scheduled pieces of work.
+    /// This counts the executor jobs that ran.
     package var jobs: Int
   }
 
-  /// Why a run could not come to its end.
+  /// This error explains why a simulated run did not finish.
   package struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The kinds of reason.
     package enum Reason: Hashable, Sendable {
-      /// Nothing can run and nobody waits for a moment.
+      /// No job is runnable, and no task is sleeping on the virtual clock.
       case deadlock
-      /// The virtual time ran out.
+      /// The run exceeded its limit of virtual time.
       case virtualTime
-      /// Too many pieces of work.
+      /// The run exceeded its limit of executor jobs.
       case jobs
-      /// An observer found an invariant violated.
+      /// An observer reported this violation of an invariant.
       case violation(String)
-      /// The planned kill struck.
+      /// The run was killed on purpose.
       case killed
     }
 
     package var reason: Reason
-    /// The seed that brings it again.
+    /// Running the simulation with this seed reproduces the failure.
     package var seed: UInt64
-    /// When it happened.
     package var moment: Moment
-    /// The last events before it.
+    /// These are the last events in the simulated world before the failure.
     package var lastEvents: [String]
 
-    /// Reason, seed, time and the last events.
     package var description: String {
       (["simulation failed: \(reason), seed \(seed), at \(moment.sinceStart)"] + lastEvents)
         .joined(separator: "\n  ")
     }
   }
 
-  /// Runs the body on a new world without faults.
+  /// Runs `body` in a new simulated world with the given faults.
   package static func run<Value: Sendable>(
     seed: UInt64, faults: FaultPlan = .none, limits: Limits = .standard,
     _ body: @escaping @Sendable (SimulatedCluster) async throws -> Value
@@ -68,15 +67,17 @@ package enum Simulation {
     try run(on: SimulatedCluster(seed: seed, faults: faults), limits: limits, body)
   }
 
-  /// Runs the body on a world, as the next process of dcosforge that works on it.
+  /// Runs `body` in an existing simulated world, as if it were a new dcosforge process.
   ///
-  /// Everything the body starts must be structured (child tasks, `async let`, default actors) and
-  /// must wait only on the world's clock and adapters. Throws ``Failure``, or what the body threw.
-  /// - Parameter killAtChanges: kills the run as soon as the world counts so many changes in all:
-  ///   its connections break, none of its calls has an effect any more, and
+  /// `body` may use only structured concurrency (child tasks, `async let` and default actors), and
+  /// may wait only on the world's clock and adapters. This function throws ``Failure``, or the
+  /// error that `body` throws.
+  ///
+  /// - `killAtChanges` kills the run as soon as the world's total count of changes reaches that
+  ///   number. The run's connections then break, its calls have no further effect, and
   ///   ``Failure/Reason/killed`` is thrown.
-  /// - Parameter killAtJob: kills the run after so many scheduled pieces of work; one ends at each
-  ///   await that waits.
+  /// - `killAtJob` kills the run after that many executor jobs. A job ends at each `await` that
+  ///   suspends.
   package static func run<Value: Sendable>(
     on cluster: SimulatedCluster, limits: Limits = .standard, killAtChanges: Int? = nil,
     killAtJob: Int? = nil,
@@ -108,7 +109,9 @@ extension SimulatedWorld {
   }
 }
 
-/// Moves one run forward: what can run runs, otherwise time does.
+/// The driver executes one run.
+///
+/// It runs jobs while any is runnable, and otherwise advances virtual time.
 private struct Driver {
   let cluster: SimulatedCluster
   let limits: Simulation.Limits
@@ -129,7 +132,7 @@ private struct Driver {
   ) throws -> Value {
     let result = ResultBox<Value>()
     let cluster = cluster
-    // The one task without a parent: the driver itself waits for it, here and now.
+    // This is the only unstructured task, and the loop below waits for it synchronously.
     let root = Task(executorPreference: executor) {
       do {
         let value = try await body(cluster)
@@ -164,7 +167,9 @@ private struct Driver {
     cluster.change { $0.advance(to: next) }
   }
 
-  /// Lets a killed run's tasks come to their end; none of their calls has an effect any more.
+  /// Runs the remaining jobs of a killed run so that its tasks finish.
+  ///
+  /// Their calls no longer affect the world.
   private func drain(until isOver: () -> Bool) {
     let limit = executor.count + limits.jobs
     while executor.count < limit {

@@ -1,9 +1,10 @@
 import ForgeSupport
 
-/// Runs the jobs of one simulation on the calling thread, always one of the runnable ones by seed.
+/// This executor runs a simulation's jobs on the calling thread, and uses the seed to choose among
+/// the runnable jobs.
 ///
-/// Child tasks, `async let` and default actors follow it as their task's preference. Unstructured
-/// tasks and actors with executors of their own would escape from it.
+/// Child tasks, `async let` and default actors inherit it as their task executor preference.
+/// Unstructured tasks and actors with a custom executor would bypass it.
 final class SimulationExecutor: TaskExecutor {
   private struct State {
     var jobs: [UnownedJob] = []
@@ -23,7 +24,7 @@ final class SimulationExecutor: TaskExecutor {
     state.withLock { $0.jobs.append(job) }
   }
 
-  /// Runs one runnable job; false when there is none.
+  /// Runs one randomly chosen job, or returns false if no job is runnable.
   func runOne() -> Bool {
     let picked = state.withLock { state -> UnownedJob? in
       guard !state.jobs.isEmpty else { return nil }
@@ -38,9 +39,9 @@ final class SimulationExecutor: TaskExecutor {
     return true
   }
 
-  /// How many jobs have run.
+  /// This counts the jobs that have run.
   var count: Int { state.withLock { $0.count } }
 
-  /// A digest of all choices made so far.
+  /// This digest covers every scheduling choice so far.
   var digest: UInt64 { state.withLock { $0.digest.value } }
 }

@@ -1,50 +1,54 @@
-/// How long things take in a simulated world; each time is drawn by seed from its range.
+/// These are the durations of operations in a simulated world.
+///
+/// Each actual duration is drawn from its range with the seed.
 package struct SimulationTimings: Hashable, Sendable {
   package var hypervisorCall = Duration.milliseconds(2)...(.milliseconds(80))
-  /// Bytes that an upload moves in a second.
+  /// Simulated uploads transfer data at this rate.
   package var bytesPerSecond: Int64 = 200_000_000
-  /// Opening a connection, and each exchange on it.
+  /// Opening an SSH connection takes this long, and so does each request on it.
   package var exchange = Duration.milliseconds(5)...(.milliseconds(60))
-  /// From a machine's start until its sshd answers.
+  /// This is the time from the start of a VM until its sshd accepts connections.
   package var boot = Duration.seconds(15)...(.seconds(60))
-  /// From then until cloud-init has finished.
+  /// This is the time from the start of sshd until cloud-init has finished.
   package var cloudInit = Duration.seconds(2)...(.seconds(20))
-  /// From the clock's configuration until it is synchronised.
+  /// This is the time from configuring a node's clock until it is synchronized.
   package var clockSync = Duration.seconds(3)...(.seconds(40))
-  /// Putting one prerequisite right.
+  /// Installing one prerequisite takes this long.
   package var prerequisite = Duration.milliseconds(200)...(.seconds(12))
-  /// Sealing a disk.
+  /// Sealing the disk of a prepared layer takes this long.
   package var seal = Duration.milliseconds(500)...(.seconds(5))
-  /// From a guest's wish to power off until it is off.
+  /// This is the time from the start of a guest's shutdown until the VM is off.
   package var powerOff = Duration.seconds(2)...(.seconds(20))
-  /// `dcos_generate_config.sh`.
+  /// Running `dcos_generate_config.sh` takes this long.
   package var generate = Duration.seconds(60)...(.seconds(240))
-  /// DC/OS's own preflight.
+  /// Running DC/OS's preflight checks takes this long.
   package var preflight = Duration.seconds(1)...(.seconds(6))
-  /// `dcos_install.sh`, without staged packages.
+  /// Running `dcos_install.sh` takes this long if no packages are staged.
   package var install = Duration.seconds(90)...(.seconds(300))
-  /// Fetching the packages of an upgrade.
+  /// Downloading the packages for an upgrade takes this long.
   package var fetch = Duration.seconds(5)...(.seconds(60))
-  /// Stopping DC/OS, exchanging its packages, starting it.
+  /// Stopping DC/OS, replacing its packages and starting it again takes this long.
   package var upgrade = Duration.seconds(5)...(.seconds(40))
-  /// Keeping what an upgrade could lose.
+  /// Taking a backup on a node takes this long.
   package var backup = Duration.seconds(1)...(.seconds(10))
-  /// From Exhibitor's first poll until its ZooKeeper runs.
+  /// This is the time from Exhibitor's first poll until ZooKeeper is running.
   package var zooKeeperStart = Duration.milliseconds(200)...(.seconds(2))
-  /// An election of the ensemble's leader.
+  /// Electing a ZooKeeper leader takes this long.
   package var election = Duration.seconds(2)...(.seconds(25))
-  /// From an election until a further member follows its leader.
+  /// This is the time from a ZooKeeper election until another member follows the leader.
   package var follow = Duration.milliseconds(500)...(.seconds(10))
-  /// The pause between two looks of an Exhibitor at the ensemble.
+  /// Exhibitor polls the ensemble at this interval.
   package var exhibitorPoll = Duration.seconds(30)
-  /// From a complete ensemble until a Mesos master leads.
+  /// This is the time from when the ensemble is serving until a Mesos leader is elected.
   package var mesosElection = Duration.seconds(3)...(.seconds(30))
-  /// From then (or an agent's installation) until the agent is listed.
+  /// This is the time from a Mesos election, or from an agent's start, until the agent is
+  /// registered.
   package var registration = Duration.seconds(1)...(.seconds(20))
-  /// From then until every component of a node answers well.
+  /// This is the time from a Mesos election or an agent's registration until every component of the
+  /// node is healthy.
   package var settling = Duration.seconds(1)...(.seconds(15))
 
-  /// The standard times: those of an ordinary host with KVM.
+  /// The standard durations are those of a typical host with KVM.
   package static let standard = SimulationTimings()
 
   package init() {}

@@ -1,18 +1,17 @@
 package import ForgePorts
 import ForgeSupport
 
-/// A clock that stands still while anything can run, and then jumps to the next moment that
-/// matters.
+/// This clock stands still while any job is runnable, and then jumps to the next scheduled moment.
 ///
-/// ``Simulation`` moves it. Calendar time begins at 2024-01-01 00:00 UTC.
+/// ``Simulation`` advances it. Its calendar time starts at 2024-01-01 00:00 UTC.
 package final class VirtualClock: ForgeClock {
   private struct Sleeper {
-    /// Sleepers of one group can be woken together before their moment.
+    /// All sleepers with the same group can be woken together before their deadlines.
     var group: Int?
     var continuation: CheckedContinuation<Void, any Error>
   }
 
-  /// When a sleeper wakes, at the latest.
+  /// An alarm is the deadline at which a sleeping task wakes, unless it is woken earlier.
   private struct Alarm: Comparable {
     var moment: Moment
     var id: UInt64
@@ -24,10 +23,10 @@ package final class VirtualClock: ForgeClock {
 
   private struct State {
     var now = Moment(sinceStart: .zero)
-    /// The sleepers by their numbers, which are those of the order in which they lay down.
+    /// The keys are IDs that increase in the order in which the tasks went to sleep.
     var sleepers: [UInt64: Sleeper] = [:]
     var groups: [Int: [UInt64]] = [:]
-    /// Also those of sleepers that were woken before.
+    /// The heap may still contain the alarms of sleepers that were woken early.
     var alarms = Heap<Alarm>()
     var lastID: UInt64 = 0
 
@@ -51,7 +50,8 @@ package final class VirtualClock: ForgeClock {
       return nil
     }
 
-    /// The next alarm of somebody who still sleeps.
+    /// Returns the earliest alarm whose task is still sleeping, and discards the stale alarms
+    /// before it.
     mutating func nextAlarm() -> Alarm? {
       while let alarm = alarms.first, sleepers[alarm.id] == nil { _ = alarms.removeFirst() }
       return alarms.first
@@ -60,26 +60,24 @@ package final class VirtualClock: ForgeClock {
 
   private let state: Locked<State>
 
-  /// Makes a clock that stands at the moment.
   package init(at moment: Moment = Moment(sinceStart: .zero)) {
     state = Locked(State(now: moment))
   }
 
-  /// The virtual time.
   package var now: Moment { state.withLock { $0.now } }
 
-  /// The virtual calendar time.
+  /// This is the virtual calendar time in milliseconds since 1970-01-01 00:00 UTC.
   package var wallMilliseconds: Int64 { Self.calendarStart + now.sinceStart.wholeMilliseconds }
 
-  /// The calendar time at its beginning, in milliseconds since 1970-01-01 00:00 UTC.
+  /// The clock starts at this calendar time, in milliseconds since 1970-01-01 00:00 UTC.
   static let calendarStart: Int64 = 1_704_067_200_000
 
-  /// Waits until the clock has been moved to the moment.
+  /// Suspends until the simulation has advanced the clock to `moment`.
   package func sleep(until moment: Moment) async throws {
     try await sleep(until: moment, group: nil)
   }
 
-  /// Waits until the moment, or until the group is woken.
+  /// Suspends until `moment`, or until `group` is woken.
   func sleep(until moment: Moment, group: Int?) async throws {
     let id = state.withLock { state in
       state.lastID += 1
@@ -109,16 +107,18 @@ package final class VirtualClock: ForgeClock {
     }
   }
 
-  /// The earliest moment that somebody sleeps until.
+  /// This is the earliest deadline of a sleeping task, or nil if no task is sleeping.
   var nextMoment: Moment? { state.withLock { $0.nextAlarm()?.moment } }
 
-  /// Moves the clock forward and wakes everybody whose moment has come, in the order they lay down.
+  /// Advances the clock and wakes every task whose deadline has passed.
+  ///
+  /// Tasks with equal deadlines wake in the order in which they went to sleep.
   func advance(to moment: Moment) {
     state.withLock { $0.now = max($0.now, moment) }
     while let sleeper = state.withLock({ $0.takeDue() }) { sleeper.continuation.resume() }
   }
 
-  /// Wakes a group before its moment.
+  /// Wakes all tasks of the group before their deadlines.
   func wake(group: Int) {
     let sleepers = state.withLock { state in
       let members = state.groups[group] ?? []
