@@ -1,9 +1,10 @@
 package import ForgeModel
 
-/// What libvirt says of its host (`https://libvirt.org/formatcaps.html`).
+/// Parses libvirt's descriptions of the hypervisor host (`https://libvirt.org/formatcaps.html`).
 package enum HostXML {
-  /// The account of the machines' emulator in the host's capabilities: the label of the security
-  /// model `dac`, such as `+64055:+109`; nil without one.
+  /// Returns the user and group that QEMU runs as, or nil if the capabilities do not name them.
+  ///
+  /// They come from the base label of the `dac` security model, such as `+64055:+109`.
   package static func emulator(in capabilities: String) -> HostFacts.Account? {
     let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")
     let model = models?.first { $0.first("model")?.text == "dac" }
@@ -16,14 +17,14 @@ package enum HostXML {
     return HostFacts.Account(user: user, group: group)
   }
 
-  /// The security module among the security models of the host's capabilities; nil without one.
+  /// Returns the host's security module (AppArmor or SELinux), or nil if it has neither.
   package static func confinement(in capabilities: String) -> HostFacts.Confinement? {
     let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")
     return models?.compactMap { HostFacts.Confinement(rawValue: $0.first("model")?.text ?? "") }
       .first
   }
 
-  /// The domain types that the host's capabilities offer for x86_64 guests.
+  /// Returns the domain types that the host offers for x86_64 guests, or nil if the XML is invalid.
   package static func domainTypes(in capabilities: String) -> Set<String>? {
     guard let root = XMLTree(capabilities, root: "capabilities") else { return nil }
     let all = root.elements("guest").compactMap { $0.first("arch") }
@@ -31,7 +32,6 @@ package enum HostXML {
     return Set(domains.compactMap { $0["type"] })
   }
 
-  /// A network interface of the host.
   package static func bridge(_ interface: String) -> BridgeRecord {
     let root = XMLTree(interface, root: "interface")
     let mtu = root?.first("mtu")?["size"].flatMap { Int($0) }

@@ -1,26 +1,24 @@
 package import ForgeModel
 import FoundationXML
 
-/// The XML of a lease: the smallest domain there is, with the holder in its metadata.
+/// Renders and parses the XML of a lease, which is a minimal domain whose metadata names the
+/// holder.
 package enum LeaseXML {
-  /// The namespace of the holder in a lease's metadata.
   package static let namespace = "urn:dcosforge:lease:1"
-  /// The prefix of that namespace.
   package static let prefix = "dcosforge"
 
-  /// What a hypervisor can define.
+  /// A combination of domain type, OS type and architecture that a hypervisor accepts.
+  ///
+  /// An example is `qemu`, `hvm` and `x86_64`.
   package struct Machine: Hashable, Sendable {
-    /// Such as `qemu`.
     var type: String
-    /// Such as `hvm`.
     var system: String
-    /// Such as `x86_64`.
     var architecture: String
 
-    /// The hypervisor's own architecture where it has guests of it, emulated where it can emulate.
+    /// Chooses a guest type from libvirt's capabilities XML, or returns nil if the XML lists none.
     ///
-    /// - Parameter capabilities: libvirt's, `https://libvirt.org/formatcaps.html`. Nil when they
-    ///   name no guest.
+    /// The host's own architecture is preferred, and emulation is preferred to KVM. See
+    /// `https://libvirt.org/formatcaps.html`.
     package init?(_ capabilities: String) {
       let root = XMLTree(capabilities, root: "capabilities")
       let own = root?.first("host")?.first("cpu")?.first("arch")?.text
@@ -39,7 +37,6 @@ package enum LeaseXML {
     }
   }
 
-  /// The domain of a lease.
   package static func render(_ lease: Lease, on machine: Machine) -> String {
     let element = element(lease, name: "\(prefix):lease")
     element.add("xmlns:\(prefix)", namespace)
@@ -59,7 +56,8 @@ package enum LeaseXML {
     ).rendered
   }
 
-  /// The metadata of a lease as libvirt takes it in a call: the namespace comes beside it.
+  /// Returns the lease's metadata element without a namespace, which libvirt takes as a separate
+  /// argument.
   package static func metadata(_ lease: Lease) -> String { element(lease, name: "lease").rendered }
 
   private static func element(_ lease: Lease, name: String) -> XMLElement {
@@ -73,10 +71,10 @@ package enum LeaseXML {
       ])
   }
 
-  /// Milliseconds since 1970-01-01 00:00 UTC, up to the year 9999.
+  /// Valid timestamps are milliseconds since 1970-01-01 00:00 UTC, up to the year 9999.
   private static let milliseconds: ClosedRange<Int64> = 0...253_402_300_799_999
 
-  /// The lease in the metadata element that libvirt gives for our namespace; nil when it is none.
+  /// Parses a domain's metadata element, and returns nil if the element is not a valid lease.
   package static func lease(in metadata: String, uuid: String) -> Lease? {
     guard let root = XMLTree(metadata), root.localName == "lease",
       let cluster = root["cluster"], let user = root["user"], let host = root["host"],

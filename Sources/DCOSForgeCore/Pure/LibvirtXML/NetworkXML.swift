@@ -1,13 +1,13 @@
 package import ForgeModel
 package import FoundationXML
 
-/// The XML of libvirt networks (`https://libvirt.org/formatnetwork.html`).
+/// Renders and parses the XML of libvirt networks (`https://libvirt.org/formatnetwork.html`).
 package enum NetworkXML {
-  /// A network with a DHCP server that serves only the fixed hosts, and a DNS server that knows
-  /// them.
+  /// Returns the XML of a network whose DHCP and DNS servers have static entries for the nodes.
   ///
-  /// Names and the bridge's hardware address follow from the definition, so that defining again
-  /// changes nothing. The bridge can have no loop, and STP would block each new port for seconds.
+  /// DHCP serves no other hosts. Names and the bridge's MAC address are derived from the
+  /// definition, so defining the network again changes nothing. STP is off because the bridge
+  /// cannot have a loop, and STP would block each new port for seconds.
   package static func render(_ network: NetworkDefinition) -> String {
     let forward: XMLElement? =
       switch network.mode {
@@ -40,10 +40,14 @@ package enum NetworkXML {
     ).rendered
   }
 
-  /// The name of a domain's detour network, and of its bridge.
+  /// Returns the name of a domain's temporary network, which is also the name of that network's
+  /// bridge.
   package static func detourName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
 
-  /// A network without addresses that one domain joins for a moment; it has the domain's UUID.
+  /// Returns the XML of a temporary network without addresses, which one domain joins briefly to be
+  /// reattached to its real bridge.
+  ///
+  /// The network has the domain's UUID.
   package static func detour(domain uuid: String) -> String {
     let name = detourName(domain: uuid)
     return XMLElement(
@@ -55,7 +59,6 @@ package enum NetworkXML {
     ).rendered
   }
 
-  /// The entry of a host in the DHCP server.
   package static func dhcpHost(_ host: NetworkDefinition.Host) -> String {
     dhcpElement(host).rendered
   }
@@ -69,30 +72,28 @@ package enum NetworkXML {
       ])
   }
 
-  /// What is read back from a network's XML.
+  /// The settings that dcosforge parses from a network's XML.
   package struct Content: Hashable, Sendable {
-    /// How the network reaches the world; nil for a kind that we never make.
+    /// The mode is nil for a forwarding mode that dcosforge never creates.
     package var mode: NetworkSpec.Mode?
-    /// The host's own address on it.
+    /// The gateway is the hypervisor host's own address on the network.
     package var gateway: IPv4Address?
     package var bridge: String?
     package var cidr: IPv4Network?
     package var otherRanges: [IPv4Network] = []
-    /// The fixed hosts of the DHCP server that have a name, a hardware address and an address.
+    /// This lists only the static DHCP entries that have a name, a MAC address and an IPv4 address.
     package var hosts: [NetworkDefinition.Host] = []
-    /// The entries of the DNS server, each with its names in order.
     package var dns: [DNSEntry] = []
 
     package init() {}
   }
 
-  /// An address and its names.
   package struct DNSEntry: Hashable, Sendable {
-    /// The address as text; another family's is possible on a foreign network.
+    /// The address is kept as text, because a network that dcosforge does not manage may use IPv6.
     var address: String
     var names: [String]
 
-    /// The entry that ``NetworkXML/render(_:)`` writes for a host.
+    /// Creates the entry that ``NetworkXML/render(_:)`` writes for a host.
     package init(_ host: NetworkDefinition.Host, domain: String) {
       address = host.address.description
       names = [host.name.description, "\(host.name).\(domain)"]
@@ -104,13 +105,12 @@ package enum NetworkXML {
       names = element.elements("hostname").map(\.text)
     }
 
-    /// The entry's XML.
     package var element: XMLElement {
       XMLElement("host", ["ip": address], names.map { XMLElement("hostname", text: $0) })
     }
   }
 
-  /// Reads what libvirt dumped; nil when it is no network.
+  /// Parses libvirt's XML dump, and returns nil if the XML does not describe a network.
   package static func read(_ xml: String) -> Content? {
     guard let root = XMLTree(xml, root: "network") else { return nil }
     var content = Content()
@@ -145,8 +145,9 @@ package enum NetworkXML {
 
   private static func range(of ip: XMLTree) -> IPv4Network? {
     guard let address = ip["address"].flatMap({ IPv4Address($0) }) else { return nil }
-    // Without a mask, libvirt takes the address's class (virSocketAddrGetIPPrefix).
-    let prefixLength = Self.prefixLength(of: ip) ?? [8, 8, 16, 24][Int(address.rawValue >> 30)]
+    // Without a mask, libvirt derives the prefix from the address class (virSocketAddrGetIPPrefix).
+    let classfulPrefixLength: Int = [8, 8, 16, 24][Int(address.rawValue >> 30)]
+    let prefixLength = Self.prefixLength(of: ip) ?? classfulPrefixLength
     guard (0...32).contains(prefixLength) else { return nil }
     let mask = prefixLength == 0 ? 0 : ~UInt32(0) << UInt32(32 - prefixLength)
     return IPv4Network(

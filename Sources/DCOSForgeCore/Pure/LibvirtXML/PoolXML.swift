@@ -1,9 +1,9 @@
 package import ForgeModel
 import FoundationXML
 
-/// The XML of storage pools (`https://libvirt.org/formatstorage.html`).
+/// Renders and parses the XML of storage pools (`https://libvirt.org/formatstorage.html`).
 package enum PoolXML {
-  /// A directory pool whose folder everybody may pass through and only root may list.
+  /// Returns the XML of a directory pool that every user may traverse, but only root may list.
   package static func render(_ pool: PoolDefinition) -> String {
     XMLElement(
       "pool", ["type": "dir"],
@@ -20,7 +20,7 @@ package enum PoolXML {
     ).rendered
   }
 
-  /// The folder of a pool that libvirt dumped; nil when it has none.
+  /// Returns the pool's directory, or nil if the XML names none.
   package static func path(in xml: String) -> String? {
     XMLTree(xml, root: "pool")?.first("target")?.first("path")?.text
   }

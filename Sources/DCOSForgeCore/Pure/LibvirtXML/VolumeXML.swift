@@ -1,11 +1,10 @@
 package import ForgeModel
 import FoundationXML
 
-/// The XML of volumes (`https://libvirt.org/formatstorage.html`).
+/// Renders and parses the XML of volumes (`https://libvirt.org/formatstorage.html`).
 package enum VolumeXML {
-  /// The volume that an overlay is made on, as libvirt knows it.
+  /// The backing file of an overlay, given by its path on the hypervisor host and its format.
   package struct Backing: Hashable, Sendable {
-    /// Its path on the hypervisor's host.
     var path: String
     var format: String
 
@@ -15,11 +14,11 @@ package enum VolumeXML {
     }
   }
 
-  /// A sparse volume.
+  /// Returns the XML of a sparse volume.
   ///
-  /// Base images are readable by everybody, because the emulator's user reads them through
-  /// overlays; overlays and seeds hold secrets and are for their owner, whom libvirt changes when a
-  /// domain starts.
+  /// Base images are world-readable, because QEMU's user reads them through overlays. Overlays and
+  /// seed images contain secrets, so only their owner may read them; libvirt changes that owner
+  /// when a domain starts.
   package static func render(_ volume: VolumeDefinition, backing: Backing?) -> String {
     let isBase = volume.format == .qcow2 && backing == nil && !volume.isPrivate
     return XMLElement(
@@ -48,7 +47,9 @@ package enum VolumeXML {
     ).rendered
   }
 
-  /// A volume that libvirt dumped; a size that cannot be read is zero.
+  /// Parses libvirt's XML dump of a volume.
+  ///
+  /// A size that cannot be parsed becomes zero.
   package static func record(_ name: String, in xml: String) -> VolumeRecord {
     let root = XMLTree(xml, root: "volume")
     func size(_ element: String) -> ByteCount {
@@ -64,7 +65,6 @@ package enum VolumeXML {
     return record
   }
 
-  /// The format of a volume that libvirt dumped; nil when it has none.
   package static func format(in xml: String) -> String? {
     XMLTree(xml, root: "volume")?.first("target")?.first("format")?["type"]
   }

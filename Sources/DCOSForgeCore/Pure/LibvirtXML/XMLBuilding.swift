@@ -2,7 +2,6 @@ import Foundation
 package import FoundationXML
 
 extension XMLElement {
-  /// Makes an element with attributes in the given order, and children.
   package convenience init(
     _ name: String, _ attributes: KeyValuePairs<String, String> = [:],
     _ children: [XMLElement?] = []
@@ -12,7 +11,6 @@ extension XMLElement {
     for child in children.compactMap(\.self) { addChild(child) }
   }
 
-  /// Makes an element with attributes and a text.
   package convenience init(
     _ name: String, _ attributes: KeyValuePairs<String, String> = [:], text: String
   ) {
@@ -20,7 +18,6 @@ extension XMLElement {
     stringValue = text
   }
 
-  /// Adds an attribute.
   package func add(_ name: String, _ value: String) {
     let attribute = XMLNode(kind: .attribute)
     attribute.name = name
@@ -28,6 +25,5 @@ extension XMLElement {
     addAttribute(attribute)
   }
 
-  /// The element as libvirt takes it: indented, without a declaration.
   package var rendered: String { xmlString(options: .nodePrettyPrint) }
 }

@@ -1,16 +1,15 @@
 import Foundation
 import FoundationXML
 
-/// An element that libvirt wrote, read as a value.
+/// An immutable XML element, parsed from libvirt's output.
 ///
-/// Read by the streaming parser: `XMLDocument` crashes on some documents that are not well-formed,
-/// and never gives back the memory of those that are.
+/// It uses the streaming parser because `XMLDocument` crashes on some malformed documents, and
+/// leaks the memory of well-formed ones.
 package struct XMLTree: Hashable, Sendable {
-  /// The name, with its prefix if it has one.
+  /// The name includes the namespace prefix, if there is one.
   private(set) var name: String
-  /// The attributes by name.
   private(set) var attributes: [String: String]
-  /// The text directly inside.
+  /// The text excludes the text of child elements.
   package private(set) var text = ""
   private var children: [XMLTree] = []
 
@@ -19,7 +18,7 @@ package struct XMLTree: Hashable, Sendable {
     self.attributes = attributes
   }
 
-  /// The root element of a document; nil when the document is not whole or not well-formed.
+  /// Parses a document's root element, or returns nil if the document is truncated or malformed.
   init?(_ document: String) {
     let parser = XMLParser(data: Data(document.utf8))
     let builder = Builder()
@@ -28,50 +27,47 @@ package struct XMLTree: Hashable, Sendable {
     self = root
   }
 
-  /// The root element of a document; nil also when it is not of that name.
+  /// Parses a document's root element, or returns nil if the document is invalid or the root has
+  /// another name.
   package init?(_ document: String, root name: String) {
     self.init(document)
     guard self.name == name else { return nil }
   }
 
-  /// Lets FoundationXML put its hook into libxml2, which libvirt uses too.
+  /// Makes FoundationXML install its hook in libxml2, and must be called before libvirt is first
+  /// used.
   ///
-  /// It does so in two steps at its first use, and a file that libvirt reads between them ends the
-  /// process: so this comes before libvirt's first use (seen with swift-corelibs-foundation 6.3).
+  /// libvirt uses libxml2 too. FoundationXML installs the hook in two steps on first use, and the
+  /// process crashes if libvirt reads a file between them (seen with swift-corelibs-foundation
+  /// 6.3).
   package static func prepare() { _ = isPrepared }
 
   private static let isPrepared = XMLTree("<x/>") != nil
 
-  /// The name without its prefix.
   var localName: Substring { name.split(separator: ":").last ?? "" }
 
-  /// The value of an attribute, or nil.
   package subscript(attribute: String) -> String? { attributes[attribute] }
 
-  /// The value of an attribute as a number; nil for anything else, and outside of the range.
+  /// Returns an attribute as a number, or nil if it is missing, not numeric or out of range.
   ///
-  /// Whoever may write to the hypervisor may write any number.
+  /// The range is checked because anyone with write access to the hypervisor can store any number.
   func number<Number: FixedWidthInteger>(
     _ attribute: String, in range: ClosedRange<Number>
   ) -> Number? {
     attributes[attribute].flatMap { Number($0) }.flatMap { range.contains($0) ? $0 : nil }
   }
 
-  /// The children of that name, in order.
   package func elements(_ name: String) -> [XMLTree] { children.filter { $0.name == name } }
 
-  /// The first child of that name, or nil.
   package func first(_ name: String) -> XMLTree? { children.first { $0.name == name } }
 
-  /// The first child of that name, whatever its prefix; nil when there is none.
   func first(localName name: String) -> XMLTree? { children.first { $0.localName == name } }
 
-  /// The first child that declares this namespace.
+  /// Returns the first child that declares the given namespace.
   func element(in namespace: String) -> XMLTree? {
     children.first { $0.attributes.values.contains(namespace) }
   }
 
-  /// The element as XML again.
   package var rendered: String { element.rendered }
 
   var element: XMLElement {
@@ -88,7 +84,8 @@ package struct XMLTree: Hashable, Sendable {
     private var open: [XMLTree] = []
     private var root: XMLTree?
 
-    /// The root, once every element has ended: the parser itself does not mind a missing rest.
+    /// This is nil until every element has been closed, because `XMLParser` itself accepts a
+    /// truncated document.
     var whole: XMLTree? { open.isEmpty ? root : nil }
 
     func parser(

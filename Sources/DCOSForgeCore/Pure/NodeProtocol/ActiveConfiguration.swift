@@ -1,17 +1,21 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// The configuration that DC/OS runs with on a node, and what dcosforge has recorded there.
+/// The DC/OS configuration that is active on a node, together with the inputs that dcosforge
+/// recorded there.
 package struct ActiveConfiguration: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "active"
-    /// As `dcos-version.json` has it, such as `2.3.0-dev`.
+    /// The version is spelled as in `dcos-version.json`, such as `2.3.0-dev`.
     package var release = ""
-    /// The ID of the package `dcos-config`.
+    /// This is the ID of the `dcos-config` package.
     package var id = ""
-    /// The recorded inputs; empty without a record.
+    /// These are the configuration inputs that dcosforge recorded on the node, or empty if it
+    /// recorded none.
     package var inputs = ""
-    /// The ID that was active when they were recorded; releases up to f3c29dd noted none.
+    /// This configuration ID was active when ``inputs`` was recorded.
+    ///
+    /// dcosforge up to commit f3c29dd did not record it.
     package var recordedID = ""
 
     package init() {}
@@ -30,23 +34,28 @@ package struct ActiveConfiguration: Hashable, Sendable {
   }
 
   package var record = Record()
-  /// `config`, the detect scripts by their names in `/opt/mesosphere/bin`, and their entries in
-  /// `expanded.config.json` as `generated`.
+  /// This maps a name to a file's content.
+  ///
+  /// The names are `config`, each detect script's name in `/opt/mesosphere/bin`, and `generated`
+  /// for the detect scripts' entries in `expanded.config.json`.
   package var files: [String: [UInt8]] = [:]
-  /// The checksums of the programs that came from `genconf/check_bins`, by file name.
+  /// This maps the file name of each program from `genconf/check_bins` to its checksum.
   package var checkPrograms: [String: SHA256Sum] = [:]
-  /// Whether `genconf/check_bins` existed: even an empty one changes the configuration's ID
-  /// (`calculate_custom_check_bins_provided` in `gen/build_deploy/bash.py`).
+  /// This is true if `genconf/check_bins` existed.
+  ///
+  /// Even an empty directory changes the configuration ID (`calculate_custom_check_bins_provided`
+  /// in `gen/build_deploy/bash.py`).
   package var hasCheckDirectory = false
 
-  /// The file that DC/OS adds to the programs.
+  /// DC/OS adds this file to the directory of check programs.
   private static let packageFile = "pkginfo.json"
 
   package static let checkProgramDirectory = "/opt/mesosphere/active/custom-check-bins"
-  /// The largest check program in bytes, as for every file of `genconf/`.
+  /// A check program may have at most this many bytes, like every other file in `genconf/`.
   package static let checkProgramLimit = 16 << 20
 
-  /// The first three numbers of the release.
+  /// The version is the first three numbers of the active release, ignoring a suffix such as
+  /// `-dev`.
   package var version: DCOSVersion? {
     let numbers = record.release.prefix { $0 != "-" }.split(separator: ".").map { String($0) }
     return DCOSVersion((numbers + ["0"]).prefix(3).joined(separator: "."))
@@ -54,7 +63,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
 
   package init() {}
 
-  /// Nil where the node has printed none.
+  /// Returns nil if the report has no `active` record.
   init?(_ report: NodeReport) {
     guard let record = report.records(Record.kind, as: Record.self).last else { return nil }
     self.record = record
@@ -63,7 +72,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
     }
     let programs = report.records(ProgramRecord.kind, as: ProgramRecord.self)
     hasCheckDirectory = !programs.isEmpty
-    // The names become those of local files.
+    // Unsafe names are skipped, because these names are later used for local files.
     for program in programs
     where !["", ".", "..", Self.packageFile].contains(program.name)
       && !program.name.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "/") })
@@ -72,7 +81,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
     }
   }
 
-  /// The lines of a script that found this.
+  /// This is the output that a node's script would print for this configuration.
   package var text: String {
     let files: [String] = files.sorted { $0.key < $1.key }.map {
       NodeReport.line(FileRecord.kind, FileRecord(name: $0.key, base64: Data($0.value)))

@@ -1,19 +1,21 @@
 import FoundationEssentials
 
-/// How `curl` fared with one URL.
+/// The result of one HTTP request that a node made with `curl`.
 package struct HTTPReading: Codable, Hashable, Sendable {
-  /// The exit status of `curl`; 0 says only that an answer came.
+  /// This is the exit status of `curl`, where 0 means only that some response arrived.
   @InRange<NodeNumbers.ExitStatus> package var status: Int
-  /// The answer's status code; 0 when none came.
+  /// This is the HTTP status code, or 0 if no response arrived.
   @InRange<NodeNumbers.HTTPStatus> package var http: Int
-  /// The URL that answered in the end, after redirects.
+  /// This is the final URL, after redirects.
   package var url: String
-  /// The body, or the fields of it that the script picks; never a cut one.
+  /// This is the response body, or the fields that the script selected from it.
+  ///
+  /// It is never truncated.
   package var text: String
-  /// What `curl` complained of.
+  /// This is the error message from `curl`.
   package var error: String
 
-  /// Makes a reading; an answer by default.
+  /// Creates a result that defaults to a successful response with HTTP 200.
   package init(
     status: Int = 0, http: Int = 200, url: String, text: String = "", error: String = ""
   ) {
@@ -24,19 +26,21 @@ package struct HTTPReading: Codable, Hashable, Sendable {
     self.error = error
   }
 
-  /// Whether the answer is a good one (2xx).
   package var isGood: Bool { status == 0 && (200..<300).contains(http) }
 
-  /// Whether nothing listens on the port.
+  /// This is true if nothing listens on the port.
   package var isRefused: Bool { status == 7 }
-  /// Whether no whole answer came in time.
+  /// This is true if no complete response arrived in time.
   package var isTimedOut: Bool { status == 28 }
-  /// Whether `curl` itself failed; the statuses listed speak of the server (libcurl-errors(3)).
+  /// This is true if `curl` itself failed.
+  ///
+  /// The excluded exit statuses mean success or a problem with the server (libcurl-errors(3)).
   package var isLocalFailure: Bool {
     ![0, 6, 7, 8, 18, 22, 28, 35, 47, 51, 52, 55, 56, 60, 63].contains(status)
   }
 
-  /// What was seen, for messages: `HTTP 503`, or why there was no answer.
+  /// This describes the result for messages, either as a status such as `HTTP 503` or as the reason
+  /// why no response arrived.
   package var observation: String {
     switch (status, http) {
     case (0, _): "HTTP \(http)"

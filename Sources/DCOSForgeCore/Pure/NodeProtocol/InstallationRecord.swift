@@ -1,15 +1,19 @@
-/// How far DC/OS is installed on a node, as `lib/dcos.sh` finds: a record of ``NodeTask/facts(_:)``
-/// (`dcos`), ``NodeTask/preflight(_:)`` and ``NodeTask/readHealth(_:)`` (`installation`).
+/// The state of the DC/OS installation on a node, as detected by `lib/dcos.sh`.
+///
+/// ``NodeTask/facts(_:)`` prints it as the record `dcos`. ``NodeTask/preflight(_:)`` and
+/// ``NodeTask/readHealth(_:)`` print it as the record `installation`.
 package struct InstallationRecord: Codable, Hashable, Sendable {
-  /// `absent`, `installing` (it runs, or was interrupted and can go on), `installed` or `broken`.
+  /// The state is `absent`, `installing`, `installed` or `broken`.
+  ///
+  /// `installing` includes an interrupted installation that can be resumed.
   package var state: String
-  /// The roles under `/etc/mesosphere/roles`, separated by blanks.
+  /// These are the roles in `/etc/mesosphere/roles`, separated by spaces.
   package var roles: String
-  /// What speaks for the state.
+  /// This describes the evidence for ``state``.
   package var detail: String
-  /// The release that is active; the preflight does not look.
+  /// This is the active DC/OS version, which the preflight task does not report.
   package var release: String?
-  /// The id of its configuration; only ``NodeTask/readHealth(_:)`` looks.
+  /// This is the active configuration's ID, which only ``NodeTask/readHealth(_:)`` reports.
   package var configuration: String?
 
   package init(state: String, roles: String = "", detail: String = "") {

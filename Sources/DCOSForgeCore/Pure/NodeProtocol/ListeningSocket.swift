@@ -1,14 +1,14 @@
 package import ForgeDCOS
 
-/// A socket that something listens on, as one line of `ss -lntup` shows it.
+/// A listening socket, parsed from one line of `ss -lntup`.
 package struct ListeningSocket: Hashable, Sendable {
-  /// The protocol.
   package var transport: RequiredPort.Transport
-  /// The local address as printed, a zone or brackets included; `*` or `0.0.0.0` for all.
+  /// The local address is kept as `ss` prints it, including any zone or brackets.
+  ///
+  /// `*` or `0.0.0.0` means all addresses.
   package var address: String
-  /// The local port.
   package var port: Int
-  /// The program that holds it; empty when `ss` did not say.
+  /// This names the program that owns the socket, and is empty if `ss` did not report it.
   package var program: String
 
   package init(
@@ -20,8 +20,7 @@ package struct ListeningSocket: Hashable, Sendable {
     self.program = program
   }
 
-  /// Reads the whole output of `ss -lntup`, with or without its heading; other lines are passed
-  /// over.
+  /// Parses the output of `ss -lntup`, skipping its header and any other line that is not a socket.
   package static func parse(_ output: String) -> [ListeningSocket] {
     ReportText.lines(output).compactMap { line in
       let words = line.split(separator: " ")
@@ -29,7 +28,7 @@ package struct ListeningSocket: Hashable, Sendable {
         let colon = words[4].lastIndex(of: ":"),
         let port = NodeNumbers.Port.read(words[4][words[4].index(after: colon)...])
       else { return nil }
-      // The holder looks like users:(("dnsmasq",pid=712,fd=4)).
+      // The owning process is printed as users:(("dnsmasq",pid=712,fd=4)).
       let quoted = line.split(separator: "\"", omittingEmptySubsequences: false)
       return ListeningSocket(
         transport: transport, address: String(words[4][..<colon]), port: port,

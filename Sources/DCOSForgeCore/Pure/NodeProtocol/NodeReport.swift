@@ -2,28 +2,30 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// What a node's script printed: JSON objects, one a line, each with its kind under `record`.
+/// The parsed output of a node script, which has one JSON object per line with its kind in the
+/// field `record`.
 ///
-/// The script's last line is `{"record":"end"}`; without it the output is torn. Lines that are no
-/// such object (a tool that writes to standard output unasked) are passed over. Nodes print these
-/// lines by `lib/prelude.sh`, the simulation by ``line(_:_:)``.
+/// The last line must be `{"record":"end"}`, or the output counts as truncated. Other lines, such
+/// as stray output from a tool, are skipped. Real nodes print records through `lib/prelude.sh`, and
+/// the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// Optional, because a decoding error costs more than the decoding.
+    /// The field is optional because throwing a decoding error is slower than the decoding itself.
     var record: String?
   }
 
-  /// The most objects that are looked at, where a large node prints some hundred; what follows
-  /// counts as cut off.
+  /// At most this many objects are parsed, and longer output counts as truncated.
+  ///
+  /// A large node prints a few hundred.
   static let objectLimit = 20_000
 
   private let lines: [(record: String, json: Substring)]
 
-  /// Takes the result of a script apart.
+  /// Parses the result of a node script.
   ///
-  /// `action` names what was done ("reading facts"), for the message. Throws category `step` when
-  /// the script failed or was torn, with the tail of its standard error; a signal or a torn output
-  /// may be retried.
+  /// `action` describes the task for error messages, such as "reading facts". Throws a `step` error
+  /// with the end of standard error if the script failed or its output is truncated. The error is
+  /// retryable after a signal or truncated output.
   package init(
     _ result: CommandResult, of action: String, on node: String = ""
   ) throws(ForgeError) {
@@ -40,7 +42,7 @@ package struct NodeReport: Sendable {
     self = report
   }
 
-  /// Takes the lines that came, of a script that may have failed half-way.
+  /// Parses whatever records were printed, even if the script failed partway.
   package init(reading output: String) {
     var lines: [(record: String, json: Substring)] = []
     var rest = output.utf8[...]
@@ -55,8 +57,9 @@ package struct NodeReport: Sendable {
     self.lines = lines
   }
 
-  /// The kind of a line, which our scripts print first; the rest is checked when the record is
-  /// read.
+  /// Returns a line's record kind, which dcosforge's scripts print as the first field.
+  ///
+  /// The rest of the line is validated only when the record is decoded.
   private static func kind(of json: Substring.UTF8View) -> String? {
     if json.elementsEqual(end.utf8.dropLast()) { return "end" }
     let start = #"{"record":""#.utf8
@@ -69,7 +72,8 @@ package struct NodeReport: Sendable {
     return try? ForeignJSON.decode(Header.self, from: Data(json)).record
   }
 
-  /// The records of a kind, in the order they were printed; one that lacks a field is passed over.
+  /// Returns the records of one kind in the order they were printed, skipping any that cannot be
+  /// decoded.
   package func records<Record: Decodable>(
     _ kind: String, as type: Record.Type = Record.self
   ) -> [Record] {
@@ -78,7 +82,7 @@ package struct NodeReport: Sendable {
     }
   }
 
-  /// The one record of a kind; throws category `step` when it did not come.
+  /// Returns the last record of one kind, and throws a `step` error if there is none.
   package func record<Record: Decodable>(
     _ kind: String, as type: Record.Type = Record.self, of action: String, on node: String = ""
   ) throws(ForgeError) -> Record {
@@ -89,19 +93,18 @@ package struct NodeReport: Sendable {
     return record
   }
 
-  /// The line that a script would print for the record.
+  /// Returns the line that a node script would print for the record.
   package static func line(_ kind: String, _ record: some Encodable) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     guard let data = try? encoder.encode(record) else { return "" }
-    // Sorted keys would put the kind among the others.
+    // The kind is prepended by hand, because sorting the keys would not put it first.
     return #"{"record":"\#(kind)","# + String(decoding: data.dropFirst(), as: UTF8.self) + "\n"
   }
 
-  /// The line that ends a script's output.
   package static let end = "{\"record\":\"end\"}\n"
 
-  /// The error for a script that did not exit with 0.
+  /// Returns the error for a script that did not exit with status 0.
   package static func failure(
     _ result: CommandResult, of action: String, on node: String = ""
   ) -> ForgeError {
@@ -117,7 +120,8 @@ package struct NodeReport: Sendable {
     }
   }
 
-  /// What to do if this error output is a refusal by sudo; else empty.
+  /// Returns advice if the error output shows that sudo refused to run, and an empty string
+  /// otherwise.
   package static func sudoAdvice(_ said: String) -> String {
     if said.contains("must have a tty to run sudo") {
       return "add `Defaults:USER !requiretty` to the node's sudoers, or log in as root"
@@ -127,7 +131,7 @@ package struct NodeReport: Sendable {
     return isRefused ? "add `USER ALL=(ALL) NOPASSWD: ALL` to the node's sudoers" : ""
   }
 
-  /// The last lines of what a script wrote to standard error.
+  /// Returns the last lines of a script's standard error.
   package static func tail(_ result: CommandResult, lines limit: Int = 6) -> String {
     ReportText.lines(ReportText.end(of: result.standardError)).suffix(limit)
       .map { $0.shortened(to: 300) }
@@ -136,7 +140,7 @@ package struct NodeReport: Sendable {
 }
 
 extension ForgeError {
-  /// The summary, followed on the same line by a failed script's own error.
+  /// This is the summary followed, on the same line, by the failed script's own error output.
   package var summaryWithCause: String {
     category == .step && !observed.isEmpty ? "\(summary): \(ReportText.oneLine(observed))" : summary
   }

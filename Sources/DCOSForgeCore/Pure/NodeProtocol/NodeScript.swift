@@ -1,16 +1,15 @@
-/// A script for nodes: assignments of values, the common prelude, then the task's own files.
+/// A script for a node, assembled from variable assignments, the shared prelude, and the task's own
+/// script files.
 package struct NodeScript {
-  /// A value that a script gets as a shell variable.
+  /// The value of a shell variable, either a scalar or an indexed array.
   enum Value {
-    /// A scalar.
     case text(String)
-    /// An indexed array.
     case list([String])
   }
 
-  /// The variables by name, in the order they are written.
+  /// The variables are assigned in this order.
   var variables: [(name: String, value: Value)]
-  /// The files of `Scripts` after the prelude, in the order they are evaluated.
+  /// These files from `Scripts` are evaluated in this order, after the prelude.
   var files: [[UInt8]]
   private var command: String?
 
@@ -19,13 +18,14 @@ package struct NodeScript {
     self.files = files
   }
 
-  /// A command line that is sent as it is, without the prelude.
+  /// Creates a script from a command line that is sent unchanged, without the prelude.
   init(command: String) {
     self.init(files: [])
     self.command = command
   }
 
-  /// The command line, or the values of the variables.
+  /// The arguments are the raw command line if there is one, and otherwise the values of the
+  /// variables.
   var arguments: [String] {
     command.map { [$0] }
       ?? variables.flatMap { _, value in
@@ -36,7 +36,6 @@ package struct NodeScript {
       }
   }
 
-  /// The whole text.
   var text: String {
     if let command { return command }
     var lines = Self.assignments(variables)
@@ -55,9 +54,9 @@ package struct NodeScript {
     }
   }
 
-  /// The text as one word of a shell command, whatever it holds.
+  /// Quotes arbitrary text as a single shell word.
   ///
-  /// A NUL byte cannot be part of a shell word and is left out.
+  /// NUL bytes are dropped, because a shell word cannot contain them.
   static func quote(_ text: String) -> String {
     var word = "'"
     for scalar in text.unicodeScalars where scalar != "\0" {

@@ -1,120 +1,140 @@
 package import ForgeModel
 
-/// Something that is done on a node over one SSH exchange.
+/// An operation that runs on a node in one SSH exchange.
 ///
-/// A closed list: ``script`` is what a real node runs for a case; the simulated node acts on the
-/// case itself. Both print the same records. Each task has a folder of its own: the request, the
-/// script's values, the records (`Record`: one JSON line of a node) and what is read from them
-/// (`Report`). Every task may be repeated at any time: it checks first and does only what is
-/// missing.
+/// A real node runs ``script``, while a simulated node acts on the enum case itself, and both print
+/// the same records. Every task is idempotent: it checks first and does only what is missing.
+///
+/// Each task's directory has its request, its script variables, its `Record` types (one JSON line
+/// each), and the `Report` that is parsed from them.
 package enum NodeTask: Hashable, Sendable {
-  /// An operator's own command line, run by the login account's shell.
+  /// Runs the operator's own command line in the login user's shell.
   case shell(String)
-  /// Waits until cloud-init has finished, and prints how.
+  /// Waits until cloud-init has finished, and prints its result.
   case awaitCloudInit
-  /// Prints ``FactsReport`` as JSON lines; changes nothing.
+  /// Prints a ``FactsReport`` without changing the node.
   case facts(FactsRequest)
-  /// Points the node's chrony (or ntp) at the servers and starts it.
+  /// Configures the node's chrony or ntp with the time servers, and starts it.
   case configureTime(TimeSettings)
   /// Prints the ``ClockRecord``.
   case clock
-  /// Brings the prerequisites of DC/OS: each checked, fixed, verified, one JSON line per item.
+  /// Checks, installs and verifies each prerequisite of DC/OS, printing one record per
+  /// prerequisite.
   case prepare(Preparation)
-  /// Runs a script of the operator, detached, unless it has succeeded on this node.
+  /// Runs one of the operator's scripts detached, unless it has already succeeded on this node.
   case runScript(OperatorScript)
-  /// Runs the given ip-detect script as DC/OS would, under an empty environment, and prints the
+  /// Runs the given ip-detect script with an empty environment, as DC/OS would, and prints the
   /// result.
   case detectIP(script: String)
-  /// Looks whether these nodes answer, also to packets as large as DC/OS's overlay sends.
+  /// Checks that these nodes respond, including to packets as large as those of DC/OS's overlay
+  /// network.
   case reachPeers([IPv4Address])
-  /// Prints the SHA-256 of a file in 64 digits, or nothing when there is no such file.
+  /// Prints a file's SHA-256 as 64 digits, or nothing if the file does not exist.
   case checksum(path: String)
-  /// Runs `dcos_generate_config.sh` in the bootstrap folder, detached, and waits for its end.
+  /// Runs `dcos_generate_config.sh` detached in the bootstrap directory, and waits for it to
+  /// finish.
   case generate(GenerateRequest)
-  /// Runs (or re-creates) the nginx container on `genconf/serve`.
+  /// Starts or recreates the nginx container that serves `genconf/serve`.
   case serve(Serving)
-  /// Fetches what DC/OS nodes fetch first from the bootstrap URL, and prints what came.
+  /// Downloads the files that an installing node fetches first from the bootstrap URL, and prints
+  /// the results.
   case fetchServed(url: String)
-  /// Runs DC/OS's own preflight for the role and our own checks of ports and paths.
+  /// Runs DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
   case preflight(Installation)
-  /// Unpacks what the URL serves beside `/opt/mesosphere`, except the configuration; prints
+  /// Unpacks the served packages, except the configuration, next to `/opt/mesosphere`, and prints a
   /// ``StageReport``.
   case stagePackages(url: String)
-  /// Runs `dcos_install.sh`, detached so that a lost connection does not tear it, and waits for its
-  /// end.
+  /// Runs `dcos_install.sh` and waits for it to finish.
+  ///
+  /// It runs detached, so that a lost connection does not interrupt it.
   case install(Installation)
-  /// Brings the packages of an upgrade; what runs goes on.
+  /// Downloads the packages for an upgrade without affecting the running services.
   case fetchPackages(Upgrade)
-  /// Exchanges the packages of DC/OS, detached as ``install(_:)``, or ends an exchange that was cut
-  /// off; all units of DC/OS stop and start.
+  /// Switches DC/OS to the new packages, or finishes an interrupted switch, which restarts all
+  /// DC/OS units.
+  ///
+  /// It runs detached, like ``install(_:)``.
   case upgrade(Upgrade)
-  /// Archives the node's settings, and on request the masters' data, in a file of the node.
+  /// Archives the node's settings, and optionally a master's data, into a file on the node.
   case backUp(BackupRequest)
-  /// One part of restoring a backup on a node.
+  /// Performs one phase of restoring a backup on a node.
   case restore(RestoreRequest)
   /// Formats blank data disks, mounts them, and grows every file system to its disk.
   case setUpDisks(DiskSetup)
-  /// Steps the clock to its time source; one without a source to this time, in seconds since 1970.
+  /// Steps the clock to match its time source.
+  ///
+  /// A clock without a source is set to the given time, in seconds since 1970.
   case stepClock(to: Int64?)
   /// Inspects or repairs a master's ZooKeeper files.
   case repairZooKeeper(ZooKeeperRepair)
-  /// Repairs what Mesos keeps on the node's disk.
+  /// Repairs the state that Mesos stores on the node's disk.
   case repairMesos(MesosRepair)
-  /// Changes an agent's attributes; prints a ``MaintenanceReport``.
+  /// Changes an agent's attributes, and prints a ``MaintenanceReport``.
   case setAttributes(AttributeRequest)
-  /// Prints ``NodeDescription``; changes nothing.
+  /// Prints a ``NodeDescription`` without changing the node.
   case describe
-  /// Lists or archives DC/OS's packages; changes nothing.
+  /// Lists or archives DC/OS's packages without changing the node.
   case readPackages(PackageRequest)
-  /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
-  /// ``AuthorizeReport``.
+  /// Marks a node of an imported cluster as managed, records its DC/OS configuration inputs, and
+  /// prints an ``AuthorizeReport``.
   case claim(Adoption)
   /// Reads or changes an imported cluster's lease on a master, and prints it.
   case lease(LeaseRequest)
-  /// Compares what an unmanaged bootstrap node serves with what this master runs.
+  /// Compares the configuration that an unmanaged bootstrap node serves with the one that this
+  /// master runs.
   case inspectServed(url: String)
   /// Reads ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
-  /// Asks the leading Mesos master which agents it lists, beginning at this master's own address.
+  /// Lists the agents known to the Mesos leader, which is found through the master at this address.
   ///
-  /// With an id the answer has that agent alone, however large the cluster is.
+  /// If an agent ID is given, the response contains only that agent, however large the cluster is.
   case listAgents(at: IPv4Address, only: String? = nil)
   /// Reads the state of this node and of every DC/OS component on it.
   case readHealth(HealthRequest)
-  /// Reads journals, or follows them; prints the journal's own JSON objects.
+  /// Reads or follows systemd journals, and prints the journal's own JSON objects.
   case readLogs(LogRequest)
-  /// Looks at everything on the node that may explain a fault; changes nothing.
+  /// Collects diagnostic information that may explain a failure, without changing the node.
   case collectEvidence(EvidenceRequest)
-  /// Asks the leading Mesos master to do something, beginning at this master's own address.
+  /// Sends an operator API call to the Mesos leader, which is found through the master at this
+  /// address.
   case callMesos(OperatorCall, at: IPv4Address)
-  /// Creates, lists or deletes trial apps through this master's Marathon; prints ``TrialReport``.
+  /// Creates, lists or deletes trial apps through this master's Marathon, and prints a
+  /// ``TrialReport``.
   case trial(TrialRequest)
-  /// Asks the cluster, through this master's own address, what an operator wants to know of it.
+  /// Queries the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuestion, at: IPv4Address)
-  /// Takes from the node's disk what is this machine's own, and powers the machine off; refused
-  /// where DC/OS is.
+  /// Removes the machine-specific identity from the node's disk, and powers the VM off.
+  ///
+  /// It refuses to run on a node that has DC/OS.
   case seal
-  /// Lets a public key, a line of `authorized_keys`, log in to the account; with a claim only where
-  /// the machine is not another node already.
+  /// Authorizes a public key, given as a line of `authorized_keys`, to log in to the account.
+  ///
+  /// If a claim is given, it refuses a machine that is already claimed as a different node.
   case authorize(key: String, account: String, claim: String? = nil)
-  /// Applies the edit, if any, to the account's `authorized_keys`; prints ``KeysReport``.
+  /// Applies the edit, if any, to the account's `authorized_keys`, and prints a ``KeysReport``.
   case setKeys(account: String, KeyEdit?)
-  /// Changes a VM's resolvers, now and for later boots; prints ``ResolversReport``.
+  /// Changes a VM's resolvers, both immediately and for later boots, and prints a
+  /// ``ResolversReport``.
   case setResolvers([IPv4Address])
 }
 
 extension NodeTask {
-  /// What our scripts print of a node alone: no more than a few hundred records and tails of files.
+  /// This output limit applies to tasks that report on a single node, and so print at most a few
+  /// hundred records and file excerpts.
   private static let briefLimit = 1 << 20
-  /// What grows with the cluster (an agent in Mesos' answers takes 3 to 5 KiB), and what programs
-  /// say meanwhile; reading so much stays below 100 MiB of memory.
+  /// This output limit applies to tasks that relay other programs' output, or whose output grows
+  /// with the cluster.
+  ///
+  /// Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much output needs less than 100
+  /// MiB of memory.
   private static let fullLimit = 8 << 20
 
-  /// The most bytes that it may print on both streams; what prints more is ended.
+  /// The task may print at most this many bytes on both streams together, and is terminated if it
+  /// prints more.
   package var outputLimit: Int {
     switch self {
     case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.briefLimit
-    // 64 MiB from Mesos, with their quotes escaped.
+    // This allows for a 64 MiB response from Mesos after its quotes are escaped.
     case .listAgents(_, only: nil): 80 << 20
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
@@ -131,14 +151,14 @@ extension NodeTask {
     }
   }
 
-  /// What is sent to the node: for ``shell(_:)`` the operator's own command line for the login
-  /// account's shell, otherwise a whole bash script that must run as root with nothing on its
-  /// standard input.
+  /// This is the text that is sent to the node.
   ///
-  /// Scripts print JSON lines (``NodeReport``) and may be repeated at any time.
+  /// For ``shell(_:)``, it is the operator's command line for the login user's shell. Otherwise it
+  /// is a complete bash script that must run as root with empty standard input. These scripts are
+  /// idempotent and print JSON lines (``NodeReport``).
   package var script: String { nodeScript.text }
 
-  /// The parts of ``script`` that are not compiled into the executable.
+  /// These are the parts of ``script`` that are not compiled into the executable.
   package var arguments: [String] { nodeScript.arguments }
 
   private var nodeScript: NodeScript {

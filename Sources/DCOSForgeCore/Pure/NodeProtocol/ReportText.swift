@@ -2,27 +2,27 @@ import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// Reading what tools print.
+/// Helpers for parsing and shortening the output of command-line tools.
 package enum ReportText {
-  /// The most lines of one output that are parsed.
+  /// At most this many lines of one output are parsed.
   ///
-  /// Journals are the longest: `journalctl` takes 400 bytes or more for a line, so 4 MiB hold
-  /// fewer, and of a container 20,000 are asked for.
+  /// The longest outputs, which are logs, stay below the limit: `journalctl` uses at least 400
+  /// bytes per line of its 4 MiB, and only 20,000 lines are requested from a container.
   package static let lineLimit = 50_000
-  /// How much of the end of a text is searched for its last lines, in bytes.
+  /// Only this many bytes at the end of a text are searched for its last lines.
   static let tailLimit = 64 << 10
 
-  /// The lines that are not empty, up to ``lineLimit``.
+  /// Returns the nonempty lines, up to ``lineLimit``.
   package static func lines(_ text: String) -> [Substring] {
     Array(text.split(maxSplits: lineLimit, whereSeparator: \.isNewline).prefix(lineLimit))
   }
 
-  /// The end of a text, up to ``tailLimit``.
+  /// Returns the last ``tailLimit`` bytes of the text.
   static func end(of text: String) -> String {
     String(decoding: text.utf8.suffix(tailLimit), as: UTF8.self)
   }
 
-  /// The text without terminal escape sequences (colours, cursor movements) and carriage returns.
+  /// Removes carriage returns and terminal escape sequences, such as colors and cursor movements.
   package static func plain(_ text: String) -> String {
     var plain = String.UnicodeScalarView()
     var scalars = text.unicodeScalars.makeIterator()
@@ -30,7 +30,8 @@ package enum ReportText {
       switch scalar {
       case "\r": continue
       case "\u{1B}":
-        // ESC [ parameters final; any other sequence is ESC and one more character.
+        // A CSI sequence is ESC, "[", parameters and a final byte. Any other sequence is ESC and
+        // one more character.
         guard scalars.next() == "[" else { continue }
         while let next = scalars.next(), !("@"..."~").contains(next) {}
       default: plain.append(scalar)
@@ -39,7 +40,7 @@ package enum ReportText {
     return String(plain)
   }
 
-  /// The last lines that hold something, each cut to a readable length.
+  /// Returns the last nonblank lines, each shortened to a readable length.
   package static func tail(_ text: String, lines limit: Int = 6) -> String {
     lines(plain(end(of: text)))
       .filter { line in line.contains { !$0.isWhitespace } }
@@ -48,12 +49,12 @@ package enum ReportText {
       .joined(separator: "\n")
   }
 
-  /// The last lines of an error, joined for a table or a list.
+  /// Joins the last lines of an error into one line, for use in a table or list.
   static func oneLine(_ text: String) -> String {
     lines(tail(text, lines: 3)).joined(separator: "; ")
   }
 
-  /// A value from JSON; nil when the text is no such JSON.
+  /// Decodes a value from JSON, and returns nil if decoding fails.
   package static func decode<Value: Decodable>(
     _ type: Value.Type, from text: String, valueLimit: Int? = nil
   ) -> Value? {
@@ -61,12 +62,11 @@ package enum ReportText {
       type, from: Data(text.utf8), valueLimit: valueLimit ?? ForeignJSON.valueLimit)
   }
 
-  /// Reads a JSON document of at most 64 MB; nil when it is no such value.
+  /// Decodes a JSON document of at most 64 MB, and returns nil if decoding fails.
   static func decodeLarge<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]?) -> Value? {
     try? ForeignJSON.decode(type, from: Data(bytes ?? []), valueLimit: ForeignJSON.largeValueLimit)
   }
 
-  /// The text without white space at its ends.
   package static func trimmed(_ text: some StringProtocol) -> String {
     guard let first = text.firstIndex(where: { !$0.isWhitespace }),
       let last = text.lastIndex(where: { !$0.isWhitespace })

@@ -1,15 +1,18 @@
 package import ForgeModel
 
 extension ShellCommand {
-  /// The longest first line that is looked at, in bytes.
+  /// Only this many bytes of a script's first line are examined.
   private static let firstLineLimit = 4096
 
-  /// A command line that takes a local script from its standard input and runs it with arguments;
-  /// what follows there is the script's own input, or it has none.
+  /// Returns a command line that reads a script from standard input and runs it with the given
+  /// arguments.
   ///
-  /// The first line names the interpreter and at most one argument, as the kernel reads it; without
-  /// one it is `sh`. On the node the script is a file only until it is open: nothing stays there,
-  /// and `/tmp` may forbid programs. Throws category `configuration` for what is no script.
+  /// If `hasInput` is true, the rest of standard input becomes the script's input.
+  ///
+  /// The `#!` line names the interpreter and at most one argument, as the kernel reads it, and the
+  /// default is `sh`. The node deletes its temporary copy as soon as it is open, so nothing is left
+  /// behind and `/tmp` may be mounted noexec. Throws a `configuration` error if the content is not
+  /// a usable script.
   package static func running(
     script: [UInt8], named name: String, _ arguments: [String], hasInput: Bool
   ) throws(ForgeError) -> String {
@@ -36,7 +39,8 @@ extension ShellCommand {
       + (try line(interpreter + ["/dev/fd/3"] + arguments)) + (hasInput ? "" : " </dev/null")
   }
 
-  /// The interpreter, and all that follows it as one word.
+  /// Splits a `#!` line into the interpreter and a single argument that contains the rest of the
+  /// line.
   private static func words(of line: String) -> [String] {
     let words = line.split { $0 == " " || $0 == "\t" }
     guard let first = words.first, let last = words.last, words.count > 1 else {

@@ -1,10 +1,10 @@
 package import ForgeModel
 
-/// Command lines for a POSIX shell.
+/// Builds command lines for a POSIX shell.
 package enum ShellCommand {
   /// Quotes one argument so that a POSIX shell takes it literally.
   ///
-  /// Throws category `internalFault` for text with a NUL, which no argument can hold.
+  /// Throws an `internalFault` error if the text contains a NUL, which no argument can contain.
   package static func quoted(_ word: String) throws(ForgeError) -> String {
     guard !word.utf8.contains(0) else {
       throw ForgeError(
@@ -14,16 +14,16 @@ package enum ShellCommand {
     return NodeScript.quote(word)
   }
 
-  /// Joins arguments to a command line, each quoted.
   package static func line(_ words: [String]) throws(ForgeError) -> String {
     var line: [String] = []
     for word in words { line.append(try quoted(word)) }
     return line.joined(separator: " ")
   }
 
-  /// The command line that an operator's words stand for: one word is a line for the node's shell,
-  /// with its variables, pipes and patterns; of several words each is one argument, taken
-  /// literally.
+  /// Converts the operator's arguments to a command line.
+  ///
+  /// A single argument is passed to the node's shell unquoted, so variables, pipes and globs work.
+  /// Multiple arguments are each quoted and taken literally.
   package static func commandLine(_ words: [String]) throws(ForgeError) -> String {
     if let only = words.first, words.count == 1 { return only }
     return try line(words)

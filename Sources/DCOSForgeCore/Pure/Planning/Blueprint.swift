@@ -1,21 +1,20 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// The names, identities and libvirt definitions that follow from a wanted cluster.
+/// Derives the names, UUIDs, libvirt definitions and node task requests for a wanted cluster.
 ///
-/// Pure: the same wanted cluster always gives the same names and UUIDs, so that a run that was
-/// killed finds its own objects again.
+/// The same wanted cluster always yields the same names and UUIDs, so a later run finds the objects
+/// that a killed run created.
 package final class Blueprint: Sendable {
-  /// What is wanted.
   package let wanted: WantedCluster
   package let request: Request
-  /// The run of `dcos_generate_config.sh`.
+  /// This is the request for running `dcos_generate_config.sh`.
   package let generation: GenerateRequest
-  /// The names and UUIDs that follow from the cluster's name alone.
+  /// The identity has the names and UUIDs that depend only on the cluster's name.
   package let identity: ClusterIdentity
-  /// The parts that all machines have alike.
+  /// These metadata settings are the same for all VMs.
   let commonParts: [MachinePart: String]
-  /// `ssh.authorized_keys`.
+  /// These are the parsed entries of `ssh.authorized_keys`.
   let listedKeys: [AuthorizedKey]
   let keyLabels: [String]
   let unseededKeys: [AuthorizedKey]
@@ -31,19 +30,21 @@ package final class Blueprint: Sendable {
     var generation = GenerateRequest(
       directory: Self.bootstrapDirectory, installer: wanted.installer.sum,
       inputs: GenerationInputs(wanted).text)
-    // The node may have the last copy of the vendor's file.
+    // A recovered installer gets its own file name, because the bootstrap node may have the last
+    // copy of the vendor's installer.
     if wanted.installer.isRecovered { generation.fileName = "dcos_generate_config.recovered.sh" }
     self.generation = generation
   }
 
   var spec: ClusterSpec { wanted.spec }
 
-  /// The folder on the bootstrap node that holds the installer and `genconf/`.
+  /// This directory on the bootstrap node contains the installer and `genconf/`.
   package static let bootstrapDirectory = "/root/dcos"
 
   // MARK: libvirt
 
-  /// The network to have, or nil when the cluster uses a bridge of the host.
+  /// This is the desired libvirt network, or nil if the cluster uses an existing bridge of the
+  /// host.
   package var network: NetworkDefinition? {
     guard spec.network.mode != .bridge else { return nil }
     var network = NetworkDefinition(
@@ -54,7 +55,8 @@ package final class Blueprint: Sendable {
     return network
   }
 
-  /// The base image's volume: named by its checksum, so that another image is another volume.
+  /// The base image's volume is named after its checksum, so a different image gets a different
+  /// volume.
   package var baseVolume: VolumeDefinition {
     VolumeDefinition(
       name: Self.baseName(wanted.image.sum),
@@ -66,7 +68,8 @@ package final class Blueprint: Sendable {
 
   static func baseName(_ sum: SHA256Sum) -> String { "\(basePrefix)\(sum).qcow2" }
 
-  /// Whether a volume of our pool is a base image, this cluster file's or an earlier one's.
+  /// Returns whether a volume in the cluster's pool is a base image, from either the current
+  /// cluster file or an earlier one.
   package static func isBase(_ volume: String) -> Bool { baseSum(volume) != nil }
 
   static func baseSum(_ volume: String) -> SHA256Sum? {
@@ -75,21 +78,22 @@ package final class Blueprint: Sendable {
     return sum.map(baseName) == volume ? sum : nil
   }
 
-  /// The copy-on-write system disk of a node.
+  /// Returns the definition of a node's system disk, which is a copy-on-write overlay of the base
+  /// image.
   package func diskVolume(_ node: NodeSpec) -> VolumeDefinition {
     VolumeDefinition(
       name: volumes(node).disk, capacity: node.size.disk, format: .qcow2,
       backing: baseVolume.name)
   }
 
-  /// The names of the volumes of a node's machine.
+  /// Returns the volume names for the node's current generation.
   package func volumes(
     _ node: NodeSpec, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
     identity.volumes(of: node.name, generation: generation(node), format: format)
   }
 
-  /// The machine of a node on a hypervisor.
+  /// Returns the desired libvirt domain for a node on the given hypervisor.
   package func domain(
     _ node: NodeSpec, on hypervisor: HypervisorSpec, usesKVM: Bool
   ) -> DomainDefinition {
@@ -113,7 +117,7 @@ package final class Blueprint: Sendable {
     return domain
   }
 
-  /// The mark on the domain of a node's new machine.
+  /// Returns the metadata that a newly created VM for this node gets.
   package func metadata(_ node: NodeSpec) -> VMMetadata {
     var metadata = VMMetadata(
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
@@ -127,10 +131,10 @@ package final class Blueprint: Sendable {
     return metadata
   }
 
-  /// How often the node was made.
   package func generation(_ node: NodeSpec) -> Int { wanted.keys.hosts[node.name]?.generation ?? 1 }
 
-  /// Everything that cannot change unnoticed while the machine exists.
+  /// Returns the settings that are recorded in a VM's metadata, so that later changes to them are
+  /// detected.
   private func parts(_ node: NodeSpec) -> [MachinePart: String] {
     var parts = commonParts
     parts[.role] = node.role.rawValue
@@ -170,15 +174,14 @@ package final class Blueprint: Sendable {
     "\(ssh.user):\(ssh.port) \(short(digest([ssh.user, String(ssh.port)] + keys)))"
   }
 
-  /// What a mark says of the cluster's user key.
+  /// Returns the digest under which a VM's metadata records the cluster's user key.
   package static func userKeyPart(_ publicLine: String) -> String { short(digest([publicLine])) }
 
   // MARK: the bootstrap node
 
-  /// Where the nginx image's archive lies on the bootstrap node.
+  /// The nginx image's archive is uploaded to this path on the bootstrap node.
   package static let nginxArchivePath = bootstrapDirectory + "/nginx-image.tar"
 
-  /// The container that serves the installation on the bootstrap node.
   package func serving(_ node: NodeSpec) -> Serving {
     Serving(
       directory: Self.bootstrapDirectory, image: spec.dcos.nginxImage,
@@ -188,7 +191,6 @@ package final class Blueprint: Sendable {
 
   // MARK: nodes
 
-  /// What a node gets before DC/OS.
   package func preparation(_ node: NodeSpec) -> Preparation {
     var preparation = Preparation(
       role: node.role, version: spec.dcos.version, packages: spec.packages)
@@ -198,7 +200,7 @@ package final class Blueprint: Sendable {
     return preparation
   }
 
-  /// The operator's scripts that a node runs in a phase, in their order.
+  /// Returns the operator's scripts that a node runs in a phase, in execution order.
   package func scripts(_ phase: ScriptSpec.Phase, on node: NodeSpec) -> [OperatorScript] {
     spec.site.scripts.filter { $0.runs(phase, on: node.role) }.map {
       OperatorScript(
@@ -207,7 +209,9 @@ package final class Blueprint: Sendable {
     }
   }
 
-  /// The installation of DC/OS on a node by the installer with that checksum.
+  /// Returns the parameters for installing DC/OS on a node.
+  ///
+  /// `installer` is the checksum of the served `dcos_install.sh`.
   package func installation(_ node: NodeSpec, installer: SHA256Sum) -> Installation {
     var installation = Installation(
       role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
@@ -216,7 +220,6 @@ package final class Blueprint: Sendable {
     return installation
   }
 
-  /// What a node is asked for its facts.
   package func factsRequest(_ node: NodeSpec) -> FactsRequest {
     FactsRequest(
       role: node.role, preparation: preparation(node), time: timeSettings(node),
@@ -224,7 +227,6 @@ package final class Blueprint: Sendable {
       account: node.existing == nil ? spec.ssh.user : nil)
   }
 
-  /// Where a node gets its time from.
   package func timeSettings(_ node: NodeSpec) -> TimeSettings {
     let servers = spec.time.servers.compactMap { server in
       switch server {
@@ -236,7 +238,10 @@ package final class Blueprint: Sendable {
     return TimeSettings(servers: servers, servesTo: serves ? timeClients : nil)
   }
 
-  /// The nodes of an imported cluster may be in any networks: the smallest that has them all.
+  /// The bootstrap node serves time to this network.
+  ///
+  /// The nodes of an imported cluster may be outside the configured range, in which case this is
+  /// the smallest network that contains them all.
   private var timeClients: IPv4Network? {
     let cidr = spec.network.cidr
     let addresses = spec.nodes.map(\.address)
@@ -256,27 +261,39 @@ package final class Blueprint: Sendable {
   }
 }
 
-/// What has to happen to a node's machine: the total table of wanted against observed.
+/// The action that brings a node's VM from its observed state to its wanted state.
+///
+/// The cases cover every combination of the two.
 package enum MachineTransition: Hashable, Sendable {
-  /// It runs as wanted.
+  /// The VM is already running as wanted.
   case keep
-  /// There is none, or one over kept disks whose assumed values the cluster file has corrected.
+  /// The VM must be created.
+  ///
+  /// Either none exists, or it was defined over kept disks with assumed settings that the cluster
+  /// file has since corrected.
   case create
-  /// It is ours, was cut off before it ever answered or only makes a prepared layer, and is made
-  /// again: nothing on it is of worth; why. Or it is an agent that keeps its data disks.
+  /// The cluster's own VM must be created again, for the given reason.
+  ///
+  /// Either its system disk has nothing of value, because its first boot was interrupted or it only
+  /// built a prepared layer, or it is an agent being reimaged with its data disks kept.
   case remake(DomainRecord, String)
-  /// It is ours and is off, paused or disconnected; if it is off, it starts with these changes.
+  /// The cluster's own VM is off, paused or disconnected, and must be started.
+  ///
+  /// If it is off, the changes are applied when it starts.
   case start(DomainRecord.State, [MachineChange])
-  /// It runs, and a restart applies these changes.
+  /// The VM is running, and needs a restart to apply these changes.
   case restart([MachineChange])
-  /// It is of an earlier generation, and records that the operator has agreed to lose it.
+  /// The VM is of an earlier generation, and its metadata records that the operator agreed to
+  /// replace it.
   case replace(DomainRecord)
-  /// It is ours, but made from other values than the file now has.
+  /// The cluster's own VM was created with settings that differ from the cluster file, and a
+  /// restart cannot apply these changes.
   case changed([MachineChange])
-  /// The name is taken by something that does not carry our mark.
+  /// A domain that does not belong to the cluster has the VM's name.
   case foreign(DomainRecord)
 
-  /// Compares the mark that a node's domain should carry with what stands in its place.
+  /// Chooses the transition by comparing the metadata that a node's domain should have with the
+  /// domain that was found.
   init(wanted: VMMetadata, found: ClusterIdentity.Place) {
     switch found {
     case .empty: self = .create
@@ -311,7 +328,8 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// Whether the machine will be made again.
+  /// This is true if the transition creates a VM, either for the first time or in place of an
+  /// existing one.
   package var makes: Bool {
     switch self {
     case .create, .remake, .replace: true
@@ -319,13 +337,14 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// Whether a VM that is made again stays defined: data disks without a domain count as used.
+  /// This is true if a VM that is created again must keep its domain defined throughout, because
+  /// data disks without a domain are assumed to contain data.
   package var redefines: Bool {
     guard case .remake(let record, _) = self, let metadata = record.metadata else { return false }
     return metadata.isReimaging || !metadata.dataDisks.isEmpty
   }
 
-  /// What a start or restart changes.
+  /// A start or restart applies these changes, and the list is empty for every other transition.
   package var appliedChanges: [MachineChange] {
     switch self {
     case .start(_, let changes), .restart(let changes): changes
@@ -333,12 +352,14 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// Whether a disk on the base image will be opened.
+  /// This is true if the transition opens a system disk that is backed by the base image.
   var needsImage: Bool { if case .start = self { true } else { makes } }
 }
 
 extension DomainRecord {
-  /// Why nothing on the system disk of a machine of ours is of worth; nil when something may be.
+  /// This explains why the VM's system disk has nothing worth keeping, and is nil if it may have.
+  ///
+  /// It is also nil for a domain without dcosforge metadata.
   package var whyUnusable: String? {
     guard let metadata else { return nil }
     if metadata.preparesLayer { return "prepared layer build was not finished" }
@@ -349,10 +370,12 @@ extension DomainRecord {
 }
 
 extension Blueprint {
-  /// Whether a quorum gate may have opened over the masters as they are now.
+  /// Returns whether the current masters may already have passed a quorum gate, and so may form a
+  /// ZooKeeper ensemble.
   ///
-  /// The hypervisor says it, so that no node's silence or lie can take it back. A disk that has
-  /// lost its domain has lost its mark.
+  /// The result comes from the hypervisor, so that an unreachable or misreporting node cannot
+  /// change it. A disk without a domain has lost its metadata, and therefore counts as a possible
+  /// member.
   package func mayBeEnsemble(among domains: [DomainRecord], volumes: [String]?) -> Bool {
     spec.nodes(.master).contains { master in
       if master.existing != nil { return true }
@@ -364,12 +387,12 @@ extension Blueprint {
     }
   }
 
-  /// What has to happen to a node's machine.
   package func transition(_ node: NodeSpec, among domains: [DomainRecord]) -> MachineTransition {
     guard node.existing == nil else { return .keep }
     let place = identity.place(of: node, among: domains)
     var metadata = metadata(node)
-    // An image is for new system disks; `ImageReview` compares it.
+    // The image is not compared here, because it matters only for new system disks. `ImageReview`
+    // checks it.
     if case .ours(_, let own) = place {
       metadata.parts[.image] = own.parts[.image]
     }

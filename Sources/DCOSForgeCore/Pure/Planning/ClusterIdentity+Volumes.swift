@@ -1,15 +1,16 @@
 package import ForgeModel
 
-/// The names of the volumes of one machine.
+/// The names of one VM's volumes.
 package struct MachineVolumes: Hashable, Sendable {
-  /// How volumes are named; `docs/formats.md` lists the formats.
+  /// A naming scheme for volumes, as listed in `docs/formats.md`.
   package enum Format: CaseIterable, Sendable {
-    /// Format 2, which new machines get: `NODE-N-DIGEST.qcow2`.
+    /// New VMs use format 2, `NODE-N-DIGEST.qcow2`.
     ///
-    /// A volume has no metadata that could hold a mark. The digest is one: nobody else's file has
-    /// it by chance.
+    /// A volume has no metadata, so the digest serves as the sign of ownership: no unrelated file
+    /// contains it by chance.
     case digest
-    /// Format 1: `NODE-N.qcow2`, which is also how `debian-12.qcow2` is named.
+    /// Format 1 is `NODE-N.qcow2`, which an unrelated file such as `debian-12.qcow2` can also
+    /// match.
     case plain
   }
 
@@ -29,15 +30,16 @@ package struct MachineVolumes: Hashable, Sendable {
 
   package var all: [String] { [disk, seed, console] }
 
-  /// A copy of the VM's metadata, which outlives its domain.
+  /// This volume stores a copy of the VM's metadata, which outlives the domain.
   package var metadataVolume: String { stem + ".xml" }
 
-  /// The agent's checkpoint, while its system disk is replaced.
+  /// This volume stores an agent's Mesos checkpoint while its system disk is being replaced.
   package var checkpoint: String { stem + ".checkpoint" }
 
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
-  /// The same volumes with a system disk whose name no missing one can have had.
+  /// Returns the same volumes with a timestamped system disk name, which cannot collide with that
+  /// of a missing disk.
   ///
   /// `time` is in seconds since 1970.
   package func withSystemDisk(createdAt time: Int64) -> MachineVolumes {
@@ -46,7 +48,8 @@ package struct MachineVolumes: Hashable, Sendable {
     return volumes
   }
 
-  /// The same volumes with the latest of their system disks among these; nil if there is none.
+  /// Returns the same volumes with the newest matching system disk in `names`, or nil if `names`
+  /// has none.
   package func withLatestSystemDisk(among names: some Sequence<String>) -> MachineVolumes? {
     let disks = names.compactMap { name in creationTime(ofSystemDisk: name).map { ($0, name) } }
     guard let latest = disks.max(by: <) else { return nil }
@@ -55,7 +58,10 @@ package struct MachineVolumes: Hashable, Sendable {
     return volumes
   }
 
-  /// Zero for the generation's first system disk; nil for any other volume.
+  /// Returns the timestamp in a system disk's name, which is 0 for the generation's first system
+  /// disk.
+  ///
+  /// Returns nil for any other volume.
   func creationTime(ofSystemDisk name: String) -> Int64? {
     guard name.hasPrefix(stem), name.hasSuffix(".qcow2") else { return nil }
     let infix = name.dropFirst(stem.count).dropLast(".qcow2".count)
@@ -69,16 +75,19 @@ package struct MachineVolumes: Hashable, Sendable {
       && name.utf8.count == stem.utf8.count + ".data-01234567.qcow2".utf8.count
   }
 
-  /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
+  /// Returns whether the name belongs to one of these volumes, not counting data disks.
+  ///
+  /// Rotated console logs count too, which virtlogd names `NAME.0` and so on.
   package func contains(_ name: String) -> Bool {
-    all.contains(name) || format == .digest && (name == metadataVolume || name == checkpoint)
-      || creationTime(ofSystemDisk: name) != nil
-      || name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
+    if all.contains(name) { return true }
+    if format == .digest, name == metadataVolume || name == checkpoint { return true }
+    if creationTime(ofSystemDisk: name) != nil { return true }
+    return name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
   }
 }
 
 extension DomainDefinition {
-  /// The definition over other volumes.
+  /// Returns a copy of the definition that uses the given volumes.
   package func using(_ volumes: MachineVolumes) -> DomainDefinition {
     var domain = self
     domain.diskVolume = volumes.disk
@@ -89,7 +98,7 @@ extension DomainDefinition {
 }
 
 extension ClusterIdentity {
-  /// The names of a node's volumes of one generation.
+  /// Returns the volume names for one generation of a node.
   package func volumes(
     of node: NodeName, generation: Int, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
@@ -99,7 +108,7 @@ extension ClusterIdentity {
       stem: "\(name)-\(Blueprint.digest(["volume", spec.name, name]).prefix(8))", format)
   }
 
-  /// The names of a VM's volumes, in the format that it was made in.
+  /// Returns the volume names of an existing VM, in the naming format that it was created with.
   package func volumes(of vm: (record: DomainRecord, metadata: VMMetadata)) -> MachineVolumes {
     let plain = volumes(of: vm.metadata.node, generation: vm.metadata.generation, format: .plain)
     let chain = vm.record.systemDisk?.chain.map(\.fileName) ?? []
@@ -108,10 +117,11 @@ extension ClusterIdentity {
     return current.withLatestSystemDisk(among: chain) ?? current
   }
 
-  /// The volumes of a node in all its generations, disks first.
+  /// Returns the volumes in `names` that belong to any generation of a node, with the disks first.
   ///
-  /// A disk of format 1 is the node's when its marked domain uses it, or when its seed or console
-  /// log is there too. Deleted in this order, no disk outlives that proof.
+  /// A disk of format 1 belongs to the node only if the node's domain uses it, or if its seed image
+  /// or console log exists too. Deleting in the returned order ensures that no disk outlives that
+  /// evidence.
   package func volumes(
     of node: NodeName, among names: [String], domains: [DomainRecord]
   ) -> [String] {
@@ -133,30 +143,34 @@ extension ClusterIdentity {
     return own.filter { $0.hasSuffix(".qcow2") } + own.filter { !$0.hasSuffix(".qcow2") }
   }
 
-  /// The volumes of format 1 in the cluster's pool, each node's disks first.
+  /// Returns the cluster's volumes that are named in format 1, with each node's disks before its
+  /// other volumes.
   package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
     let unknown = names.filter { !isOursByName($0) }
     guard !unknown.isEmpty else { return [] }
-    // A retired node of format 1 leaves a volume of format 2 as the proof.
+    // A retired node with format 1 disks leaves a volume of format 2 behind, which shows that the
+    // node belonged to the cluster.
     let others = departed(among: domains).map(\.metadata.node) + names.compactMap(owner)
     let nodes = spec.nodes.map(\.name) + Set(others.filter { spec.node($0) == nil }).sorted()
     let candidates = candidates(among: domains)
     return nodes.flatMap { volumes(of: $0, among: unknown, domains: candidates[$0, default: []]) }
   }
 
-  /// Whether the name alone proves that we made a volume of our pool.
+  /// Returns whether a volume's name alone shows that dcosforge created it in the cluster's pool.
   package func isOursByName(_ volume: String) -> Bool {
     Blueprint.isBase(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
       || referencedPool(volume) != nil
   }
 
-  /// Whether these files of a directory include volumes of the cluster's nodes.
+  /// Returns whether a directory's files include any volume of the cluster's nodes.
   package func hasNodeVolumes(among names: [String], domains: [DomainRecord]) -> Bool {
     names.contains { owner(of: $0) != nil }
       || plainVolumes(among: names, domains: domains).contains(where: holdsData)
   }
 
-  /// The volumes that say what kept disks were made with: their metadata, or else their seed image.
+  /// Returns the volumes that record which settings the kept disks were created with.
+  ///
+  /// That is the metadata volume if there is one, and otherwise the seed image.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in
@@ -168,19 +182,22 @@ extension ClusterIdentity {
     }
   }
 
-  /// Whether a volume of the cluster is a node's disk, which nothing can make again.
+  /// Returns whether one of the cluster's volumes is a node's disk, whose content cannot be
+  /// recreated.
   package func holdsData(_ volume: String) -> Bool {
     volume.hasSuffix(".qcow2") && !Blueprint.isBase(volume) && !PreparedLayer.owns(volume)
   }
 
-  /// The name of an empty volume which records that another pool may hold kept disks.
+  /// Returns the name of an empty marker volume, which records that another pool may contain kept
+  /// disks.
   package func reference(toPool pool: String) -> String {
     "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
   }
 
-  /// The empty volume that tests whether hosts share a pool.
+  /// This empty volume is created to test whether hosts share a pool.
   ///
-  /// It is named as a reference to the cluster's own pool, so a leftover is ours and has no effect.
+  /// It is named like a marker that refers to the cluster's own pool, so a leftover is recognized
+  /// as the cluster's and has no effect.
   package var probeVolume: String { reference(toPool: poolName) }
 
   private func referencedPool(_ volume: String) -> String? {
@@ -189,10 +206,13 @@ extension ClusterIdentity {
     return reference(toPool: pool) == volume ? pool : nil
   }
 
-  /// The node that a volume of format 2 was made for, also one that has left the cluster file.
+  /// Returns the node that a volume of format 2 was created for, even if that node has left the
+  /// cluster file.
   package func owner(of volume: String) -> NodeName? { origin(of: volume, isPlain: false)?.node }
 
-  /// The node and generation in the name of a volume; `isPlain` if it is known to be of format 1.
+  /// Parses the node and generation from a volume's name.
+  ///
+  /// Pass true for `isPlain` if the volume is known to be of format 1.
   package func origin(of volume: String, isPlain: Bool) -> (node: NodeName, generation: Int)? {
     var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
     if ["seed", "console"].contains(parts.last) { parts.removeLast() }
@@ -204,7 +224,8 @@ extension ClusterIdentity {
     return volumes.contains(volume) || volumes.isDataDisk(volume) ? (node, generation) : nil
   }
 
-  /// The pools besides the cluster's own that the file, a VM or one of its `volumes` names.
+  /// Returns the pools, other than the cluster's own, that the cluster file, a VM's metadata or a
+  /// marker in `volumes` refers to.
   package func dataPools(among domains: [DomainRecord], volumes: [String]) -> Set<String> {
     let disks =
       spec.nodes.flatMap(\.size.dataDisks) + owned(among: domains).flatMap(\.metadata.dataDisks)

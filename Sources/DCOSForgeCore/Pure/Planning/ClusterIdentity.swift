@@ -1,13 +1,14 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The names and UUIDs of a cluster's libvirt objects: they follow from the cluster's name and the
-/// marks alone, so that any later run finds them again, whatever else changed in the file.
+/// Derives the names and UUIDs of a cluster's libvirt objects.
+///
+/// They depend only on the cluster's name and the VMs' metadata, so a later run finds the objects
+/// no matter what else changed in the cluster file.
 package final class ClusterIdentity: Sendable {
   package let spec: ClusterSpec
-  /// The UUID of the cluster's network.
   package let networkUUID: String
-  /// The UUID of the cluster's storage pool, on each hypervisor.
+  /// The cluster's storage pool has this UUID on every hypervisor.
   package let poolUUID: String
 
   package init(_ spec: ClusterSpec) {
@@ -16,13 +17,14 @@ package final class ClusterIdentity: Sendable {
     poolUUID = Self.uuid("pool", spec.name)
   }
 
-  /// The name of the cluster's storage pool, on each hypervisor.
+  /// The cluster's storage pool has this name on every hypervisor.
   package var poolName: String { "dcosforge-\(spec.name)" }
 
-  /// The cluster's storage pool on a hypervisor that has these pools and domains.
+  /// Returns the definition of the cluster's storage pool on a hypervisor that has the given pools
+  /// and domains.
   ///
-  /// An active pool stays where it is. Otherwise the file's path comes first, then that of the
-  /// inactive pool, then that of the VMs' disks.
+  /// An active pool keeps its directory. Otherwise the path in the cluster file is preferred, then
+  /// that of the inactive pool, then that of the VMs' disks.
   package func pool(
     on hypervisor: HypervisorSpec, pools: [PoolRecord] = [], domains: [DomainRecord] = []
   ) -> PoolDefinition {
@@ -31,28 +33,31 @@ package final class ClusterIdentity: Sendable {
     let existing =
       defined?.path
       ?? disk.flatMap { disk in disk.lastIndex(of: "/").map { String(disk[..<$0]) } }
-    // Domains and overlays name their files as the pool was spelled when they were made.
+    // If both paths are the same directory, the existing spelling is kept, because domains and
+    // overlays refer to their files by it.
     let named = hypervisor.poolPath.flatMap { existing?.isSamePath(as: $0) == true ? nil : $0 }
+    let activePath: String? = defined.flatMap { $0.isActive ? $0.path : nil }
     return PoolDefinition(
       name: poolName, uuid: poolUUID,
-      path: defined.flatMap { $0.isActive ? $0.path : nil } ?? named ?? existing
-        ?? PoolDefinition.root + spec.name)
+      path: activePath ?? named ?? existing ?? PoolDefinition.root + spec.name)
   }
 
-  /// The directories in which a pool whose definition is gone may have been, the likeliest first.
+  /// Returns the directories that the cluster's pool may have used before its definition was lost,
+  /// with the most likely first.
   package func poolDirectories(
     on hypervisor: HypervisorSpec, pools: [PoolRecord], domains: [DomainRecord]
   ) -> [String] {
-    // The second is the default of releases 96dbb5d and 52b4c04.
+    // The second path was the default of dcosforge commits 96dbb5d and 52b4c04.
     let defaults = [PoolDefinition.root + spec.name, "/var/lib/libvirt/images/\(poolName)"]
     let path = pool(on: hypervisor, pools: pools, domains: domains).path
     guard hypervisor.poolPath == nil, owned(among: domains).isEmpty else { return [path] }
     return defaults.contains(path) ? defaults : [path]
   }
 
-  /// Another pool that has the name of the cluster's, or one of these directories.
+  /// Returns another pool that has the same name as the cluster's pool, or that uses one of these
+  /// directories.
   ///
-  /// libvirt gives a directory to one pool only, active or not (virStoragePoolObjListAdd).
+  /// libvirt allows only one pool per directory, whether active or not (virStoragePoolObjListAdd).
   package func conflictingPool(among pools: [PoolRecord], at paths: [String]) -> PoolRecord? {
     pools.first { pool in
       pool.uuid != poolUUID
@@ -60,21 +65,23 @@ package final class ClusterIdentity: Sendable {
     }
   }
 
-  /// The directory of the cluster's pool on a hypervisor.
+  /// Returns the normalized directory of the cluster's pool on a hypervisor.
   package func poolPath(on hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> String {
     pool(on: hypervisor, pools: found.pools, domains: found.domains).path.normalizedPath
   }
 
-  /// libvirt's name of a node's domain.
   package func domainName(_ node: NodeName) -> String { "\(spec.name)-\(node)" }
 
-  /// The UUID of a node's domain: another one for each generation, because systemd takes the
-  /// guest's machine id from it (`machine-id-setup`, 219 and later).
+  /// Returns the UUID of a node's domain.
+  ///
+  /// It differs for each generation, because systemd 219 and later derive the guest's machine ID
+  /// from it (`machine-id-setup`).
   package func domainUUID(_ node: NodeName, generation: Int) -> String {
     Self.uuid("domain", spec.name, node.description, String(generation))
   }
 
-  /// The domains that carry the cluster's mark under the UUID that follows from it.
+  /// Returns the domains that belong to the cluster, meaning that they have its metadata and the
+  /// UUID derived from that metadata.
   package func owned(among domains: [DomainRecord]) -> [(
     record: DomainRecord, metadata: VMMetadata
   )] {
@@ -86,9 +93,9 @@ package final class ClusterIdentity: Sendable {
     }
   }
 
-  /// A node's own domain, of whatever generation; the node need not be in the file any more.
+  /// Returns a node's domain of any generation, even if the node has left the cluster file.
   ///
-  /// A migration may leave a second definition behind; the one that runs is the node.
+  /// If a migration left a second definition behind, the running one is preferred.
   package func domain(
     of node: NodeName, among domains: [DomainRecord]
   ) -> (record: DomainRecord, metadata: VMMetadata)? {
@@ -96,15 +103,18 @@ package final class ClusterIdentity: Sendable {
     return own.first(where: \.record.state.hasMemory) ?? own.first
   }
 
-  /// The domains of nodes that left the file.
+  /// Returns the cluster's domains whose nodes were removed from the cluster file.
   package func departed(among domains: [DomainRecord]) -> [(
     record: DomainRecord, metadata: VMMetadata
   )] {
     owned(among: domains.filter { $0.metadata.map { spec.node($0.node) == nil } ?? false })
   }
 
-  /// The domains by the nodes in whose place they may stand, for a look at every node: those with
-  /// the node's mark, and those with the name of its domain.
+  /// Groups the domains by the node that they could belong to, so that a lookup for every node need
+  /// not scan them all.
+  ///
+  /// A domain is a candidate if its metadata names the node, or if it has the name of the node's
+  /// domain.
   package func candidates(among domains: [DomainRecord]) -> [NodeName: [DomainRecord]] {
     let nodes = Dictionary(spec.nodes.map { (domainName($0.name), $0.name) }) { first, _ in first }
     var candidates: [NodeName: [DomainRecord]] = [:]
@@ -117,9 +127,11 @@ package final class ClusterIdentity: Sendable {
     return candidates
   }
 
-  /// For the built-in cluster: why it must leave these domains alone.
+  /// Returns a refusal if the built-in default cluster must not touch these domains because a
+  /// cluster file manages them.
   ///
-  /// A VM of an earlier release does not record its source, which shows only where it differs.
+  /// VMs from earlier dcosforge releases do not record their origin, so they are recognized only if
+  /// their settings differ from the built-in cluster's.
   package func builtInRefusal(among domains: [DomainRecord]) -> ForgeError? {
     let other = owned(among: domains).first { _, metadata in
       guard !metadata.isFromFile, let node = spec.node(metadata.node) else { return true }
@@ -138,17 +150,17 @@ package final class ClusterIdentity: Sendable {
     }
   }
 
-  /// What stands where a node's domain belongs.
+  /// The result of looking up a node's domain.
   package enum Place: Hashable, Sendable {
-    /// Nothing has its name, and nothing is its.
+    /// The node has no domain, and no other domain has its name.
     case empty
-    /// A domain with our mark and the UUID that follows from it.
+    /// The domain has the cluster's metadata, and the UUID derived from it.
     case ours(DomainRecord, VMMetadata)
-    /// Something else has its name.
+    /// A domain that is not the node's own has the name that the node needs.
     case foreign(DomainRecord)
   }
 
-  /// Looks up a node's domain among all domains of the hypervisor.
+  /// Looks up a node's domain, and detects another domain that has taken its name.
   package func place(of node: NodeSpec, among domains: [DomainRecord]) -> Place {
     let own = domain(of: node.name, among: domains)
     let named = domains.first { $0.name == domainName(node.name) && $0.uuid != own?.record.uuid }
@@ -156,7 +168,7 @@ package final class ClusterIdentity: Sendable {
     return own.map { .ours($0.record, $0.metadata) } ?? .empty
   }
 
-  /// A UUID that follows from names: version 8 of RFC 9562 over their SHA-256.
+  /// Returns a deterministic UUID (RFC 9562 version 8) from the SHA-256 of the given names.
   package static func uuid(_ parts: String...) -> String {
     var name = Array("dcosforge".utf8)
     name.reserveCapacity(128)

@@ -1,14 +1,17 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A decision that the VMs' metadata records before the first step, so that it outlives the run.
+/// A decision that is recorded in the VMs' metadata before the first step, so that it survives an
+/// interrupted run.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
-  /// Nothing starts the VMs until each is reverted, or the restore is abandoned.
+  /// A snapshot restore has started, so no VM may start until it has been reverted or the restore
+  /// is abandoned.
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
-  /// A VM's new metadata; nil if the decision is not about that VM.
+  /// Returns a VM's metadata with the decision recorded, or nil if the decision does not concern
+  /// that VM.
   package func applied(to metadata: VMMetadata) -> VMMetadata? {
     var metadata = metadata
     switch self {
@@ -28,20 +31,22 @@ package enum Commit: Hashable, Sendable {
   }
 }
 
-/// Nodes get new VMs: DC/OS has no uninstaller, so nothing else makes a clean node.
+/// The decision to give nodes new VMs, which is the only way to get a clean node because DC/OS has
+/// no uninstaller.
 ///
-/// The VMs record the operator's consent first; the commit point is then the increment of the
-/// nodes' generation. After an interruption, any later run replaces a VM that has both, and
-/// keeps its disks.
+/// The operator's consent is first recorded in the VMs' metadata. The commit point is the
+/// subsequent increment of the nodes' generations. After an interruption, any later run replaces a
+/// VM that has both the consent and an outdated generation, and keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
-  /// The last generation of each node, counting its kept disks, so that the next starts empty.
+  /// This is each node's highest existing generation, including that of its kept disks, so that the
+  /// next generation starts with empty disks.
   package private(set) var generations: [NodeName: Int] = [:]
-  /// The masters that have nothing to lose.
+  /// These masters have no data that the wipe could lose.
   package let emptyMasters: Set<NodeName>
   fileprivate let nodesWithoutDisk: Set<NodeName>
   fileprivate let isWipeCommand: Bool
 
-  /// Nil unless the request has a wipe to commit.
+  /// Returns nil unless the request has a wipe that is not committed yet.
   package init?(_ wanted: WantedCluster, _ request: Request, _ observed: ObservedCluster) {
     guard !request.wiping.isEmpty, !request.isCommitted else { return nil }
     let inventory = ClusterInventory(Blueprint(wanted, request), observed)
@@ -71,7 +76,8 @@ package struct WipeCommit: Hashable, Sendable {
     emptyMasters = Set(empty.map(\.name))
   }
 
-  /// Advances both to the commit point, so that a wipe is planned like one that is resumed.
+  /// Updates `wanted` and `observed` as if the wipe were already committed, so that a new wipe gets
+  /// the same plan as a resumed one.
   func anticipate(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
     for (name, generation) in generations {
       observed.nodes[name] = nil

@@ -3,17 +3,18 @@ package enum CloudImage: String, CaseIterable, Sendable {
   case centOS7 = "centos-7"
   case rocky8 = "rocky-8"
 
-  /// Where it is published, and its checksum.
+  /// The image's download URL and checksum must never change.
   ///
-  /// A name keeps its image for good: another checksum would reimage every node.
+  /// A different checksum would reimage every node.
   package var source: ArtifactSource {
     switch self {
-    // CentOS 7.9. Four unrelated projects agree on the checksum; upstream's is in sha256sum.txt.
+    // This is CentOS 7.9. Four unrelated projects agree on the checksum; upstream publishes it in
+    // sha256sum.txt.
     case .centOS7:
       ArtifactSource(
         "https://cloud.centos.org/centos/7/images/CentOS-7-x86_64-GenericCloud-2211.qcow2",
         sha256: SHA256Sum("284aab2b23d91318f169ff464bce4d53404a15a0618ceb34562838c59af4adea"))
-    // Rocky Linux 8.10. The checksum has one public source.
+    // This is Rocky Linux 8.10. The checksum has only one public source.
     case .rocky8:
       ArtifactSource(
         "https://dl.rockylinux.org/pub/rocky/8/images/x86_64/"

@@ -1,37 +1,31 @@
-/// A whole cluster as the operator's file wants it: every default filled in, every value checked.
+/// The desired cluster as described by the cluster file, validated and with all defaults filled in.
 package struct ClusterSpec: Hashable, Sendable {
-  /// The cluster's name: names its libvirt objects and its state folder.
+  /// The name is also used for the cluster's libvirt objects and its state directory.
   ///
-  /// A lower-case DNS label,
-  /// underscores allowed inside.
+  /// It is a lowercase DNS label, except that it may contain underscores.
   package var name: String
-  /// Tells this cluster from others of the same name; files from before 0.4.0 have none.
+  /// The ID distinguishes clusters that have the same name.
+  ///
+  /// Cluster files written before dcosforge 0.4.0 have no ID.
   package var id: String?
-  /// Where the machines run, in file order; none for an imported cluster, else at least one.
+  /// The hypervisors are in cluster file order.
+  ///
+  /// An imported cluster has none; any other has at least one.
   package var hypervisors: [HypervisorSpec]
-  /// The network they share.
   package var network: NetworkSpec
-  /// The disk they start from.
   package var image: ImageSpec
-  /// The DC/OS release and how it is generated and served.
   package var dcos: DCOSSpec
-  /// How nodes are reached.
   package var ssh: SSHSpec
-  /// What is installed on nodes before DC/OS.
   package var packages: PackageSpec
-  /// Proxy, CA certificates and scripts.
   package var site = SiteSpec()
-  /// Where nodes get the time.
   package var time: TimeSpec
-  /// How long each wait may take.
   package var limits: LimitSpec
-  /// How many steps may run at once, per kind of work.
   package var parallel: ParallelSpec
-  /// The health checks that do not count, by the names that `status` shows.
+  /// These health checks do not affect the cluster's health, and are named as `status` shows them.
   package var ignoredChecks: [String] = []
-  /// Nil for a cluster that dcosforge installs.
+  /// This is nil for a cluster that dcosforge installs.
   package var imported: ImportedSpec?
-  /// The nodes in file order.
+  /// The nodes are in cluster file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
   private var index: NodeIndex
 
@@ -55,41 +49,43 @@ package struct ClusterSpec: Hashable, Sendable {
     index = NodeIndex(nodes)
   }
 
-  /// The nodes of one role, in file order.
   package func nodes(_ role: NodeRole) -> [NodeSpec] { index.byRole[role] ?? [] }
 
-  /// The masters and agents, in file order: the nodes that run DC/OS.
+  /// The members are the nodes that run DC/OS: the masters and agents, in cluster file order.
   package var members: [NodeSpec] { nodes.filter { $0.role != .bootstrap } }
 
-  /// The node of that name; nil when the file has none.
   package func node(_ name: NodeName) -> NodeSpec? { index.places[name].map { nodes[$0] } }
 
-  /// The DNS domain of the nodes: the network's, else ``ownDomain``.
+  /// The nodes' DNS domain is the one configured for the network, or else ``ownDomain``.
   package var domain: String { network.domain ?? ownDomain }
 
-  /// The domain that no other cluster has: `<name>.internal`, the name with hyphens for its
-  /// underscores.
+  /// The cluster's default DNS domain is `<name>.internal`, with underscores replaced by hyphens.
   ///
-  /// `internal` is the top-level domain that ICANN keeps for private use.
+  /// ICANN reserves the top-level domain `internal` for private use.
   package var ownDomain: String {
     String(name.map { $0 == "_" ? "-" : $0 }) + ".internal"
   }
 
-  /// What an existing machine says that it is: the cluster and the node.
+  /// Returns the text that is stored on an existing machine to record which cluster and node it
+  /// belongs to.
   ///
-  /// A cluster is known by its name and its masters; an imported one by its ID, because masters
-  /// behind a load balancer are replaced under new addresses.
+  /// A cluster is identified by its name and its masters' addresses. An imported cluster uses its
+  /// ID instead of the addresses, because masters behind a load balancer get new addresses when
+  /// they are replaced.
   package func claim(of node: NodeName) -> String {
     let id = imported.flatMap { $0.clusterID == ImportedSpec.unknownID ? nil : $0.clusterID }
     return id.map { "\(name) \(node) \($0)" } ?? claimByMasters(of: node)
   }
 
-  /// What releases up to f3c29dd wrote on imported nodes, too.
+  /// Returns the form of ``claim(of:)`` that identifies the cluster by its masters' addresses.
+  ///
+  /// dcosforge up to commit f3c29dd wrote this form on imported nodes too.
   package func claimByMasters(of node: NodeName) -> String {
     "\(name) \(node) \(nodes(.master).map(\.address.description).joined(separator: ","))"
   }
 
-  /// Whether a machine with this claim is the node.
+  /// Returns whether the claim stored on an existing machine identifies it as the given node of
+  /// this cluster.
   package func accepts(claim: String, of node: NodeName) -> Bool {
     let prefix = "\(name) \(node) "
     guard claim != self.claim(of: node) else { return true }
@@ -99,21 +95,23 @@ package struct ClusterSpec: Hashable, Sendable {
     }
   }
 
-  /// The nodes on machines that dcosforge did not make, in file order.
+  /// These nodes run on machines that dcosforge did not create, and are in cluster file order.
   package var existingNodes: [NodeSpec] { index.existing }
 
-  /// The bootstrap node; only an imported cluster may have none.
+  /// Only an imported cluster may have no bootstrap node.
   package var bootstrap: NodeSpec? { nodes(.bootstrap).first }
 
-  /// The URL that nodes fetch DC/OS from: the root of `genconf/serve` on the bootstrap node.
+  /// Nodes download DC/OS from this URL, which serves `genconf/serve` on the bootstrap node.
   ///
-  /// It has no password, so that messages can show it.
+  /// The URL contains no password, so messages can show it.
   package var bootstrapURL: String {
     bootstrap.map { "http://\($0.address):\(dcos.port)" }
       ?? ArtifactSource(imported?.bootstrapURL ?? "").place
   }
 
-  /// How many steps may run at once on these hosts, by the names of their hypervisors.
+  /// Returns the concurrency limits, with defaults derived from the hosts' CPUs.
+  ///
+  /// `hosts` is keyed by hypervisor name.
   package func parallel(on hosts: [String: HostFacts]) -> ParallelSpec {
     var parallel = parallel
     let emulates = hypervisors.contains { hypervisor in
@@ -125,8 +123,9 @@ package struct ClusterSpec: Hashable, Sendable {
   }
 }
 
-/// What is asked of a cluster's nodes at every step: looking through all of them each time would
-/// cost the square of their number.
+/// An index for the node lookups that every step performs.
+///
+/// Scanning all nodes each time would take quadratic time.
 private struct NodeIndex: Hashable, Sendable {
   let places: [NodeName: Int]
   let byRole: [NodeRole: [NodeSpec]]
@@ -139,45 +138,45 @@ private struct NodeIndex: Hashable, Sendable {
   }
 }
 
-/// The libvirt connection and how guests are executed.
 package struct HypervisorSpec: Hashable, Sendable {
-  /// How guest instructions run.
   package enum Accelerator: String, CaseIterable, Sendable {
-    /// KVM where hardware virtualisation is proved, QEMU's emulation otherwise.
+    /// VMs use KVM if the host is verified to support it, and QEMU's emulation otherwise.
     case auto
-    /// KVM, whatever the host seems to offer.
+    /// VMs use KVM even if the host does not appear to support it.
     case kvm
-    /// QEMU's emulation.
     case emulation
   }
 
-  /// What the cluster file calls it; empty for the only one, which needs no name.
+  /// The name comes from the cluster file, and is empty if the file has a single, unnamed
+  /// hypervisor.
   package var name = ""
-  /// A libvirt URI.
   package var uri = "qemu:///system"
-  /// How guest instructions run.
   package var accelerator = Accelerator.auto
-  /// The host folder of the cluster's storage pool; nil for the default.
+  /// This is the storage pool's directory on the host, or nil to use the default.
   package var poolPath: String?
-  /// Whether memory beyond what the host has free is accepted.
+  /// If true, the VMs may use more memory than the host has free.
   package var allowsOvercommit = false
-  /// The bridge of its host that the nodes are on; nil for the one that the network names.
+  /// The nodes attach to this bridge of the host.
+  ///
+  /// If nil, they use the bridge that the network settings name.
   package var bridge: String?
-  /// Whether no more machines are made on it.
+  /// If true, no new VMs are created on this hypervisor.
   package var isClosed = false
-  /// The most memory that the cluster takes there; nil for all that others leave.
+  /// The cluster may use at most this much memory on this hypervisor.
+  ///
+  /// If nil, it may use all memory that is free.
   package var capacity: ByteCount?
-  /// How far it is filled, against the others.
+  /// The weight sets this hypervisor's share of the VMs, relative to the other hypervisors.
   package var weight = 1
-  /// Whether libvirt may reach it without encryption.
+  /// If true, an unencrypted libvirt connection to a remote host is allowed.
   package var trustsNetwork = false
-  /// Whether the VMs start with the host; nil leaves libvirt's setting alone.
+  /// If true, the VMs start when the host boots.
+  ///
+  /// If nil, libvirt's setting is left unchanged.
   package var autostart: Bool?
 
-  /// Makes the default: the system's own libvirt.
   package init() {}
 
-  /// Whether machines run under KVM there.
   package func usesKVM(on host: HostFacts) -> Bool {
     switch accelerator {
     case .auto: host.offersKVM
@@ -187,37 +186,40 @@ package struct HypervisorSpec: Hashable, Sendable {
   }
 }
 
-/// The network that the nodes share.
 package struct NetworkSpec: Hashable, Sendable {
-  /// How the network reaches the world.
   package enum Mode: String, CaseIterable, Sendable {
-    /// A libvirt network that translates addresses towards the host's own.
+    /// dcosforge creates a libvirt network that reaches the outside through NAT on the host.
     case nat
-    /// A libvirt network without a way out.
+    /// dcosforge creates a libvirt network with no route to the outside.
     case isolated
-    /// A bridge that exists on the host already; dcosforge makes no network.
+    /// The nodes use a bridge that already exists on the host, and dcosforge creates no network.
     case bridge
   }
 
-  /// libvirt's name of the network, or of the host's bridge in bridge mode.
+  /// This names the libvirt network or, in bridge mode, the host's bridge.
   package var name: String
-  /// How it reaches the world.
   package var mode: Mode
-  /// The range of the nodes' addresses.
   package var cidr: IPv4Network
-  /// The nodes' default gateway; the host's own address in nat mode.
+  /// In NAT mode, the nodes' default gateway is the host's own address.
   package var gateway: IPv4Address
-  /// The resolvers that nodes use before DC/OS takes over; empty for the gateway.
+  /// Nodes use these resolvers until DC/OS takes over DNS.
+  ///
+  /// If the list is empty, they use the gateway.
   package var resolvers: [IPv4Address]
-  /// The DNS domain of the nodes, lower case; nil for the cluster's own.
+  /// The nodes' DNS domain is lowercase.
+  ///
+  /// If nil, the cluster's default domain is used.
   package var domain: String?
 
-  /// The name servers that must answer; none on a bridge whose gateway may be no name server.
+  /// These name servers are required to respond.
+  ///
+  /// In bridge mode the list is empty unless resolvers are configured, because the gateway may not
+  /// be a name server.
   package var nameServers: [IPv4Address] {
     resolvers.isEmpty && mode != .bridge ? [gateway] : resolvers
   }
 
-  /// Those in a VM's network configuration that count: resolv.conf(5) allows three.
+  /// A VM effectively uses only these resolvers, because resolv.conf(5) allows at most three.
   package var guestResolvers: [IPv4Address] {
     resolvers.isEmpty ? [gateway] : Array(resolvers.prefix(3))
   }
@@ -235,15 +237,16 @@ package struct NetworkSpec: Hashable, Sendable {
   }
 }
 
-/// A file on this machine or behind a URL, with the checksum it must have.
+/// A file on the workstation or at a URL, with its expected checksum.
 package struct ArtifactSource: Hashable, Sendable {
-  /// An absolute path, or an `http`, `https` or `file` URL.
+  /// The location is an absolute path, or an `http`, `https` or `file` URL.
   package var location: String
-  /// The checksum of the content; nil when the operator gave none.
+  /// The checksum is nil if the operator gave none.
   package var sha256: SHA256Sum?
-  /// The URL that is used while there is no file at the location.
+  /// This URL is downloaded if no file exists at ``location``.
   package var fallbackURL: String?
-  /// The checksum of what is there, unless the operator gave one.
+  /// The download from ``fallbackURL`` must have this checksum, unless the operator gave
+  /// ``sha256``.
   package var fallbackSHA256: SHA256Sum?
 
   package init(_ location: String, sha256: SHA256Sum? = nil) {
@@ -251,7 +254,7 @@ package struct ArtifactSource: Hashable, Sendable {
     self.sha256 = sha256
   }
 
-  /// The place as messages show it: without the user, password and query of a URL.
+  /// This is the location for use in messages, without a URL's user, password and query.
   package var place: String {
     guard isRemote else { return location }
     let scheme = location.hasPrefix("https") ? "https://" : "http://"
@@ -260,52 +263,53 @@ package struct ArtifactSource: Hashable, Sendable {
     return scheme + (authority.lastIndex(of: "@").map { rest[rest.index(after: $0)...] } ?? rest)
   }
 
-  /// The text with `?…` for the query and fragment of each URL, up to the next blank: they may hold
-  /// a token under any name.
+  /// Replaces the query and fragment of each URL in the text, up to the next whitespace, with `?…`.
+  ///
+  /// A query may contain a token under any parameter name.
   package static func withoutQueries(_ text: String) -> String {
     text.replacing(/(https?:\/\/[^\s?#]*)[?#]\S*/) { "\($0.1)?…" }
   }
 
-  /// Whether the content must be fetched over the network first.
   package var isRemote: Bool { location.hasPrefix("http://") || location.hasPrefix("https://") }
 }
 
-/// The disk image nodes start from.
 package struct ImageSpec: Hashable, Sendable {
-  /// The published image that is downloaded while the default source has no file.
+  /// This published image is downloaded if no file exists at the default source path.
   package var name: CloudImage?
-  /// A qcow2 image with cloud-init.
+  /// The source must be a qcow2 image with cloud-init.
   package var source: ArtifactSource
-  /// Kernel for direct boot, a path on the hypervisor's host; nil boots from the disk.
+  /// This is the path of a kernel on the hypervisor host, for direct boot.
+  ///
+  /// If nil, VMs boot from their disks.
   package var kernel: String?
-  /// Initial RAM disk for direct boot, a path on the hypervisor's host.
+  /// This is the path of an initial RAM disk on the hypervisor host, for direct boot.
   package var initrd: String?
-  /// Kernel command line for direct boot.
+  /// The kernel command line applies only to direct boot.
   package var kernelArguments: String?
 
-  /// Makes an image that boots from its own disk.
   package init(source: ArtifactSource) { self.source = source }
 }
 
-/// The DC/OS release and how it is generated and served.
 package struct DCOSSpec: Hashable, Sendable {
   package var version: DCOSVersion
-  /// `dcos_generate_config.sh` of that release.
+  /// The installer is the `dcos_generate_config.sh` of this DC/OS version.
   package var installer: ArtifactSource
-  /// The local folder with `cluster.yaml` (or `config.yaml`) and `ip-detect`; an absolute path.
+  /// This is the absolute path of the local directory that contains `ip-detect` and `cluster.yaml`
+  /// (or `config.yaml`).
   package var genconf: String
-  /// The bootstrap node's port that serves the installation.
+  /// The bootstrap node serves the installation files on this port.
   package var port: Int = 8080
-  /// The Docker image that serves it.
+  /// The bootstrap node runs this Docker image to serve the installation files.
   package var nginxImage = "nginx:1.25"
-  /// A `docker save` archive of that image; nil lets the bootstrap node pull it.
+  /// This is a `docker save` archive of ``nginxImage``.
+  ///
+  /// If nil, the bootstrap node pulls the image.
   package var nginxArchive: ArtifactSource?
-  /// The region of Mesos's fault domains; nil for none.
+  /// This is the region name for Mesos fault domains, or nil to configure none.
   package var region: String?
-  /// Whether nodes unpack the packages ahead of `dcos_install.sh`.
+  /// If true, nodes unpack the DC/OS packages before `dcos_install.sh` runs.
   package var stagesPackages = true
 
-  /// Makes a release with the standard way of serving.
   package init(version: DCOSVersion, installer: ArtifactSource, genconf: String) {
     self.version = version
     self.installer = installer
@@ -313,18 +317,18 @@ package struct DCOSSpec: Hashable, Sendable {
   }
 }
 
-/// How nodes are reached.
 package struct SSHSpec: Hashable, Sendable {
-  /// The account; it must be root or have sudo without a password.
+  /// The user must be root or have passwordless sudo.
   package var user = "root"
   package var port = 22
-  /// Further public keys that may log in, in authorized_keys form.
+  /// These additional public keys may log in, and are in authorized_keys format.
   package var authorizedKeys: [String] = []
 
-  /// Makes the default: root on port 22.
   package init() {}
 
-  /// The way onto one node: an existing machine may have an account and a port of its own.
+  /// Returns the SSH settings for one node.
+  ///
+  /// An existing machine may override the user and the port.
   package func login(of node: NodeSpec) -> SSHSpec {
     var login = self
     login.user = node.existing?.user ?? user
@@ -332,24 +336,22 @@ package struct SSHSpec: Hashable, Sendable {
     return login
   }
 
-  /// Whether the login is known to be root; ssh_config may choose an imported node's user.
+  /// Returns whether the login user is known to be root.
+  ///
+  /// For an imported node, ssh_config may choose the user, who is then unknown.
   package func isRoot(on node: NodeSpec) -> Bool {
     if let imported = node.existing?.login { return imported.user == "root" }
     return login(of: node).user == "root"
   }
 }
 
-/// What is installed on nodes before DC/OS.
 package struct PackageSpec: Hashable, Sendable {
   /// A yum repository that dcosforge writes to nodes.
   package struct Repository: Hashable, Sendable {
-    /// Section name and file name.
+    /// The ID is used as both the section name and the file name.
     package var id: String
-    /// `baseurl` of the repository.
     package var baseURL: String
-    /// Whether package signatures are checked.
     package var checksSignatures: Bool
-    /// `gpgkey` of the repository.
     package var key: String?
 
     package init(id: String, baseURL: String, checksSignatures: Bool = true, key: String? = nil) {
@@ -360,65 +362,69 @@ package struct PackageSpec: Hashable, Sendable {
     }
   }
 
-  /// The repositories to write; empty adds Docker's own for CentOS and leaves the rest as it is.
+  /// If this list is empty, dcosforge adds only Docker's CentOS repository.
   package var repositories: [Repository] = []
-  /// Whether the image's own repositories are switched off while ours are used.
+  /// If true, the image's own repositories are disabled while ``repositories`` are used.
   package var replacesRepositories = false
   package var dockerPackage = "docker-ce"
-  /// The Docker version that is pinned; 18.09 passes the preflight of every release from 1.11.0 on.
+  /// Docker is pinned to this version.
+  ///
+  /// Docker 18.09 passes the preflight checks of every DC/OS release since 1.11.0.
   package var dockerVersion = "18.09.9"
-  /// The version on Enterprise Linux 8; nil for the same.
+  /// Enterprise Linux 8 nodes get this Docker version, or ``dockerVersion`` if this is nil.
   package var el8DockerVersion: String?
 
   package init() {}
 }
 
-/// Where nodes get the time.
 package struct TimeSpec: Hashable, Sendable {
-  /// A source of time.
   package enum Server: Hashable, Sendable {
-    /// The bootstrap node serves its own clock: for networks without a way out.
+    /// The bootstrap node serves its own clock, which suits networks with no outside access.
     case bootstrap
-    /// An NTP server by name or address.
+    /// An NTP server is given by name or address.
     case host(String)
   }
 
-  /// The servers; empty leaves the image's own configuration.
+  /// If this list is empty, nodes keep the image's own time configuration.
   package var servers: [Server] = []
 
-  /// Makes the default: the image's own configuration.
   package init() {}
 }
 
-/// How long each wait may take.
-///
-/// Every wait of a run has its limit here.
+/// The timeouts for every wait in a run.
 package struct LimitSpec: Hashable, Sendable {
-  /// From the start of a domain to an SSH login with cloud-init done.
+  /// This timeout runs from starting a domain until SSH login works and cloud-init has finished.
   package var boot: Duration = .seconds(600)
-  /// Until a node's clock is synchronised; ntpd may need more than 15 minutes, chronyd seconds.
+  /// This timeout covers synchronizing a node's clock.
+  ///
+  /// chronyd needs seconds, but ntpd may need more than 15 minutes.
   package var timeSync: Duration = .seconds(300)
-  /// Packages, Docker and settings of one node.
+  /// This timeout covers installing packages, Docker and settings on one node.
   package var prerequisites: Duration = .seconds(1200)
-  /// The operator's scripts of one phase on one node.
+  /// This timeout covers the operator's scripts for one phase on one node.
   package var scripts: Duration = .seconds(1200)
-  /// Upload of one artifact.
+  /// This timeout covers the upload of one artifact.
   package var transfer: Duration = .seconds(3600)
-  /// `dcos_generate_config.sh`; the first run unpacks and loads a large image.
+  /// This timeout covers `dcos_generate_config.sh`, whose first run unpacks and loads a large
+  /// image.
   package var generate: Duration = .seconds(1800)
-  /// DC/OS's own preflight on one node.
+  /// This timeout covers DC/OS's own preflight checks on one node.
   package var preflight: Duration = .seconds(300)
-  /// `dcos_install.sh` on one node.
+  /// This timeout covers `dcos_install.sh` on one node.
   package var install: Duration = .seconds(1800)
-  /// From the masters' installation to a proved ZooKeeper quorum; upstream says up to 15 minutes.
+  /// This timeout runs from installing the masters until the ZooKeeper quorum is verified.
+  ///
+  /// DC/OS's documentation allows up to 15 minutes.
   package var quorum: Duration = .seconds(1200)
-  /// From an agent's installation until the leader lists it.
+  /// This timeout runs from installing an agent until the Mesos leader lists it.
   package var join: Duration = .seconds(900)
-  /// Until every component answers well.
+  /// This timeout covers waiting for every component to be healthy.
   package var health: Duration = .seconds(900)
-  /// Connecting to one node and one answer of it, when its health is read.
+  /// This timeout covers connecting to one node and receiving one response during a health check.
   package var answer: Duration = .seconds(10)
-  /// Until a guest is off: systemd gives each unit 90 s, and emulated guests are slow.
+  /// This timeout covers a guest's shutdown.
+  ///
+  /// It is long because systemd gives each unit 90 s to stop, and emulated guests are slow.
   package static let powerOff = Duration.seconds(300)
 
   package init() {}

@@ -6,13 +6,12 @@ package struct DataDisk: Hashable, Sendable {
     case ext4, xfs
   }
 
-  /// The most data disks of one VM.
   package static let maximumCount = 16
 
   package var mount: String
   package var size: ByteCount
   package var fileSystem: FileSystem
-  /// An existing libvirt storage pool; nil for the cluster's own.
+  /// This names an existing libvirt storage pool, or is nil for the cluster's own pool.
   package var pool: String?
 
   package init(mount: String, size: ByteCount, fileSystem: FileSystem = .ext4, pool: String? = nil)
@@ -23,21 +22,22 @@ package struct DataDisk: Hashable, Sendable {
     self.pool = pool
   }
 
-  /// The serial number by which the guest finds it; virtio allows 20 characters.
+  /// The guest finds the disk by this serial number, which virtio limits to 20 characters.
   package var serial: String {
     "data-" + SHA256Sum(hashing: Array(mount.utf8)).description.prefix(8)
   }
 
-  /// Its size, file system and pool.
   private var settings: String { "\(size) \(fileSystem.rawValue)" + (pool.map { " \($0)" } ?? "") }
 
-  /// The disks as ownership metadata records them, such as `/data 9GiB xfs fast`; nil for none.
+  /// Formats the disks for the VM's metadata, such as `/data 9GiB xfs fast`.
+  ///
+  /// Returns nil if there are no disks.
   package static func text(_ disks: [DataDisk]) -> String? {
     let entries = disks.sorted { $0.mount < $1.mount }.map { "\($0.mount) \($0.settings)" }
     return entries.isEmpty ? nil : entries.joined(separator: ", ")
   }
 
-  /// Reads ``text(_:)``; malformed entries are skipped.
+  /// Parses the output of ``text(_:)``, skipping malformed entries.
   static func list(in text: String) -> [DataDisk] {
     text.split(separator: ",").compactMap { entry in
       let words = entry.split(separator: " ").map(String.init)
@@ -49,7 +49,7 @@ package struct DataDisk: Hashable, Sendable {
     }
   }
 
-  /// What differs between two ``text(_:)``s, disk by disk.
+  /// Describes, disk by disk, the differences between two outputs of ``text(_:)``.
   static func changes(from old: String, to new: String) -> String {
     let old = list(in: old)
     let new = list(in: new)
@@ -61,8 +61,9 @@ package struct DataDisk: Hashable, Sendable {
     return (changed + added.map { "add \($0.mount) \($0.settings)" }).joined(separator: ", ")
   }
 
-  /// Whether a VM gets from one list to the other without losing or hiding data: disks only grow,
-  /// and new ones are Mesos MOUNT volumes.
+  /// Returns whether a VM's data disks can be changed without losing or hiding data.
+  ///
+  /// Existing disks may only grow, and new disks must be Mesos MOUNT volumes.
   static func canChange(from old: [DataDisk], to new: [DataDisk]) -> Bool {
     let areKept = old.allSatisfy { disk in
       new.contains {

@@ -1,10 +1,11 @@
 /// A change that was made on nodes outside dcosforge.
 package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
   package var nodes: [String]
-  /// From what was recorded to what is active, such as `dns_search: a.de → b.de`.
+  /// Each entry shows the recorded value and then the active one, such as `dns_search: a.de →
+  /// b.de`.
   package var changes: [String]
 
-  /// One for each distinct list of changes, in the order of their first nodes.
+  /// Groups nodes that have identical changes, ordering the groups by their first node.
   package static func grouping(_ changes: [(node: NodeName, changes: [String])]) -> [Drift] {
     var places: [[String]: Int] = [:]
     var all: [Drift] = []
@@ -22,7 +23,7 @@ package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension [String] {
-  /// The first five, and how many more there are.
+  /// This joins the first five strings, followed by a count of the remaining ones.
   package var brief: String {
     prefix(5).joined(separator: ", ") + (count > 5 ? " and \(count - 5) more" : "")
   }

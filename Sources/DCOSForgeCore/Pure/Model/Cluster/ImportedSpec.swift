@@ -1,19 +1,21 @@
-/// A cluster that dcosforge did not install: its nodes are existing machines in any network, it
-/// has no hypervisors, and it needs no bootstrap node until DC/OS is upgraded or reconfigured.
+/// The settings of a cluster that dcosforge did not install.
+///
+/// Its nodes are existing machines on any network, and it has no hypervisors. It needs a bootstrap
+/// node only to upgrade or reconfigure DC/OS.
 package struct ImportedSpec: Hashable, Sendable {
   package enum Variant: String, CaseIterable, Sendable {
     case open, enterprise
   }
 
-  /// `/var/lib/dcos/cluster-id` of the masters, or ``unknownID``.
+  /// This is the content of `/var/lib/dcos/cluster-id` on the masters, or ``unknownID``.
   package var clusterID: String
   package var variant: Variant
-  /// Where the original bootstrap node serves the installation.
+  /// The cluster's original bootstrap node serves the installation files at this URL.
   package var bootstrapURL: String?
-  /// The login of all nodes, without a host.
+  /// All nodes share these login settings, in which the host is left empty.
   package var login: OperatorLogin
 
-  /// Masters have no cluster ID until their first quorum.
+  /// This placeholder is needed because masters have no cluster ID until their first quorum.
   package static let unknownID = "unknown"
 
   package init(
@@ -27,21 +29,23 @@ package struct ImportedSpec: Hashable, Sendable {
   }
 }
 
-/// A login with the operator's own OpenSSH; whatever is nil is left to their ssh_config.
+/// The settings for logging in with the operator's own OpenSSH client.
+///
+/// The operator's ssh_config decides every value that is nil.
 package struct OperatorLogin: Hashable, Sendable {
-  /// A name, an address, or an alias of the ssh_config.
+  /// The host is a name, an address, or an ssh_config alias.
   package var host = ""
   package var user: String?
   package var port: Int?
   package var identityFile: String?
-  /// As for `ssh -J`.
+  /// This value is passed to `ssh -J`.
   package var jumpHost: String?
-  /// As for `ssh -F`.
+  /// This value is passed to `ssh -F`.
   package var configFile: String?
 
   package init() {}
 
-  /// The same login on another host.
+  /// Returns a copy of these settings for another host.
   package func at(_ host: String, user: String? = nil, port: Int? = nil) -> OperatorLogin {
     var login = self
     login.host = host
@@ -53,7 +57,7 @@ package struct OperatorLogin: Hashable, Sendable {
     return login
   }
 
-  /// The arguments of `ssh`, up to the host.
+  /// These are the arguments for `ssh`, ending with the host.
   package var arguments: [String] {
     let options: [(flag: String, value: String?)] = [
       ("-F", configFile), ("-i", identityFile), ("-J", jumpHost), ("-l", user),

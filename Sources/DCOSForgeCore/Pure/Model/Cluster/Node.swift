@@ -1,28 +1,29 @@
-/// What a machine is for in the cluster.
 package enum NodeRole: String, CaseIterable, Sendable, Hashable {
-  /// Generates and serves the installation; never a member of the cluster itself.
+  /// The bootstrap node generates and serves the installation files, and does not run DC/OS itself.
   case bootstrap
-  /// Runs ZooKeeper, the Mesos master, Marathon and the rest of the control plane.
+  /// A master runs ZooKeeper, the Mesos master, Marathon and the rest of the control plane.
   case master
-  /// Runs tasks, not reachable from outside.
+  /// A private agent runs tasks, and is not reachable from outside the cluster.
   case agent
-  /// Runs tasks that face the outside.
+  /// A public agent runs tasks that are exposed outside the cluster.
   case publicAgent = "public_agent"
 
-  /// What DC/OS itself and its documentation call the roles.
+  /// DC/OS and its documentation use these other names for the roles.
   package static let aliases: [String: NodeRole] = [
     "slave": .agent, "private_agent": .agent, "slave_public": .publicAgent,
     "agent_public": .publicAgent,
   ]
 
-  /// Reads a role as people write it: in any letter case, with hyphens, or by an alias.
+  /// Parses a role, accepting any letter case, hyphens for underscores, and aliases.
   package init?(spelling: String) {
     let name = String(spelling.lowercased().map { $0 == "-" ? "_" : $0 })
     guard let role = NodeRole(rawValue: name) ?? Self.aliases[name] else { return nil }
     self = role
   }
 
-  /// The argument that `dcos_install.sh` takes for the role; none for the bootstrap node.
+  /// `dcos_install.sh` takes this argument for the role.
+  ///
+  /// It is nil for the bootstrap node.
   package var installerArgument: String? {
     switch self {
     case .bootstrap: nil
@@ -32,15 +33,14 @@ package enum NodeRole: String, CaseIterable, Sendable, Hashable {
     }
   }
 
-  /// Whether the role runs tasks.
   package var isAgent: Bool { self == .agent || self == .publicAgent }
 }
 
-/// The name of a node: one lower-case DNS label (RFC 1123), at most 63 characters.
+/// A node's name, which is one lowercase DNS label (RFC 1123) of at most 63 characters.
 package struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible {
   package let description: String
 
-  /// Makes a name, or nil when the text is not a lower-case DNS label.
+  /// Returns nil if the text is not a lowercase DNS label.
   package init?(_ text: some StringProtocol) {
     let bytes = Array(text.utf8)
     let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
@@ -52,18 +52,15 @@ package struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible
     self.description = String(text)
   }
 
-  /// Orders by text.
   package static func < (one: NodeName, other: NodeName) -> Bool {
     one.description < other.description
   }
 }
 
-/// The virtual hardware of a node.
 package struct MachineSize: Hashable, Sendable {
   package var memory: ByteCount
-  /// Virtual CPUs.
   package var vcpus: Int
-  /// Virtual size of the system disk; the overlay on the base image grows up to it.
+  /// This is the system disk's virtual size, up to which the overlay on the base image can grow.
   package var disk: ByteCount
   package var dataDisks: [DataDisk] = []
 
@@ -73,26 +70,30 @@ package struct MachineSize: Hashable, Sendable {
     self.disk = disk
   }
 
-  /// 8 GiB of memory (less is too little for ZooKeeper and Marathon), 2 vCPUs (one is known to
-  /// break dcos-net), 60 GiB of disk as DC/OS's system requirements ask.
+  /// The default size has 8 GiB of memory, 2 vCPUs and 60 GiB of disk.
+  ///
+  /// ZooKeeper and Marathon need that much memory, a single vCPU is known to break dcos-net, and
+  /// DC/OS's system requirements specify the disk size.
   package static let standard = MachineSize(
     memory: .gibibytes(8), vcpus: 2, disk: .gibibytes(60))
 }
 
-/// A machine that was there before the cluster: it is prepared and gets DC/OS, and is never made,
-/// started, reimaged or removed.
+/// A machine that the operator provides in place of a VM.
+///
+/// dcosforge prepares it and installs DC/OS on it, but never creates, starts, reimages or removes
+/// it.
 package struct ExistingMachine: Hashable, Sendable {
-  /// Its public Ed25519 host key: 32 bytes, or none with a ``login``.
+  /// The public Ed25519 host key has 32 bytes, or is empty if ``login`` is set.
   package var hostKey: [UInt8]
-  /// The account that logs in; nil for the cluster's.
+  /// If nil, the cluster's SSH user is used.
   package var user: String?
-  /// The port of its sshd; nil for the cluster's.
+  /// If nil, the cluster's SSH port is used.
   package var port: Int?
 
-  /// How a node of an imported cluster is reached.
+  /// This is set only for the nodes of an imported cluster, which are reached through OpenSSH.
   package var login: OperatorLogin?
 
-  /// How such a machine is made clean, as advice.
+  /// This advice tells the operator how to reimage an existing machine by hand.
   package static let reimaging =
     "reinstall this existing machine's operating system and put its new host key in the cluster "
     + "file; then run `dcosforge adopt --identity FILE` and `dcosforge up`"
@@ -109,26 +110,24 @@ package struct ExistingMachine: Hashable, Sendable {
   }
 }
 
-/// One node as the cluster file wants it.
+/// One node as the cluster file describes it.
 package struct NodeSpec: Hashable, Sendable {
-  /// Host name, domain name in libvirt, and key in every report.
+  /// The name serves as the host name, the libvirt domain name, and the key in every report.
   package var name: NodeName
-  /// What it is for.
   package var role: NodeRole
-  /// Its fixed address on the cluster's network.
   package var address: IPv4Address
-  /// Its fixed hardware address.
   package var mac: MACAddress
-  /// Its virtual hardware.
   package var size: MachineSize
-  /// The Mesos attributes of an agent, such as `rack:r1`.
+  /// These are an agent's Mesos attributes, such as `rack:r1`.
   package var attributes: [String]
-  /// The name of the hypervisor that its machine must be on; nil for any.
+  /// The node's VM must run on the hypervisor with this name.
+  ///
+  /// If nil, any hypervisor may run it.
   package var hypervisor: String?
-  /// The machine that it is on, where dcosforge does not make one.
+  /// This is nil if dcosforge creates a VM for the node.
   package var existing: ExistingMachine?
 
-  /// Makes a node; without a MAC it gets the one that follows from its address.
+  /// Creates a node whose MAC address, unless given, is derived from its IP address.
   package init(
     name: NodeName, role: NodeRole, address: IPv4Address, mac: MACAddress? = nil,
     size: MachineSize = .standard, attributes: [String] = [], hypervisor: String? = nil,

@@ -1,35 +1,41 @@
-/// How many steps may run at once.
+/// The limits on how many steps may run at once.
 package struct ParallelSpec: Hashable, Sendable {
-  /// Steps of any kind, over the whole run.
+  /// This limits concurrent steps of all kinds.
   package var steps = 32 { didSet { given.steps = true } }
-  /// Calls that create or start machines on one hypervisor.
+  /// This limits concurrent calls that create or start VMs on one hypervisor.
   package var machines = 8
-  /// Large uploads from this machine.
+  /// This limits concurrent large uploads from the workstation.
   package var transfers = 4
-  /// Nodes that fetch and install DC/OS from the bootstrap node at once.
+  /// This limits how many nodes download and install DC/OS from the bootstrap node at once.
   package var installs = 10 { didSet { given.installs = true } }
-  /// The agents of one batch of an upgrade, in per cent of all; a batch has at least one.
+  /// Each batch of an upgrade contains this percentage of the agents, and at least one agent.
   package var upgradePercent = 10
-  /// Nodes that boot, get their prerequisites or generate DC/OS at once; nil limits them only where
-  /// machines are emulated, to the processors of the hypervisor's host.
+  /// This limits how many nodes boot, install prerequisites or generate DC/OS at once.
+  ///
+  /// If nil, the limit is the number of host CPUs when VMs are emulated, and there is no limit
+  /// otherwise.
   package var preparations: Int?
   private var given = Given()
 
-  /// At 1 Gbit/s, each of so many nodes still gets ten times the rate at which DC/OS gives up.
+  /// With this many installations sharing 1 Gbit/s, each node still downloads ten times faster than
+  /// the rate at which DC/OS aborts.
   private static let mostInstalls = 100
 
   package init() {}
 
-  /// Derives the limits that nobody has set from the CPUs of all hypervisors.
+  /// Derives the limits that the operator did not set from the total CPU count of all hypervisors.
   mutating func fillDefaults(processors: Int, emulates: Bool) {
-    // Staging keeps at least two CPUs busy.
+    // Staging packages on one node keeps at least two CPUs busy.
     if !given.installs { installs = max(installs, min(processors / 2, Self.mostInstalls)) }
-    // Most steps of other nodes only wait.
+    // More steps than installations are allowed, because most steps of the other nodes only wait.
     if !given.steps { steps = max(steps, 3 * installs) }
     if emulates { preparations = preparations ?? processors }
   }
 
-  /// Which limits were set; `config show` prints the same for a default, so it is not compared.
+  /// Records which limits were set explicitly.
+  ///
+  /// Equality ignores this record, because `config show` prints the same text for a default and an
+  /// explicit value.
   private struct Given: Hashable {
     var steps = false
     var installs = false

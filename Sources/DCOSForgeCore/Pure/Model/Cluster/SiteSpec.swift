@@ -1,9 +1,9 @@
-/// What a site adds to its nodes: a proxy, CA certificates, and scripts.
+/// The site-specific additions to every node: a proxy, CA certificates, and scripts.
 package struct SiteSpec: Hashable, Sendable {
   package var proxy: ProxySpec?
-  /// Absolute paths of PEM files.
+  /// Each entry is the absolute path of a PEM file.
   package var certificates: [String] = []
-  /// In the order in which they run.
+  /// The scripts run in this order.
   package var scripts: [ScriptSpec] = []
 
   package init() {}
@@ -11,9 +11,9 @@ package struct SiteSpec: Hashable, Sendable {
 
 /// An HTTP proxy for yum, Docker and the operator's scripts.
 package struct ProxySpec: Hashable, Sendable {
-  /// It may hold a user and a password.
+  /// The URL may contain a user name and a password.
   package var url: String
-  /// Hosts and domains that are reached directly.
+  /// These hosts and domains are reached without the proxy.
   package var exceptions: [String]
 
   package init(url: String, exceptions: [String] = []) {
@@ -22,18 +22,19 @@ package struct ProxySpec: Hashable, Sendable {
   }
 }
 
-/// A script of the operator that nodes run as root.
+/// A script that the operator supplies and that nodes run as root.
 package struct ScriptSpec: Hashable, Sendable {
-  /// When it runs.
   package enum Phase: String, CaseIterable, Sendable {
     case beforePrerequisites = "before_prerequisites"
     case afterInstall = "after_install"
   }
 
-  /// An absolute path on this machine.
+  /// This is an absolute path on the workstation.
   package var file: String
   package var phase: Phase
-  /// The roles of the nodes that run it; empty for all.
+  /// Only nodes with these roles run the script.
+  ///
+  /// If the list is empty, all nodes run it.
   package var roles: [NodeRole]
 
   package init(file: String, phase: Phase, roles: [NodeRole] = []) {
@@ -42,22 +43,22 @@ package struct ScriptSpec: Hashable, Sendable {
     self.roles = roles
   }
 
-  /// The last part of its path.
   package var name: String { String(file.split(separator: "/").last ?? "") }
 
-  /// Whether nodes of a role run it in a phase.
   package func runs(_ phase: Phase, on role: NodeRole) -> Bool {
     self.phase == phase && (roles.isEmpty || roles.contains(role))
   }
 }
 
 extension ClusterSpec {
-  /// The proxy as nodes use it: never for the cluster itself.
+  /// This is the site's proxy, with exceptions added so that traffic within the cluster bypasses
+  /// it.
   ///
-  /// curl before 7.86 knows no ranges, so the bootstrap node's address is listed too.
+  /// The bootstrap node's address is listed separately because curl before 7.86 does not understand
+  /// CIDR ranges.
   package var nodeProxy: ProxySpec? {
     guard var proxy = site.proxy else { return nil }
-    // curl takes the wildcard only by itself.
+    // curl accepts the wildcard only if it is the sole entry.
     if proxy.exceptions.contains(where: { $0.split(separator: ",").contains("*") }) {
       return ProxySpec(url: proxy.url, exceptions: ["*"])
     }

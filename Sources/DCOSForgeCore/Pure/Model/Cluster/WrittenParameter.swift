@@ -1,12 +1,14 @@
-/// A parameter of DC/OS's configuration as it stands in the file.
+/// A DC/OS configuration parameter as it is written in the YAML file.
 package struct WrittenParameter: Hashable, Sendable {
-  /// The parameter's name.
   package var name: String
-  /// What stands behind the colon, then the lines that follow; comments are left out.
+  /// The first line is the text after the colon, and the others are its continuation lines.
+  ///
+  /// Comments are omitted.
   package var lines: [String]
-  /// Whether the value holds a mapping, or a text whose line breaks count.
+  /// This is true if the value contains a mapping, or text whose line breaks are significant.
   package var isCompound: Bool
-  /// What DC/OS makes of it, whatever its spelling; nil if DC/OS cannot read it.
+  /// This is the value as DC/OS interprets it, regardless of YAML spelling, or nil if DC/OS cannot
+  /// parse it.
   package var value: String?
 
   package init(name: String, lines: [String], isCompound: Bool = false) {

@@ -1,9 +1,9 @@
-/// The stable name of a fault that dcosforge itself recognises.
+/// A stable identifier for a failure that dcosforge recognizes.
 ///
-/// Logic and known faults match a code, never the text of a message. A known fault has its code as
-/// its id, so a raw value never changes.
+/// Program logic and the catalog of known faults match on the code, never on message text. A known
+/// fault uses its code as its ID, so raw values must never change.
 package enum FaultCode: String, CaseIterable, Sendable {
-  // Machines and the way in.
+  // These codes concern VMs and SSH access.
   case otherCluster = "other-cluster"
   case keysMissing = "keys-missing"
   case machineGone = "machine-gone"
@@ -30,7 +30,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case loginSlow = "login-slow"
   case nodeSilent = "node-silent"
 
-  // Nodes.
+  // These codes concern a node's operating system and network.
   case probeFailed = "probe-failed"
   case probeTimeout = "probe-timeout"
   case cgroupV2 = "cgroup-v2"
@@ -57,7 +57,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case pathBlocked = "path-blocked"
   case pathMTU = "path-mtu"
 
-  // DC/OS.
+  // These codes concern DC/OS components.
   case telegrafOwnership = "telegraf-ownership"
   case zooKeeperHangs = "zookeeper-hangs"
   case twoZooKeeperLeaders = "two-zookeeper-leaders"
@@ -81,7 +81,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case routerDown = "router-down"
   case notInstalled = "not-installed"
 
-  // Mesos.
+  // These codes concern Mesos.
   case replicatedLog = "replicated-log"
   case majorityLost = "majority-lost"
   case mastersLost = "masters-lost"
@@ -94,7 +94,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case frameworkNotSubscribed = "framework-not-subscribed"
   case tasksFailToStart = "tasks-fail-to-start"
 
-  // Installation.
+  // These codes concern installation.
   case leftovers
   case dockerMisread = "docker-misread"
   case selinux
@@ -109,7 +109,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case diskTooSmall = "disk-too-small"
   case cloudInit = "cloud-init"
 
-  // The hypervisor.
+  // These codes concern the hypervisor.
   case libvirtOutOfReach = "libvirt-out-of-reach"
   case networkInUse = "network-in-use"
   case poolPathInUse = "pool-path-in-use"
@@ -118,11 +118,11 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case bridgeUnusable = "bridge-unusable"
   case forwardingOff = "forwarding-off"
 
-  // The workstation.
+  // These codes concern the workstation.
   case downloadFailed = "download-failed"
   case temporaryDirectory = "temporary-directory"
 
-  // Without an entry among the known faults.
+  // These codes have no entry in the catalog of known faults.
   case backupCorrupt = "backup-corrupt"
   case databaseDown = "database-down"
   case hostKeyUnknown = "host-key-unknown"

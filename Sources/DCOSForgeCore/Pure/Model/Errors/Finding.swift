@@ -1,10 +1,10 @@
-/// A place in a file the operator wrote.
+/// A position in one of the operator's input files.
 package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
-  /// The file's name as the operator gave it.
+  /// The file name is kept as the operator spelled it.
   package var file: String
-  /// The line, from 1.
+  /// Lines are numbered from 1.
   package var line: Int
-  /// The column in characters, from 1.
+  /// Columns count characters, starting at 1.
   package var column: Int
 
   package init(file: String, line: Int, column: Int) {
@@ -13,33 +13,29 @@ package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
     self.column = column
   }
 
-  /// Orders by file, then line, then column.
   package static func < (one: SourcePosition, other: SourcePosition) -> Bool {
     (one.file, one.line, one.column) < (other.file, other.line, other.column)
   }
 }
 
-/// One fault, or one doubt, about the operator's input.
+/// An error or warning about the operator's input.
 package struct Finding: Error, Hashable, Codable, Sendable {
-  /// How bad it is.
   package enum Severity: String, Codable, Sendable {
-    /// The input is not used.
+    /// The input is rejected.
     case error
-    /// The input is used, and is probably not what was meant.
+    /// The input is accepted, but is probably not what the operator meant.
     case warning
   }
 
-  /// A stable name of the rule, such as `duplicate-key`.
+  /// The ID is the stable name of the violated rule, such as `duplicate-key`.
   package var id: String
-  /// How bad it is.
   package var severity: Severity
-  /// What is wrong.
   package var message: String
-  /// How to put it right; empty when the message says it.
+  /// The hint explains how to fix the input, and is empty if the message already does.
   package var hint: String
-  /// Where it stands; nil for a fault of the whole input.
+  /// The position is nil if the finding applies to the input as a whole.
   package var position: SourcePosition?
-  /// The source line at the position, for the caret.
+  /// This line of input is printed with a caret under ``position``.
   package var sourceLine: String?
 
   package init(

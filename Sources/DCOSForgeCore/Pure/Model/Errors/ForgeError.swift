@@ -1,70 +1,72 @@
-/// Why something could not be done: what failed, on what, what was seen, and what to do.
+/// An error that says what failed, on which object, what was observed, and what to do next.
 ///
-/// Faults in the operator's input are ``Finding`` values instead, because they carry positions
-/// and come all at once.
+/// Errors in the operator's input are ``Finding`` values instead, because they have source
+/// positions and are reported together.
 package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// The kind of fault; it decides the exit code.
+  /// The category of an error determines the exit code.
   package enum Category: String, Sendable, CaseIterable {
-    /// A fault of dcosforge itself.
+    /// dcosforge itself has a bug.
     case internalFault = "internal"
-    /// The cluster file or the command line.
+    /// The cluster file or the command line is invalid.
     case configuration
-    /// libvirt, or the host behind it.
+    /// libvirt or the hypervisor host failed.
     case hypervisor
-    /// A node does not answer.
+    /// A node does not respond.
     case unreachable
-    /// A step failed on a node that answers.
+    /// A step failed on a node that is reachable.
     case step
-    /// A gate or wait ran out of time.
+    /// A gate or a wait timed out.
     case timeout
-    /// dcosforge will not do it: a foreign object, a missing confirmation, lost quorum.
+    /// dcosforge refuses to proceed, for example because of an unmanaged resource, a missing
+    /// confirmation or quorum loss.
     case refused
-    /// Another run holds the cluster.
+    /// Another run holds the cluster's lock.
     case locked
     /// The operator stopped the run.
     case interrupted
   }
 
-  /// What a retry would bring.
+  /// Describes whether trying again can succeed.
   package enum Disposition: String, Sendable {
-    /// The same again may work.
+    /// Repeating the same operation may succeed.
     case retry
-    /// The world is other than the plan took it for: another plan may work.
+    /// The cluster differs from what the plan assumed, so a new plan may succeed.
     case replan
-    /// It will work after somebody changed something.
+    /// The operation can succeed once the operator has fixed the cause.
     case afterFix
-    /// It will never work.
+    /// The operation can never succeed.
     case final
   }
 
-  /// The kind of fault.
   package var category: Category
-  /// What a retry would bring.
   package var disposition: Disposition
-  /// What failed, in one clause without a final stop.
+  /// The summary says what failed, in one clause without a final period.
   package var summary: String
-  /// On what: a node, a libvirt object, a file; empty when the summary says it.
+  /// The subject names the affected node, libvirt object or file, and is empty if the summary
+  /// already does.
   package var subject: String
-  /// What was seen last: an error text, a value, the tail of an output.
+  /// This is the last thing observed, such as an error message, a value or the end of a command's
+  /// output.
   package var observed: String
-  /// What to do next; every refusal has a move.
+  /// These remedies are alternatives, with the harmless ones first.
+  ///
+  /// Every refusal has at least one.
   package var next: [Remedy] {
     didSet { next = next.harmlessFirst }
   }
-  /// Advice beyond the moves.
+  /// The note is free-form advice in addition to the remedies in ``next``.
   package private(set) var note: String
-  /// Which fault it is, where logic or a known fault depends on that.
+  /// The code is set only if program logic or a known fault needs to recognize this error.
   package var code: FaultCode?
-  /// The single faults, when a check found several at once; `observed` names them too.
+  /// This lists the individual failures if a check found several at once.
+  ///
+  /// `observed` mentions them too.
   package var findings: [Finding] = []
 
-  /// One of several faults.
   package struct Finding: Hashable, Sendable {
-    /// What was looked at.
     package var check: String
-    /// What was seen.
     package var detail: String
-    /// What to do about it; empty when that is not known.
+    /// The fix is empty if none is known.
     package var fix: String
 
     package init(check: String, detail: String, fix: String) {
@@ -89,7 +91,9 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     self.code = code
   }
 
-  /// The moves and the note as text; setting it replaces both.
+  /// The advice is the remedies and the note, rendered as text.
+  ///
+  /// Setting it removes the remedies and replaces the note.
   package var advice: String {
     get { [next.text, note].filter { !$0.isEmpty }.joined(separator: "; ") }
     set {
@@ -98,13 +102,15 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The one-line form: subject, summary, observation.
+  /// The description is one line with the subject, the summary and the observation.
   package var description: String {
     let head = subject.isEmpty ? summary : "\(subject): \(summary)"
     return observed.isEmpty ? head : "\(head): \(observed)"
   }
 
-  /// The same error with one more clause of advice, before any lines that are to be pasted.
+  /// Returns a copy with a clause appended to the first line of the note.
+  ///
+  /// Any further lines of the note are meant to be pasted, and stay at the end.
   package func addingAdvice(_ more: String) -> ForgeError {
     var error = self
     let clauses = String(note.prefix { $0 != "\n" })
@@ -114,39 +120,37 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// The exit codes of the executable.
 package enum ExitStatus: Int32, Sendable, CaseIterable {
-  /// Done, healthy, no changes.
+  /// The command succeeded, the cluster is healthy, or the plan has no changes.
   case success = 0
-  /// A fault of dcosforge itself.
+  /// dcosforge itself has a bug.
   case internalFault = 1
-  /// `plan`: changes exist.
+  /// `plan` found pending changes.
   case changes = 2
-  /// Configuration or usage.
+  /// The cluster file or the command line is invalid.
   case configuration = 3
-  /// libvirt or its host.
   case hypervisor = 4
-  /// A node does not answer.
+  /// A node does not respond.
   case unreachable = 5
-  /// A step failed on a node.
   case step = 6
-  /// A gate or wait ran out of time.
+  /// A gate or a wait timed out.
   case timeout = 7
   case refused = 8
-  /// Locked by another run.
+  /// Another run holds the cluster's lock.
   case locked = 9
-  /// `status`: degraded.
+  /// `status` found the cluster degraded.
   case degraded = 10
-  /// `status`: down.
+  /// `status` found the cluster down.
   case down = 11
-  /// `status`: could not be asked.
+  /// `status` could not determine the cluster's health.
   case unknown = 12
-  /// Stopped by the operator.
+  /// The operator interrupted the command.
   case interrupted = 130
 }
 
 extension ExitStatus {
-  /// Whether a run that ends so leaves something to explain on the cluster's side.
+  /// This is true if a run with this exit status may have failed for a reason on the cluster, so
+  /// that diagnostic evidence is worth collecting.
   package var callsForEvidence: Bool {
     switch self {
     case .internalFault, .hypervisor, .unreachable, .step, .timeout: true
@@ -158,18 +162,18 @@ extension ExitStatus {
 }
 
 extension ForgeError {
-  /// The error of work that the operator stopped.
+  /// This error is thrown when the operator interrupts a run.
   package static let stopped = ForgeError(
     .interrupted, "stopped by the operator", advice: "run the command again", disposition: .final)
 
-  /// The same error, found before anything was tried.
+  /// This is the same error in the category `refused`, for use when it was detected before any
+  /// change was attempted.
   package var asRefusal: ForgeError {
     var refusal = self
     refusal.category = .refused
     return refusal
   }
 
-  /// The exit code that a command ends with when this error is its cause.
   package var exitStatus: ExitStatus {
     switch category {
     case .internalFault: .internalFault

@@ -14,14 +14,18 @@ extension Remedy {
   package static let renameCluster = Remedy.edit(
     "for a cluster of your own, choose another name and subnet, as with init --name and --cidr")
 
-  /// None erases: the cluster may be someone else's.
+  /// These remedies apply when the cluster's keys are missing.
+  ///
+  /// None of them erases data, because the cluster may belong to someone else.
   package static let findingKeys: [Remedy] = [
     .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
     renameCluster,
     .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),
   ]
 
-  /// For a VM that has never accepted a login: cloud-init does not run twice.
+  /// Returns the remedy for a VM that has never accepted a login.
+  ///
+  /// The VM must be created again, because cloud-init does not run twice.
   package static func discardFirstBoot(_ node: String) -> Remedy {
     .run(
       "stop \(node) --force",
@@ -34,7 +38,7 @@ extension Remedy {
       to: "discard the saved memory, as a power cut would, so that the VM boots from its disks")
   }
 
-  /// For a partial installation, since DC/OS has no uninstaller.
+  /// This remedy applies to a partial installation, because DC/OS has no uninstaller.
   package static let replaceVM = Remedy.run("repair --auto", to: "replace the VM")
 
   package static let reimageMachine = Remedy.external(
@@ -63,7 +67,8 @@ extension Remedy {
 }
 
 extension [Remedy] {
-  /// For an agent with data disks: the reimage that keeps them, before the one that does not.
+  /// Inserts `wipe --keep-data-disks` before each full wipe of the node, if the node is an agent VM
+  /// with data disks.
   package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {
     guard node.role.isAgent, node.existing == nil, !node.size.dataDisks.isEmpty else { return self }
     return flatMap { $0 == .wipe("\(node.name)") ? [.reimage("\(node.name)"), $0] : [$0] }

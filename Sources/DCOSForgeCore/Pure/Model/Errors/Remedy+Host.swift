@@ -13,7 +13,6 @@ extension Remedy {
 }
 
 extension ForgeError {
-  /// Whether this action is among its moves.
   package func needs(_ action: ExternalAction) -> Bool {
     next.contains { if case .external(action, _) = $0.action { true } else { false } }
   }

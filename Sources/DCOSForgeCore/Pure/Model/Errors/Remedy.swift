@@ -1,27 +1,33 @@
-/// What the operator can do next about a refusal, a problem or a known fault.
+/// An action that the operator can take to resolve a refusal, a problem or a known fault.
 ///
-/// A list of moves holds alternatives, the least harmful first. After a move, the operator repeats
-/// the command that advised it.
+/// A list of remedies contains alternatives, with the least harmful first. After applying a remedy,
+/// the operator repeats the command that advised it.
 package struct Remedy: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
-    /// A dcosforge command line, without the program and the options that select the cluster.
+    /// The operator runs this dcosforge command line, which omits the program name and the options
+    /// that select the cluster.
     case run(String)
-    /// The same command again, with these options added.
+    /// The operator repeats the same command with these options added.
     case retry(options: String)
-    /// Undoes an edit of the cluster file or of a file that it names.
+    /// The operator undoes an edit of the cluster file, or of a file that it refers to.
     case revert
-    /// Any other edit of those files.
+    /// The operator makes a new edit to the cluster file, or to a file that it refers to.
     case edit
-    /// `command` does it in a shell; empty if no single command does.
+    /// The operator acts outside dcosforge.
+    ///
+    /// `command` is a shell command that performs the action, or is empty if no single command
+    /// does.
     case external(ExternalAction, command: String)
-    /// The manual fix of the known fault with this ID.
+    /// The operator applies the manual fix of the known fault with this ID.
     case fix(String)
   }
 
   package var action: Action
-  /// An imperative clause that says what the move does; may be empty for a command.
+  /// The purpose is an imperative clause that says what the remedy does.
+  ///
+  /// It may be empty if the remedy is a command.
   package var purpose: String
-  /// The data that it destroys; empty if none.
+  /// This describes the data that the remedy destroys, and is empty if it destroys none.
   package var erases = ""
 
   package static func run(_ command: String, to purpose: String = "", erasing: String = "")
@@ -52,7 +58,7 @@ package struct Remedy: Hashable, Sendable {
     Remedy(action: .fix(fault), purpose: purpose)
   }
 
-  /// What to type in a shell; empty if the move is not a command.
+  /// This is the shell command to type, and is empty if the remedy is not a command.
   package var command: String {
     switch action {
     case .run(let line): "dcosforge \(line)"
@@ -72,11 +78,13 @@ package struct Remedy: Hashable, Sendable {
 extension [Remedy] {
   package var text: String { map(\.text).joined(separator: "; or ") }
 
-  /// The moves that erase nothing, then the others, each in their order.
+  /// This puts the remedies that erase nothing first, and otherwise preserves their order.
   var harmlessFirst: [Remedy] { filter(\.erases.isEmpty) + filter { !$0.erases.isEmpty } }
 }
 
-/// What only the operator can do; the raw values are stable IDs.
+/// An action that the operator must take outside dcosforge.
+///
+/// The raw values are stable IDs.
 package enum ExternalAction: String, CaseIterable, Sendable {
   case startHypervisor = "start-hypervisor"
   case configureHost = "configure-host"
@@ -90,7 +98,8 @@ package enum ExternalAction: String, CaseIterable, Sendable {
   case detachDevice = "detach-device"
   case stopDomain = "stop-domain"
   case undefineDomain = "undefine-domain"
-  /// A domain, network, pool or file that is not the cluster's is in the way.
+  /// The operator must move a conflicting domain, network, pool or file that does not belong to the
+  /// cluster.
   case moveForeignObject = "move-foreign-object"
   case changeArguments = "change-arguments"
   case useOtherTool = "use-other-tool"

@@ -1,25 +1,21 @@
-/// A domain as it is.
+/// The observed state of a libvirt domain.
 package struct DomainRecord: Hashable, Sendable {
-  /// The states that matter here.
   package enum State: String, Sendable {
-    /// Guest code runs.
     case running
-    /// Suspended, by hand or by an I/O error.
+    /// The VM was suspended by hand or because of an I/O error.
     case paused
-    /// Not running.
     case shutoff
-    /// Not running; its next start resumes the memory that `virsh managedsave` wrote.
+    /// The VM is off, and its next start restores the memory that `virsh managedsave` wrote.
     case saved
-    /// The guest or the emulator crashed.
     case crashed
 
-    /// Whether the VM has power.
     package var isOn: Bool { self == .running || self == .paused }
 
-    /// Whether the guest has not shut down: its disks are in use, and it keeps its size.
+    /// This is true if the guest has not shut down, so that its disks are in use and its size
+    /// cannot change.
     package var hasMemory: Bool { isOn || self == .saved }
 
-    /// Why a VM in this state cannot be reached; nil if libvirt knows no reason.
+    /// Returns the reason why a VM in this state is unreachable, or nil if libvirt shows no reason.
     package func fault(isLinkDown: Bool) -> (text: String, code: FaultCode)? {
       switch self {
       case .running: isLinkDown ? ("the VM's network link is down in libvirt", .linkDown) : nil
@@ -32,12 +28,12 @@ package struct DomainRecord: Hashable, Sendable {
   }
 
   package struct Disk: Hashable, Sendable {
-    /// The device name, such as `vda`.
+    /// The target is the device name, such as `vda`.
     package var target: String
     package var serial: String?
-    /// The file that the guest writes to.
+    /// The guest writes to the file at this path.
     package var path: String
-    /// The backing chain from the top down, as far as it was read.
+    /// This lists the backing files from the top of the chain down, as far as the chain was read.
     package var backing: [String] = []
     package var isReadOnly = false
 
@@ -51,13 +47,17 @@ package struct DomainRecord: Hashable, Sendable {
   }
 
   package struct Interface: Hashable, Sendable {
-    /// In lower case.
+    /// The MAC address is lowercase.
     package var mac: String
-    /// The network, bridge or host device that it is attached to; a running guest may list several.
+    /// This names the network, bridge or host device that the interface is attached to.
+    ///
+    /// A running guest may list several.
     package var sources: Set<String>
-    /// The UUID of its port on a libvirt network; only a running guest has one.
+    /// This is the UUID of the interface's port on a libvirt network, which only a running guest
+    /// has.
     package var portID: String?
-    /// The names of its tap device and of the bridge that this belongs on, while the guest runs.
+    /// `tap` and `bridge` name the tap device and the bridge that it belongs on, and are set only
+    /// while the guest runs.
     package var tap: String?
     package var bridge: String?
 
@@ -67,11 +67,11 @@ package struct DomainRecord: Hashable, Sendable {
     }
   }
 
-  /// What the kernel of a local host reports of a running VM's tap device.
+  /// The state of a running VM's tap device, as reported by the kernel of a local hypervisor.
   package struct TapDevice: Hashable, Sendable {
     package var isAttached: Bool
     package var isUp = true
-    /// Nil if the bridge does not exist.
+    /// This is nil if the bridge does not exist.
     package var isBridgeUp: Bool?
     package var mtu: Int?
 
@@ -82,52 +82,52 @@ package struct DomainRecord: Hashable, Sendable {
     }
   }
 
-  /// libvirt's name.
   package var name: String
   package var uuid: String
-  /// What it does now.
   package var state: State
-  /// Our mark; nil on a foreign domain.
+  /// The metadata is nil for a domain that dcosforge does not manage.
   package var metadata: VMMetadata?
-  /// The name of its hypervisor in the cluster file.
+  /// This is the hypervisor's name in the cluster file.
   package var hypervisor = ""
-  /// The memory of a domain that runs and has no mark to say it.
+  /// This is the memory size of a running domain that has no dcosforge metadata to record its size.
   package var unmarkedMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
-  /// Whether it starts with its host.
+  /// If true, the domain starts when its host boots.
   package var autostarts = false
-  /// Whether libvirt has its network interface disconnected.
+  /// If true, the link state of the network interface is set to down in libvirt.
   package var isLinkDown = false
-  /// Whether its tap device has left the bridge, as it does when the network is stopped.
+  /// If true, the tap device has left its bridge, which happens when the network is stopped.
   package var isDetached = false
-  /// Nil unless the VM runs on this machine.
+  /// This is nil unless the VM is running on the workstation itself.
   package var tapDevice: TapDevice?
-  /// When dcosforge last asked it to shut down during this boot, in seconds since 1970.
+  /// This is when dcosforge last requested a shutdown during the current boot, in seconds since
+  /// 1970.
   package var shutdownRequested: Int64?
-  /// The devices that somebody else attached: a disk by its path, anything else by its kind.
+  /// These devices were attached outside dcosforge.
+  ///
+  /// Disks are listed by path, and other devices by kind.
   package var extraDevices: [String] = []
-  /// Those of them that only the running guest has, and that a shutdown detaches.
+  /// This is the subset of ``extraDevices`` that only the running guest has, and that a shutdown
+  /// detaches.
   package var transientDevices: [String] = []
 
-  /// Whether the bridge that a running VM belongs on is known to be gone.
+  /// This is true if the bridge of a running VM is known not to exist.
   package var lacksBridge: Bool { tapDevice.map { $0.isBridgeUp == nil } ?? false }
   package var isDisconnected: Bool { isLinkDown || isDetached }
 
-  /// Why the VM cannot be reached; nil if libvirt knows no reason.
+  /// This gives the reason why the VM is unreachable, or is nil if libvirt shows no reason.
   package var fault: (text: String, code: FaultCode)? {
     guard state == .running, isDetached else { return state.fault(isLinkDown: isLinkDown) }
     return ("the VM is not attached to its bridge on the host", .vmDetached)
   }
 
   package var systemDisk: Disk? { disks.first { $0.target == "vda" } }
-  /// The path of its system disk on the hypervisor's host.
   package var diskPath: String? { systemDisk?.path }
-  /// Its name for messages, with its hypervisor if there are several.
+  /// This names the domain in messages, and includes the hypervisor if there are several.
   package var location: String {
     "domain \(name)" + (hypervisor.isEmpty ? "" : " on \(hypervisor)")
   }
-  /// The file name of its system disk.
   package var diskName: String? { diskPath?.fileName }
 
   package init(name: String, uuid: String, state: State, metadata: VMMetadata?) {
@@ -137,11 +137,12 @@ package struct DomainRecord: Hashable, Sendable {
     self.metadata = metadata
   }
 
-  /// The data disk with that serial number, which is also part of its volume's name.
+  /// Returns the data disk that has this serial number, either as a disk attribute or as part of
+  /// its volume name.
   package func dataDisk(_ serial: String) -> Disk? {
     disks.first { $0.serial == serial }
       ?? disks.first { disk in
-        // A disk that was attached again by hand has lost its serial number.
+        // A disk that was reattached by hand has lost its serial number.
         disk.chain.map(\.fileName).contains {
           $0.hasPrefix("\(metadata?.node.description ?? "")-\(metadata?.generation ?? 0)-")
             && $0.contains(".\(serial).")

@@ -1,22 +1,28 @@
 import FoundationEssentials
 
-/// The machine that a hypervisor runs on, when its URI reaches it over SSH.
+/// A remote hypervisor host that is reached over SSH, as given by a libvirt URI.
 package struct HypervisorHost: Hashable, Sendable {
-  /// What `ssh` calls it: a name, an address, or an alias of the operator's ssh_config.
+  /// The name is passed to `ssh`, and is a host name, an address, or an ssh_config alias.
   package var name: String
-  /// The account; nil for the one that `ssh` chooses.
+  /// If nil, `ssh` chooses the user.
   package var user: String?
-  /// The port; nil for the one that `ssh` chooses.
+  /// If nil, `ssh` chooses the port.
   package var port: Int?
-  /// The operator's private key, `keyfile` in the URI; nil for those that `ssh` tries.
+  /// This private key comes from the URI's `keyfile` parameter.
+  ///
+  /// If nil, `ssh` tries its default keys.
   package var keyPath: String?
-  /// The file with the machine's host key, `known_hosts` in the URI; nil for those of `ssh`.
+  /// This path comes from the URI's `known_hosts` parameter.
+  ///
+  /// If nil, `ssh` uses its default files.
   package var knownHostsPath: String?
-  /// libvirt's socket there, `socket` in the URI.
+  /// This is the path of libvirt's socket on the host, which the URI's `socket` parameter
+  /// overrides.
   package var socket = "/run/libvirt/libvirt-sock"
 
-  /// Reads a libvirt URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`; nil when
-  /// it names no machine to reach over SSH.
+  /// Parses a libvirt URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`.
+  ///
+  /// Returns nil if the URI does not name a host to reach over SSH.
   package init?(uri: String) {
     guard let parts = URLComponents(string: uri), parts.scheme?.hasSuffix("+ssh") == true,
       let name = parts.host.map(Self.withoutBrackets), !name.isEmpty
@@ -34,9 +40,9 @@ package struct HypervisorHost: Hashable, Sendable {
     }
   }
 
-  /// What is wrong with how a libvirt URI reaches another machine; nil when nothing is.
+  /// Returns why a libvirt URI's transport is unsafe or unsupported, or nil if it is acceptable.
   ///
-  /// `trustsNetwork` allows a transport without encryption.
+  /// `trustsNetwork` allows an unencrypted transport.
   package static func fault(inURI uri: String, trustsNetwork: Bool = false) -> (
     summary: String, hint: String
   )? {
@@ -77,17 +83,17 @@ package struct HypervisorHost: Hashable, Sendable {
     }
   }
 
-  /// A URI has an IPv6 address in brackets, ssh has not.
+  /// Removes the brackets that a URI puts around an IPv6 address, because `ssh` expects none.
   private static func withoutBrackets(_ host: String) -> String {
     String(host.drop { $0 == "[" }.prefix { $0 != "]" })
   }
 
   private static let parameters: Set<String> = ["keyfile", "known_hosts", "no_tty", "socket"]
 
-  /// The machine as `ssh` takes it, without its port: `root@hv1`.
+  /// This is the destination argument for `ssh`, such as `root@hv1`, and excludes the port.
   package var destination: String { (user.map { $0 + "@" } ?? "") + name }
 
-  /// The options of `ssh` that follow from the URI.
+  /// These `ssh` options are derived from the URI.
   package var options: [String] {
     (port.map { ["-p", "\($0)"] } ?? [])
       + (keyPath.map { ["-i", $0, "-o", "IdentitiesOnly=yes"] } ?? [])
@@ -96,22 +102,22 @@ package struct HypervisorHost: Hashable, Sendable {
 }
 
 extension HypervisorSpec {
-  /// The machine that the hypervisor runs on; nil for this one, and for transports without SSH.
+  /// The host is nil for a local hypervisor, and for transports other than SSH.
   package var host: HypervisorHost? { HypervisorHost(uri: uri) }
 
-  /// Whether it is the libvirt of this machine: the URI names no host.
+  /// This is true if the URI names no host, so that the hypervisor is the workstation itself.
   package var isLocal: Bool {
     uri.hasPrefix("qemu:///") || uri.hasPrefix("qemu+unix:///")
   }
 
-  /// Whether libvirt runs as this user, without privileges.
+  /// This is true if libvirt runs unprivileged, as the current user.
   package var isSession: Bool { uri == "qemu:///session" }
 }
 
 extension ClusterSpec {
-  /// The machine that the nodes are reached through; nil when this one reaches them.
+  /// Nodes are reached through this host, or directly from the workstation if this is nil.
   ///
-  /// A network that libvirt makes is known on its own host only.
+  /// A network that libvirt creates is reachable only from its own host.
   package var jumpHost: HypervisorHost? {
     network.mode == .bridge ? nil : hypervisors.first?.host
   }

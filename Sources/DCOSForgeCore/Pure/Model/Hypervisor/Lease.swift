@@ -1,13 +1,11 @@
-/// A run that works on a cluster, as it is named to another that finds the cluster locked.
+/// Identifies the run that holds a cluster's lock, so that a blocked run can report it.
 package struct LockHolder: Hashable, Sendable {
-  /// Who started it.
   package var user: String
-  /// The machine it runs on.
   package var host: String
-  /// Its process there.
   package var pid: Int32
   package var command: String
-  /// When it began, in milliseconds since 1970-01-01 00:00 UTC by its machine's clock.
+  /// This is the run's start time, in milliseconds since 1970-01-01 00:00 UTC by its own host's
+  /// clock.
   package var since: Int64
 
   package init(user: String, host: String, pid: Int32, command: String, since: Int64) {
@@ -19,23 +17,25 @@ package struct LockHolder: Hashable, Sendable {
   }
 }
 
-/// The right to change a cluster, as it lies on the hypervisor where runs from every machine see
-/// it.
+/// The exclusive right to change a cluster, stored on the hypervisor so that runs from every
+/// workstation see it.
 ///
-/// In libvirt it is a domain that is never started: its name is the cluster's, so there can be only
-/// one, and its UUID is the holder's, so that what is done to it is done to nobody else's.
+/// A lease is a libvirt domain that is never started. Its name is derived from the cluster's, so
+/// only one can exist. Its UUID belongs to the holder, so a run can never change another run's
+/// lease.
 package struct Lease: Hashable, Sendable {
-  /// The cluster's name.
   package var cluster: String
-  /// The UUID of this holding, lower case with hyphens; every run makes one of its own.
+  /// Every run generates its own UUID, which is lowercase with hyphens.
   package var uuid: String
-  /// Who holds it.
   package var holder: LockHolder
-  /// What says whether the holder had the same kernel lock as the reader, ``ClusterLock/origin``.
+  /// This identifies the holder's kernel lock (``ClusterLock/origin``), so that a reader can tell
+  /// whether it now holds that same lock.
   package var origin: String
-  /// How often it was renewed: while it moves, the holder runs.
+  /// The holder increments this counter on each renewal, so a changing value shows that the holder
+  /// is alive.
   package var beat: Int
-  /// When it was renewed last, in milliseconds since 1970-01-01 00:00 UTC by the holder's clock.
+  /// This is the time of the last renewal, in milliseconds since 1970-01-01 00:00 UTC by the
+  /// holder's clock.
   package var renewed: Int64
 
   package init(
@@ -49,12 +49,9 @@ package struct Lease: Hashable, Sendable {
     self.renewed = renewed
   }
 
-  /// libvirt's name of it.
   package var domainName: String { Self.domainName(of: cluster) }
 
-  /// libvirt's name of a cluster's lease.
   package static func domainName(of cluster: String) -> String { domainPrefix + cluster }
 
-  /// What the name of every lease begins with.
   package static let domainPrefix = "dcosforge-lease-"
 }

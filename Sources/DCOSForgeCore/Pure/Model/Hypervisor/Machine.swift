@@ -1,17 +1,15 @@
 import ForgeSupport
 
-/// The libvirt network to have.
+/// The desired definition of a libvirt network.
 package struct NetworkDefinition: Hashable, Sendable {
-  /// The bridge's name: `dcf` and eight digits of the UUID, within the kernel's 15 characters.
+  /// The bridge name is `dcf` plus eight digits of the UUID, which fits the kernel's limit of 15
+  /// characters.
   package var bridge: String { "dcf" + uuid.prefix(8) }
 
-  /// A node's fixed place: MAC, address and name.
+  /// A node's static DHCP and DNS entry.
   package struct Host: Hashable, Sendable {
-    /// The node's name, served by the network's DNS.
     package var name: NodeName
-    /// Its hardware address.
     package var mac: MACAddress
-    /// The address that DHCP gives it.
     package var address: IPv4Address
 
     package init(name: NodeName, mac: MACAddress, address: IPv4Address) {
@@ -21,20 +19,20 @@ package struct NetworkDefinition: Hashable, Sendable {
     }
   }
 
-  /// libvirt's name.
   package var name: String
-  /// The UUID that makes it ours, lower case with hyphens.
+  /// The UUID shows that dcosforge owns the network, and is lowercase with hyphens.
   package var uuid: String
-  /// nat or isolated; a bridge is not defined by us.
+  /// The mode is `nat` or `isolated`, because dcosforge defines no network in bridge mode.
   package var mode: NetworkSpec.Mode
   package var cidr: IPv4Network
-  /// The host's own address on it.
+  /// The gateway is the hypervisor host's own address on the network.
   package var gateway: IPv4Address
-  /// The DNS domain of the nodes, ``ClusterSpec/domain``.
+  /// This is the nodes' DNS domain, ``ClusterSpec/domain``.
   package var domain: String
-  /// Whether the network answers for the domain alone; a site's domain has other names, too.
+  /// If true, the network's DNS server never forwards queries for ``domain``.
+  ///
+  /// This is false for a site's domain, which contains other names too.
   package var isOwnDomain = true
-  /// The nodes.
   package var hosts: [Host]
 
   package init(
@@ -51,13 +49,12 @@ package struct NetworkDefinition: Hashable, Sendable {
   }
 }
 
-/// The directory storage pool to have.
+/// The desired definition of a directory storage pool.
 package struct PoolDefinition: Hashable, Sendable {
-  /// libvirt's name.
   package var name: String
-  /// The UUID that makes it ours, lower case with hyphens.
+  /// The UUID shows that dcosforge owns the pool, and is lowercase with hyphens.
   package var uuid: String
-  /// The folder on the hypervisor's host.
+  /// This is the pool's directory on the hypervisor host.
   package var path: String
 
   package init(name: String, uuid: String, path: String) {
@@ -67,24 +64,23 @@ package struct PoolDefinition: Hashable, Sendable {
   }
 }
 
-/// A volume to create in our pool.
+/// The desired definition of a storage volume.
 package struct VolumeDefinition: Hashable, Sendable {
-  /// The format of a volume's content.
   package enum Format: String, Sendable {
-    /// QEMU copy-on-write.
     case qcow2
-    /// Plain bytes; ISO images too.
+    /// The raw format is also used for ISO images.
     case raw
   }
 
-  /// The volume's name in the pool.
   package var name: String
-  /// The virtual size.
+  /// The capacity is the virtual size, not the allocated size.
   package var capacity: ByteCount
   package var format: Format
-  /// The volume in the same pool that this one is a copy-on-write overlay of; qcow2 only.
+  /// This names the volume in the same pool that this volume is a copy-on-write overlay of.
+  ///
+  /// It applies only to qcow2.
   package var backing: String?
-  /// Whether only the emulator may read it, although it has no backing volume.
+  /// If true, only QEMU may read the volume, even though it has no backing volume.
   package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
@@ -95,40 +91,34 @@ package struct VolumeDefinition: Hashable, Sendable {
   }
 }
 
-/// The domain to have for a node.
+/// The desired definition of a node's libvirt domain.
 package struct DomainDefinition: Hashable, Sendable {
-  /// libvirt's name.
   package var name: String
-  /// The domain's UUID, lower case with hyphens.
+  /// The UUID is lowercase with hyphens.
   package var uuid: String
-  /// Whose it is.
   package var metadata: VMMetadata
-  /// Memory and vCPUs; the disk is the overlay's business.
+  /// Only the memory and vCPUs are used, because the system disk's volume determines the disk size.
   package var size: MachineSize
-  /// Whether KVM or QEMU's emulation runs it.
   package var usesKVM: Bool
-  /// The pool that holds both volumes.
+  /// This pool contains both the system disk and the seed image.
   package var pool: String
-  /// The system disk's volume, the first virtio disk.
+  /// This volume is the system disk, which is attached as the first virtio disk.
   package var diskVolume: String
-  /// The NoCloud seed's volume.
+  /// This volume is the seed image for cloud-init's NoCloud data source.
   package var seedVolume: String
-  /// What the one network interface is plugged into.
+  /// The VM's only network interface is attached to this network or bridge.
   package var attachment: Attachment
-  /// The interface's hardware address.
   package var mac: MACAddress
-  /// Direct kernel boot, or nil to boot from the disk.
+  /// If nil, the VM boots from its disk.
   package var directBoot: DirectBoot?
-  /// The name in the pool of the file that takes the serial console's output, or nil for none.
+  /// This file in the pool receives the serial console's output, or is nil if there is none.
   ///
-  /// In the pool, because what lies there can be read and deleted through libvirt's API, on a
-  /// remote host too.
+  /// The file is in the pool so that libvirt's API can read and delete it, even on a remote host.
   package var consoleVolume: String?
-  /// Whether the console's output goes into ``consoleVolume``.
+  /// If true, the console's output is written to ``consoleVolume``.
   package var logsConsole = true
   package var dataVolumes: [DataVolume] = []
 
-  /// A data disk and where it is stored.
   package struct DataVolume: Hashable, Sendable {
     package let volume: VolumeDefinition
     package let pool: String
@@ -143,21 +133,15 @@ package struct DomainDefinition: Hashable, Sendable {
     }
   }
 
-  /// What a network interface is plugged into.
   package enum Attachment: Hashable, Sendable {
-    /// A libvirt network by name.
     case network(String)
-    /// A bridge of the host by name.
     case bridge(String)
   }
 
-  /// A kernel that the hypervisor loads itself; paths on its host.
+  /// A kernel that the hypervisor loads directly, given by paths on the hypervisor host.
   package struct DirectBoot: Hashable, Sendable {
-    /// The kernel image.
     package var kernel: String
-    /// The initial RAM disk.
     package var initrd: String?
-    /// The kernel's command line.
     package var arguments: String
 
     package init(kernel: String, initrd: String?, arguments: String) {
@@ -187,32 +171,31 @@ package struct DomainDefinition: Hashable, Sendable {
   }
 }
 
-/// What the hypervisor's host is and has left.
+/// The capabilities and free resources of a hypervisor host.
 package struct HostFacts: Hashable, Sendable {
-  /// The host's name.
   package var name: String
-  /// The hypervisor and its version, for reports.
+  /// This names the hypervisor and its version, for use in reports.
   package var version: String
   package var processors: Int
-  /// All its memory.
   package var memory: ByteCount
-  /// Memory that new guests can have now: free, or held by the host only as cache.
+  /// This memory is available to new guests, and includes what the host uses only as cache.
   package var freeMemory: ByteCount
-  /// Whether hardware virtualisation is proved: libvirt offers KVM and the CPU has vmx or svm.
+  /// This is true only if libvirt offers KVM and the CPU has the vmx or svm flag.
   package var offersKVM: Bool
-  /// The account that machines run under; nil when libvirt does not say.
+  /// QEMU runs under this account, which is nil if libvirt does not report it.
   package var emulator: Account?
-  /// What else keeps machines away from files; nil for nothing.
+  /// This security module restricts which files VMs can access, and is nil if the host has none.
   package var confinement: Confinement?
-  /// libvirt's domain types for x86_64 guests, such as `kvm`; nil when it does not say.
+  /// These are libvirt's domain types for x86_64 guests, such as `kvm`, or nil if libvirt does not
+  /// report them.
   package var domainTypes: Set<String>?
 
-  /// A security module of the kernel, by libvirt's name.
+  /// A kernel security module, whose raw value is libvirt's name for it.
   package enum Confinement: String, Sendable {
     case apparmor, selinux
   }
 
-  /// A user and a group, by their numbers.
+  /// A numeric user ID and group ID.
   package struct Account: Hashable, Sendable {
     package var user: UInt32
     package var group: UInt32
@@ -236,11 +219,10 @@ package struct HostFacts: Hashable, Sendable {
   }
 }
 
-/// A network interface of the hypervisor's host, as far as machines can be plugged into it.
+/// The properties of a host network interface that determine whether VMs can attach to it.
 package struct BridgeRecord: Hashable, Sendable {
-  /// Whether the kernel counts it as a bridge.
   package var isBridge: Bool
-  /// The size of the largest packet, in bytes; nil when libvirt does not say.
+  /// The MTU is in bytes, and is nil if libvirt does not report it.
   package var mtu: Int?
 
   package init(isBridge: Bool, mtu: Int?) {
@@ -249,28 +231,25 @@ package struct BridgeRecord: Hashable, Sendable {
   }
 }
 
-/// A libvirt network as it is.
+/// The observed state of a libvirt network.
 package struct NetworkRecord: Hashable, Sendable {
-  /// libvirt's name.
   package var name: String
   package var uuid: String
-  /// Whether it runs.
   package var isActive: Bool
-  /// Its IPv4 range, where it has one.
   package var cidr: IPv4Network?
-  /// The IPv4 ranges after the first, which only foreign networks have.
+  /// These are the IPv4 ranges after the first, which only networks not managed by dcosforge have.
   package var otherRanges: [IPv4Network] = []
-  /// The fixed hosts of its DHCP.
+  /// These are the network's static DHCP entries.
   package var hosts: [NetworkDefinition.Host]
-  /// Nil unless the network is active on this machine.
+  /// This is nil unless the network is active on the workstation itself.
   package var localBridge: LocalBridge?
 
-  /// What the kernel of a local host reports of a network's bridge.
+  /// The state of a network's bridge, as reported by the kernel of a local hypervisor.
   package struct LocalBridge: Hashable, Sendable {
     package var name: String
-    /// All routes of the host.
+    /// This lists all of the host's routes, not only the bridge's.
     package var routes: [Workstation.Route]
-    /// Whether the host forwards its packets.
+    /// This is true if the host forwards packets from the bridge.
     package var isForwarding: Bool
 
     package init(name: String, routes: [Workstation.Route], isForwarding: Bool) {
@@ -292,16 +271,15 @@ package struct NetworkRecord: Hashable, Sendable {
   }
 }
 
-/// A storage pool as it is.
+/// The observed state of a storage pool.
 package struct PoolRecord: Hashable, Sendable {
-  /// libvirt's name.
   package var name: String
   package var uuid: String
-  /// Whether it runs.
   package var isActive: Bool
-  /// Its directory on the hypervisor's host; nil for a kind of pool that has none.
+  /// This is the pool's directory on the hypervisor host, or nil for a pool type that has none.
   package var path: String?
-  /// Whether the directory of an inactive pool is empty or missing; known only on this machine.
+  /// This is true if the pool is inactive and its directory is empty or missing, which can be
+  /// checked only on a local hypervisor.
   package var isKnownEmpty = false
 
   package init(name: String, uuid: String, isActive: Bool, path: String? = nil) {
@@ -312,17 +290,15 @@ package struct PoolRecord: Hashable, Sendable {
   }
 }
 
-/// What is in a storage pool that runs.
+/// The contents of an active storage pool.
 package struct PoolContents: Hashable, Sendable {
-  /// Its folder on the hypervisor's host.
+  /// This is the pool's directory on the hypervisor host.
   package var path: String
-  /// Room left in it.
   package var available: ByteCount
-  /// Its whole volumes by name, without those whose making was cut off.
+  /// This names the complete volumes, and excludes those whose creation was interrupted.
   package var volumes: [String]
-  /// The volumes, by name, whose making was cut off.
+  /// This names the volumes whose creation was interrupted.
   package var torn: [String]
-  /// All its volumes by name.
   package var all: [String] { volumes + torn }
 
   package init(
@@ -335,22 +311,23 @@ package struct PoolContents: Hashable, Sendable {
   }
 }
 
-/// The directory of a storage pool that is not defined.
+/// The contents of a storage pool's directory, read while the pool is not defined in libvirt.
 package struct PoolDirectory: Sendable {
   package var contents: PoolContents
-  /// Its whole volumes, by name.
+  /// This contains the complete volumes, keyed by name.
   package var records: [String: VolumeRecord] = [:]
-  /// The content of the volumes that were asked for and could be read, by name.
+  /// This contains the bytes of each requested volume that could be read, keyed by name.
   package var downloads: [String: [UInt8]] = [:]
 
-  /// In bytes; a seed image has about 400 KiB.
+  /// The limit is in bytes, and leaves ample room for a seed image of about 400 KiB.
   package static let downloadLimit = 4 << 20
 
   package init(_ contents: PoolContents) { self.contents = contents }
 }
 
 extension PoolDefinition {
-  /// Why the pool is not defined over a directory that has these files.
+  /// Returns the error for defining the pool over a directory that contains other files, or nil if
+  /// `files` is empty.
   package func refusal(over files: [String]) -> ForgeError? {
     files.min().map { first in
       ForgeError(
@@ -364,12 +341,15 @@ extension PoolDefinition {
     }
   }
 
-  /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
+  /// New pools are created below this directory.
+  ///
+  /// SELinux lets virtlogd write console logs here, but not below `images`.
   package static let root = "/var/lib/libvirt/dcosforge/"
 
-  /// Whether `destroy` may remove the pool's directory once it is empty.
+  /// Returns whether `destroy` may remove the pool's directory once it is empty.
   ///
-  /// One that is neither below ``root`` nor named after the pool may have existed before.
+  /// A directory that is neither below ``root`` nor named after the pool may have existed before
+  /// the cluster.
   package static func isManaged(directory: String, of pool: String) -> Bool {
     let directory = directory.normalizedPath
     return directory.hasPrefix(root) || directory.hasSuffix("/\(pool)")

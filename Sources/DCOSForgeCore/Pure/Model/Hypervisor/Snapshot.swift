@@ -1,27 +1,26 @@
-/// A snapshot of one domain's disks, as the hypervisor keeps it.
+/// A snapshot of one domain's disks, as libvirt reports it.
 package struct SnapshotRecord: Hashable, Sendable {
-  /// The domain's UUID.
+  /// This is the domain's UUID.
   package var domain: String
-  /// libvirt's name.
   package var name: String
-  /// When it was made, in seconds since 1970-01-01 00:00 UTC.
+  /// This is the creation time, in seconds since 1970-01-01 00:00 UTC.
   package var made: Int64
-  /// The paths of the disks that the domain had then.
+  /// These are the paths of the disks that the domain had when the snapshot was created.
   package var disks: [String]
 
-  /// The name that the operator gave it.
+  /// The label is the name that the operator chose, without the timestamp that dcosforge appends.
   package var label: String {
     let stem = name.dropLast(name.reversed().prefix(while: \.isNumber).count)
-    // 0.1.0 wrote `@`.
+    // dcosforge 0.1.0 used `@` as the separator.
     let isStamped = stem.hasSuffix("._.") && stem != name
     return String(isStamped ? stem.dropLast(3) : name.prefix { $0 != "@" })
   }
 
-  /// libvirt's name for a new snapshot, at a time in milliseconds since 1970.
+  /// Returns a unique libvirt name for a new snapshot, given the time in milliseconds since 1970.
   ///
-  /// A disk that was detached keeps its internal snapshots. qemu-img then accepts a second one of
-  /// the same name, and applies the first; so no name is used twice. libvirt 11 puts the name in a
-  /// QEMU job ID, which allows only letters, digits and `-._`.
+  /// Names must not repeat: a detached disk keeps its internal snapshots, and qemu-img would accept
+  /// a second snapshot of the same name but apply the first. libvirt 11 puts the name in a QEMU job
+  /// ID, which allows only letters, digits and `-._`.
   package static func name(for label: String, at time: Int64) -> String { "\(label)._.\(time)" }
 
   package init(domain: String, name: String, made: Int64, disks: [String]) {

@@ -1,5 +1,6 @@
 extension VMMetadata {
-  /// The changes that an agent cannot get together with its data disks and reservations.
+  /// Returns the changes that cannot be applied to an agent while keeping its data disks and
+  /// reservations.
   package func changes(preventingReimageTo wanted: VMMetadata) -> [MachineChange] {
     let shrinks = wanted.workDiskSize < workDiskSize
     return MachineChange.changes(from: self, to: wanted).filter { change in
@@ -7,7 +8,8 @@ extension VMMetadata {
       case .role, .address: return true
       case .disk: return shrinks
       case .dataDisks:
-        // This includes new disks that would hide a directory of a kept one.
+        // The affected disks include new disks that would be mounted over a directory of an
+        // existing disk.
         let affected = wanted.dataDisks.filter { new in dataDisks.contains { $0.holds(new.mount) } }
         return shrinks || !DataDisk.canChange(from: dataDisks, to: affected)
       default: return change.need == .keys || change.need == .scratch
@@ -15,7 +17,9 @@ extension VMMetadata {
     }
   }
 
-  /// In bytes, of the disk with Mesos's default work directory, whose offer cannot shrink.
+  /// This is the size in bytes of the disk that contains Mesos's default work directory.
+  ///
+  /// That disk must not shrink, because the agent offers its space as a resource.
   private var workDiskSize: Int64 {
     let disk = dataDisks.filter { $0.holds("/var/lib/mesos/slave") }.max { $0.mount < $1.mount }
     return (disk?.size ?? parts[.disk].flatMap { ByteCount($0) })?.bytes ?? 0

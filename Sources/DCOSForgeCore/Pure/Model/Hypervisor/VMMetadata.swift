@@ -1,63 +1,71 @@
-/// The mark that dcosforge leaves on what it made.
+/// The ownership record that dcosforge stores in the libvirt metadata of each domain that it
+/// creates.
 ///
-/// No mark, no write.
+/// dcosforge never modifies a domain that lacks it.
 ///
-/// Domains carry it in their libvirt metadata. Networks (before libvirt 9.8), pools and volumes
-/// have no metadata: a network or pool is ours when its UUID is the one derived from the cluster's
-/// name, and a volume is ours when it lies in a pool of ours and has a name that we give.
+/// Networks (before libvirt 9.8), pools and volumes have no metadata. A network or pool belongs to
+/// the cluster if its UUID is the one derived from the cluster's name. A volume belongs to the
+/// cluster if it is in the cluster's pool and follows dcosforge's naming scheme.
 package struct VMMetadata: Hashable, Sendable {
-  /// The cluster's name.
   package var cluster: String
-  /// The node the domain is for.
   package var node: NodeName
-  /// What the node was made to be.
   package var role: NodeRole
-  /// The address that it was made with.
+  /// The VM was created with this address.
   package var address: IPv4Address
-  /// How often the node was made: 1 at first, one more after each wipe.
+  /// The generation starts at 1, and each wipe of the node increments it.
   package var generation: Int
 
-  /// What a generation may be.
   package static let generations = 1...1_000_000_000
-  /// What the machine was made from, part by part: the value where it is short and public, else the
-  /// first sixteen digits of its SHA-256.
+  /// This records the settings that the VM was created with.
   ///
-  /// The host key is the line of its `.pub` file without a comment.
+  /// A short, public value is stored as is, and any other as the first sixteen digits of its
+  /// SHA-256. The host key is stored as the line of its `.pub` file, without the comment.
   package var parts: [MachinePart: String]
-  /// Whether the machine has ever answered with cloud-init at its end.
+  /// This is true once the VM has accepted a login with cloud-init finished.
   ///
-  /// One that was off before cannot be started again: a power cut tears what its first boot writes,
-  /// and cloud-init does not write it twice.
+  /// A VM that was powered off before then must be created again, because a power cut corrupts the
+  /// files of the first boot, and cloud-init does not write them twice.
   package var hasAnswered = false
-  /// Whether the machine only makes a prepared layer: whoever finds it makes the node's own in its
-  /// place.
+  /// If true, this is a temporary VM that only builds a prepared layer.
+  ///
+  /// A run that finds it replaces it with the node's real VM.
   package var preparesLayer = false
-  /// Whether it is a master over which no quorum gate has opened yet.
+  /// This is true for a master that has not yet passed a quorum gate.
   ///
-  /// What does not say so may belong to an ensemble, as all machines that were made before the mark
-  /// could say it.
+  /// A master without this flag may be part of a ZooKeeper ensemble, as may every VM whose metadata
+  /// predates the flag.
   package var awaitsProof = false
-  /// The snapshot that the machine has yet to be given, once a restore has been decided.
+  /// This names the snapshot that an unfinished restore still has to apply to the VM.
   ///
-  /// The snapshot's own mark, which takes this one's place, does not say so.
+  /// Restoring the snapshot clears the name, because it replaces this metadata with the snapshot's
+  /// own.
   package var awaitedSnapshot: String?
-  /// Whether a cluster file manages it, which keeps the built-in cluster away.
+  /// If true, a cluster file manages the VM, so commands that use the built-in default cluster must
+  /// not touch it.
   package var isFromFile = false
-  /// The `id` of that cluster file; none up to 0.3.0.
+  /// This is the `id` in the VM's cluster file.
+  ///
+  /// dcosforge 0.3.0 and earlier did not record it.
   package var clusterID: String?
-  /// What a run has begun or decided for this VM, and any later run finishes.
+  /// A run has started or committed to this work on the VM, and any later run finishes it.
   package var pending: Set<PendingWork> = []
-  /// The ID under which the Mesos leader last listed the agent: its registry keeps no address for
-  /// an unreachable one.
+  /// The Mesos leader last listed the agent under this ID.
+  ///
+  /// The ID is stored because Mesos's registry keeps no address for an unreachable agent.
   package var agentID: String?
-  /// The serial numbers of the data disks that unfinished work must not create or format.
+  /// Unfinished work must not create or format the data disks with these serial numbers.
   package var keptSerials: [String] = []
-  /// The ``AuthorizedKey/label`` of each key in ``MachinePart/login``; none up to 0.1.0.
+  /// This lists the ``AuthorizedKey/label`` of each key in ``MachinePart/login``.
+  ///
+  /// dcosforge 0.1.0 and earlier did not record labels.
   package var keyLabels: [String] = []
-  /// The fingerprints of keys that have left `ssh.authorized_keys`; none up to 0.2.0.
+  /// These are the fingerprints of keys that were removed from `ssh.authorized_keys`.
+  ///
+  /// dcosforge 0.2.0 and earlier did not record them.
   package var revokedKeys: Set<String> = []
 
-  /// Takes over the parts that only a step inside the node changes, for a new definition of its VM.
+  /// Copies from `former` the settings that only a step inside the node can change, because
+  /// redefining the VM does not apply them.
   package mutating func keepLiveParts(of former: VMMetadata) {
     for change in MachineChange.changes(from: former, to: self) where change.need == .live {
       parts[change.part] = former.parts[change.part]
@@ -65,63 +73,77 @@ package struct VMMetadata: Hashable, Sendable {
     }
   }
 
-  /// Whether Mesos could have given this ID; any other text stays out of metadata and URLs.
+  /// Returns whether the text has the form of a Mesos agent ID.
+  ///
+  /// Any other text must be kept out of metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {
     (1...128).contains(text.utf8.count)
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
   }
 
   package enum PendingWork: String, CaseIterable, Sendable {
-    /// DC/OS is not installed yet; on the bootstrap node, not served yet.
+    /// DC/OS is not installed yet or, on the bootstrap node, not served yet.
     case installation
-    /// Disks were attached or grown; their file systems have yet to follow.
+    /// Disks were attached or grown, but their file systems have not been created or grown yet.
     case disks
-    /// Beside `disks`: those that are not kept replace lost ones, and may be formatted.
+    /// Blank disks replace lost ones, so the disks that are not in `keptSerials` may be formatted.
+    ///
+    /// This state is set together with `disks`.
     case newDisks = "new-disks"
-    /// The agent was drained for a restart.
+    /// The agent was drained for a restart, and must be reactivated.
     case reactivation
-    /// The VM was resized, and the node has yet to be seen back in the cluster.
+    /// The VM was resized, and the node has not yet been seen to rejoin the cluster.
     case rejoin
-    /// Nothing said what its kept disks were made with: until the node answers, address and keys
-    /// are assumed.
+    /// The VM was defined over kept disks that had no metadata, so its address and keys are only
+    /// assumed until the node responds.
     case verification
-    /// Only beside disks that a migration left: the VM has gone on without them.
+    /// A migration left these disks behind, and the VM has since run without them.
+    ///
+    /// This state appears only in the metadata's copy in a pool.
     case superseded
-    /// The operator has agreed to replace the VM; its disks are kept.
+    /// The operator has agreed to replace the VM, and its disks will be kept.
     case replacement
-    /// Beside `replacement`: `wipe` began it. This permits no later run to erase anything.
+    /// `wipe` started the replacement, which does not permit a later run to erase anything.
+    ///
+    /// This state is set together with `replacement`.
     case wiping
-    /// Beside `replacement`: its system disk was missing, and may return.
+    /// The VM's system disk was missing, and may reappear.
+    ///
+    /// This state is set together with `replacement`.
     case missingDisk = "missing-disk"
-    /// Beside `replacement`: the agent's ID may have been marked gone in Mesos.
+    /// The agent's ID may have been marked gone in Mesos.
+    ///
+    /// This state is set together with `replacement`.
     case gone
-    /// Beside `replacement`: the master had no finished installation to lose.
+    /// The master had no finished installation that could be lost.
+    ///
+    /// This state is set together with `replacement`.
     case uninstalled
-    /// The operator has agreed to erase the system disk, and no other.
+    /// The operator has agreed to erase the system disk, but no data disk.
     case reimage
-    /// The node gets a new system disk beside used data disks, and has yet to be seen back.
+    /// The node gets a new system disk while keeping its data disks, and has not yet been seen to
+    /// rejoin the cluster.
     case recovery
-    /// The agent is installed, and its trial task has failed or not run yet.
+    /// The agent is installed, and its trial task has failed or has not run yet.
     case trial
   }
 
-  /// Whether a reimage that keeps the data disks is unfinished.
+  /// This is true while a `wipe --keep-data-disks` of the node is unfinished.
   package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
 
-  /// Whether the operator has agreed that this VM goes.
   package var isCondemned: Bool { pending.contains(.replacement) }
 
-  /// Forgets that the VM was to be replaced.
   package mutating func cancelReplacement() {
     pending.subtract([.replacement, .wiping, .missingDisk, .uninstalled])
   }
 
-  /// Whether the node may leave the cluster file: an agent, or a master that never joined.
+  /// This is true if the node may be removed from the cluster file, which holds for any agent, and
+  /// for a master that never joined the ensemble.
   package var mayRetire: Bool {
-    role.isAgent || role == .master && awaitsProof && generation == 1
+    let isMasterThatNeverJoined = role == .master && awaitsProof && generation == 1
+    return role.isAgent || isMasterThatNeverJoined
   }
 
-  /// The data disks that the VM has.
   package var dataDisks: [DataDisk] { DataDisk.list(in: parts[.dataDisks] ?? "") }
 
   package init(
@@ -137,56 +159,51 @@ package struct VMMetadata: Hashable, Sendable {
   }
 }
 
-/// A part of what a machine is made from that cannot change unnoticed while it exists.
+/// A setting that is recorded when a VM is created, so that a later change in the cluster file is
+/// detected.
 package enum MachinePart: String, CaseIterable, Sendable {
-  /// What the node is: bootstrap, master, agent or public agent.
   case role
   case memory
-  /// Its virtual processors.
   case vcpus
-  /// The size of its disk.
   case disk
   case dataDisks = "data-disks"
-  /// The base image, by checksum.
+  /// The base image is recorded by its checksum.
   case image
-  /// Kernel, initrd and arguments of a direct boot.
+  /// This covers the kernel, initrd and kernel arguments for direct boot.
   case boot
-  /// Name and mode of its network.
+  /// This covers the network's name and mode.
   case network
-  /// Range and gateway of its network.
+  /// This covers the network's address range and gateway.
   case range
   case address
-  /// Its hardware address.
   case mac
-  /// The resolvers that it was given.
   case resolvers
-  /// The DNS domain of the nodes; none for the cluster's own.
+  /// The nodes' DNS domain is recorded only if it is not the cluster's default.
   case domain
-  /// The Mesos attributes of an agent.
   case attributes
-  /// The region of Mesos's fault domains.
   case region
-  /// `USER:PORT DIGEST` of SSH; the digest covers the operator's own keys.
+  /// The SSH login is recorded as `USER:PORT DIGEST`, where the digest covers the operator's
+  /// authorized keys.
   case login
-  /// The cluster's user key.
   case userKey = "user-key"
   case hostKey = "host-key"
 }
 
-/// What a change in the cluster file needs to become true of a node that exists.
+/// The action required to apply a change in the cluster file to an existing node.
 package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
-  /// A step inside the running node, which then records the part.
+  /// A step applies the change inside the running node, and then records it in the metadata.
   case live
-  /// The next start of the machine.
+  /// The change takes effect when the VM next starts.
   case restart
-  /// The keys that the machine was made with: they are gone from the state folder.
+  /// The VM was created with SSH keys that are missing from the state directory, and those keys are
+  /// required.
   case keys
-  /// A new machine for this node.
+  /// The node needs a new VM.
   case reimage
-  /// A new cluster.
+  /// The whole cluster must be created again.
   case scratch = "from scratch"
 
-  /// Orders by how much is lost.
+  /// Orders the cases from the least destructive to the most destructive.
   package static func < (one: ChangeNeed, other: ChangeNeed) -> Bool {
     one.ordinal < other.ordinal
   }
@@ -194,14 +211,15 @@ package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
   private var ordinal: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
-/// A part of a machine that the file wants otherwise than it was made.
+/// A VM setting whose value in the cluster file differs from the value that the VM was created
+/// with.
 package struct MachineChange: Hashable, Sendable {
   package var part: MachinePart
-  /// What the machine was made with.
+  /// The VM was created with this value.
   package var made: String
-  /// What the file wants.
+  /// The cluster file specifies this value.
   package var wanted: String
-  /// The role that the machine was made for.
+  /// The VM was created for this role.
   package var role: NodeRole
 
   package init(_ part: MachinePart, made: String, wanted: String, role: NodeRole) {
@@ -211,7 +229,8 @@ package struct MachineChange: Hashable, Sendable {
     self.role = role
   }
 
-  /// What differs between two marks, in the order of ``MachinePart``.
+  /// Returns the settings that differ between two metadata records, in the order of
+  /// ``MachinePart``.
   package static func changes(from made: VMMetadata, to wanted: VMMetadata) -> [MachineChange] {
     MachinePart.allCases.compactMap { part in
       let old = made.parts[part] ?? "nothing"
@@ -220,7 +239,6 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// What the change needs.
   package var need: ChangeNeed {
     switch part {
     case .memory, .vcpus, .boot: .restart
@@ -237,7 +255,8 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// By how many vCPUs or MiB of memory the VM shrinks; nil for any other change.
+  /// This is the number of vCPUs or MiB of memory by which the VM shrinks, or nil for any other
+  /// change.
   package var reduction: Double? {
     func amount(_ text: String) -> Double? {
       if part == .vcpus { return Double(text) }
@@ -252,10 +271,10 @@ package struct MachineChange: Hashable, Sendable {
     return new >= old
   }
 
-  /// Whether a file system in the guest has to follow.
+  /// This is true if the change also requires creating or growing a file system in the guest.
   package var concernsDisks: Bool { part == .disk || part == .dataDisks }
 
-  /// Why it needs that.
+  /// This explains to the operator why the change requires ``need``.
   package var reason: String {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
@@ -281,7 +300,7 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// `memory: 8GiB → 16GiB`; of host keys the fingerprints.
+  /// The description looks like `memory: 8GiB → 16GiB`, and shows host keys as fingerprints.
   package var description: String {
     let disks = part == .dataDisks ? DataDisk.changes(from: made, to: wanted) : ""
     return "\(part.rawValue): " + (disks.isEmpty ? "\(brief(made)) → \(brief(wanted))" : disks)

@@ -1,8 +1,7 @@
-/// Where a volume is.
 package struct VolumeID: Hashable, Sendable {
   package var name: String
   package var pool: String
-  /// The name of its hypervisor in the cluster file.
+  /// This is the hypervisor's name in the cluster file.
   package var hypervisor: String
 
   package init(_ name: String, in pool: String, on hypervisor: String) {
@@ -12,16 +11,17 @@ package struct VolumeID: Hashable, Sendable {
   }
 }
 
-/// A volume as it is.
+/// The observed state of a storage volume.
 package struct VolumeRecord: Hashable, Sendable {
   package var name: String
-  /// The virtual size.
+  /// The capacity is the virtual size.
   package var capacity: ByteCount
-  /// The space that it takes on the host.
+  /// The allocation is the space that the volume occupies on the host.
   package var allocation: ByteCount
-  /// When it was last written, in seconds since 1970; nil if libvirt does not say.
+  /// This is the time of the last write in seconds since 1970, or nil if libvirt does not report
+  /// it.
   package var modified: Int64?
-  /// The path of its backing file.
+  /// This is the path of the volume's backing file.
   package var backing: String?
 
   package init(name: String, capacity: ByteCount, allocation: ByteCount, modified: Int64?) {
@@ -33,10 +33,11 @@ package struct VolumeRecord: Hashable, Sendable {
 }
 
 extension String {
-  /// The last component of a path.
   package var fileName: String { split(separator: "/").last.map(String.init) ?? self }
 
-  /// An absolute path without `.`, `..` and extra slashes; any other text as it is.
+  /// This is the absolute path without `.`, `..` and redundant slashes.
+  ///
+  /// A string that is not an absolute path is returned unchanged.
   package var normalizedPath: String {
     guard hasPrefix("/") else { return self }
     var parts: [Substring] = []
@@ -46,7 +47,9 @@ extension String {
     return "/" + parts.joined(separator: "/")
   }
 
-  /// Whether two paths are equal once normalized; libvirt cannot resolve symbolic links for us.
+  /// Returns whether two paths are equal after normalization.
+  ///
+  /// Symbolic links are not resolved, because libvirt offers no way to do so.
   package func isSamePath(as other: String) -> Bool {
     self == other || normalizedPath == other.normalizedPath
   }

@@ -1,8 +1,6 @@
-/// The machine on which dcosforge runs, as far as it can stand in the way of a run.
+/// The properties of the machine running dcosforge that could make a run fail.
 package struct Workstation: Hashable, Sendable {
-  /// A way into an IPv4 network.
   package struct Route: Hashable, Sendable {
-    /// The network interface that it leads through.
     package var interface: String
     package var network: IPv4Network
 
@@ -12,9 +10,9 @@ package struct Workstation: Hashable, Sendable {
     }
   }
 
-  /// A network interface.
   package struct Interface: Hashable, Sendable {
-    /// Whether it is enabled; a bridge without VMs may be up and have no carrier.
+    /// This is the administrative state, so a bridge without VMs can be up although it has no
+    /// carrier.
     package var isUp: Bool
     package var addresses: [IPv4Address]
 
@@ -24,23 +22,23 @@ package struct Workstation: Hashable, Sendable {
     }
   }
 
-  /// What may stop a libvirt daemon on this machine.
+  /// A problem on the workstation that can keep its local libvirt daemon from working.
   package enum HostDefect: Sendable {
     case noQEMUImg, noDnsmasq, noIptables, noNft, noTun, noVirtlogd
-    /// A TCP listener on all IPv4 addresses.
+    /// Another program listens on the DNS port over TCP on all IPv4 addresses.
     case dnsPortTaken
-    /// A socket on all addresses whose options, which cannot be seen, may leave room for dnsmasq.
+    /// Another socket is bound to the port on all addresses.
+    ///
+    /// Its socket options cannot be read, and may still allow dnsmasq to bind.
     case dnsPortBound, dhcpPortBound
   }
 
-  /// A program that dcosforge calls.
   package enum Program: String, CaseIterable, Sendable {
     case curl, ssh, tar, xorriso
 
-    /// The Debian package that has it.
     package var debianPackage: String { self == .ssh ? "openssh-client" : rawValue }
 
-    /// What a run on the cluster calls it for; nil when none does.
+    /// Returns what the program is needed for in this cluster, or nil if it is not needed.
     package func purpose(in spec: ClusterSpec) -> String? {
       switch self {
       case .curl:
@@ -58,26 +56,25 @@ package struct Workstation: Hashable, Sendable {
     }
   }
 
-  /// The programs that are not there.
   package var missingPrograms: Set<Program>
-  /// The kernel's IPv4 routes.
   package var routes: [Route]
-  /// Whether something keeps the kernel's clock in time; nil when the kernel does not say.
+  /// This tells whether the kernel's clock is synchronized, and is nil if the kernel does not
+  /// report it.
   package var isClockSynchronised: Bool?
-  /// Why that is not known.
+  /// This explains why ``isClockSynchronised`` is nil.
   package var clockError = ""
-  /// Whether dcosforge runs as root.
   package var isRoot = true
-  /// Where the KVM device would be; nil if it is not to be looked at.
+  /// This is the expected path of the KVM device, or nil if the device should not be checked.
   package var kvmDevice: String?
-  /// By name; empty if they were not read.
+  /// The interfaces are keyed by name, and the dictionary is empty if they were not read.
   package var interfaces: [String: Interface] = [:]
   package var hostDefects: Set<HostDefect> = []
-  /// What iptables and nftables list; nil if neither could be asked.
+  /// This is the rule listing from iptables and nftables, or nil if neither could be queried.
   package var natRules: String?
-  /// Why no seed image could be built.
+  /// This error is set if the temporary directory is unusable, so that no seed image can be built.
   package var temporaryDirectoryFault: ForgeError?
-  /// By hypervisor: why a new pool could not be created in the directory that it would get.
+  /// This maps a hypervisor's name to the reason why a new pool could not be created in its
+  /// intended directory.
   package var poolObstacles: [String: String] = [:]
 
   package init(
@@ -88,8 +85,10 @@ package struct Workstation: Hashable, Sendable {
     self.isClockSynchronised = isClockSynchronised
   }
 
-  /// The routes of `/proc/net/route`: interface, destination, gateway, flags, three counts and the
-  /// mask, the numbers hexadecimal and as they lie in memory.
+  /// Parses `/proc/net/route`.
+  ///
+  /// Its columns are interface, destination, gateway, flags, three counters and mask. Addresses are
+  /// hexadecimal dumps of values in network byte order.
   package static func routes(in table: String) -> [Route] {
     table.split(separator: "\n").dropFirst().compactMap { line in
       let words = line.split(whereSeparator: \.isWhitespace)

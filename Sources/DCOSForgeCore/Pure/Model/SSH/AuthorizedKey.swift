@@ -1,22 +1,23 @@
 internal import FoundationEssentials
 
-/// A line of an `authorized_keys` file: options, type, key and comment (sshd(8)).
+/// A line of an `authorized_keys` file, with options, type, key and comment (see sshd(8)).
 package struct AuthorizedKey: Hashable, Sendable {
   package let line: String
-  /// The key in Base64, which identifies it whatever its options and comment are.
+  /// The Base64 blob identifies the key regardless of its options and comment.
   package let blob: String
   package let type: String
-  /// Nil if what precedes the type is not one field, so that sshd skips the line.
+  /// This is nil if the text before the key type is not a single field, in which case sshd skips
+  /// the line.
   package let options: String?
-  /// All that follows the key, with its blanks.
+  /// The comment is everything after the key, including whitespace.
   package let comment: String
 
-  /// Nil for a comment line, and for a line without a key.
+  /// Returns nil for a comment line or a line without a key.
   package init?(_ line: String) {
     let first = Self.field(of: line.drop(while: \.isWhitespace), endedBy: " \t")
     let fields = [first] + line[first.endIndex...].split(whereSeparator: \.isWhitespace)
     let strict = Self.indexOfKey(in: fields)
-    // A key behind an unclosed quote must still be found to be revoked.
+    // A key that follows an unclosed quote must still be found, so that it can be revoked.
     let words = strict == nil ? line.split(whereSeparator: \.isWhitespace) : fields
     guard let index = strict ?? Self.indexOfKey(in: words), !first.hasPrefix("#") else {
       return nil
@@ -24,11 +25,16 @@ package struct AuthorizedKey: Hashable, Sendable {
     self.line = line
     blob = String(words[index])
     type = String(words[index - 1])
-    options = strict == 1 ? "" : strict == 2 ? String(first) : nil
+    switch strict {
+    case 1?: options = ""
+    case 2?: options = String(first)
+    default: options = nil
+    }
     comment = String(line[words[index].endIndex...])
   }
 
-  /// Every key begins with the length of its type, in four bytes.
+  /// Finds the key blob by its prefix `AAAA`, which encodes the leading zeros of the key type's
+  /// four-byte length.
   private static func indexOfKey(in words: [Substring]) -> Int? {
     words.indices.dropFirst().first { index in
       words[index].hasPrefix("AAAA")
@@ -36,7 +42,9 @@ package struct AuthorizedKey: Hashable, Sendable {
     }
   }
 
-  /// The text up to the first separator outside double quotes; a backslash escapes only a quote.
+  /// Returns the text up to the first separator outside double quotes.
+  ///
+  /// A backslash escapes only a quote.
   package static func field(of text: Substring, endedBy separators: String) -> Substring {
     var isQuoted = false
     var isEscaped = false
@@ -47,7 +55,9 @@ package struct AuthorizedKey: Hashable, Sendable {
     }
   }
 
-  /// The fingerprint and the comment, as `ssh-keygen -l` prints them; safe in XML.
+  /// The label is the fingerprint and the comment, as `ssh-keygen -l` prints them.
+  ///
+  /// It is safe to store in XML.
   package var label: String {
     let words = comment.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let name = words.unicodeScalars.prefix(80).filter {

@@ -1,9 +1,9 @@
-/// The keys that make every first connection a checked one.
+/// A cluster's SSH keys, which allow even the first connection to a node to verify its host key.
 package struct ClusterKeys: Hashable, Sendable {
-  /// What one node has of its own.
+  /// One node's host key and generation.
   package struct Host: Hashable, Sendable {
     package var key: HostKey
-    /// How often the node was made; one more after each wipe.
+    /// The generation starts at 1, and each wipe of the node increments it.
     package var generation: Int
 
     package init(key: HostKey, generation: Int) {
@@ -12,13 +12,13 @@ package struct ClusterKeys: Hashable, Sendable {
     }
   }
 
-  /// The texts and bytes of an Ed25519 host key.
+  /// An Ed25519 host key pair.
   package struct HostKey: Hashable, Sendable {
-    /// The OpenSSH private key file's text; a secret.
+    /// This is the content of the OpenSSH private key file, and must be kept secret.
     package var privateText: String
-    /// The public key line, `ssh-ed25519 AAAA… comment`.
+    /// The line has the form `ssh-ed25519 AAAA… comment`.
     package var publicLine: String
-    /// The 32 bytes of the public key.
+    /// The raw public key has 32 bytes.
     package var publicBytes: [UInt8]
 
     package init(privateText: String, publicLine: String, publicBytes: [UInt8]) {
@@ -28,15 +28,17 @@ package struct ClusterKeys: Hashable, Sendable {
     }
   }
 
-  /// The public key line of the cluster's user key, which may log in to every node.
+  /// This is the public line of the cluster's user key, which can log in to every node.
   package var userPublicLine: String
-  /// The nodes' own keys.
   package var hosts: [NodeName: Host]
-  /// Why a node has no key here: what keeps it cannot be used.
+  /// This gives the error for each node whose stored key is unusable, and which therefore has no
+  /// entry in `hosts`.
   package var faults: [NodeName: ForgeError] = [:]
-  /// The nodes that these keys cannot open, and why; what stands in `hosts` is only for planning.
+  /// This gives the error for each node that these keys cannot log in to.
+  ///
+  /// Such a node's entry in `hosts` is only for planning.
   package var missing: [NodeName: ForgeError] = [:]
-  /// The path of the state directory, for messages.
+  /// The state directory's path is used only in messages.
   package var directory = ""
 
   package init(userPublicLine: String, hosts: [NodeName: Host]) {
@@ -44,7 +46,7 @@ package struct ClusterKeys: Hashable, Sendable {
     self.hosts = hosts
   }
 
-  /// Where a node's sshd is, with the key it must show; nil for a node without a key.
+  /// Returns a node's SSH address and expected host key, or nil if its host key is not known.
   package func endpoint(_ node: NodeSpec, _ ssh: SSHSpec) -> NodeEndpoint? {
     if let login = node.existing?.login {
       return NodeEndpoint(node: node.name, address: node.address, login: login)
@@ -58,7 +60,7 @@ package struct ClusterKeys: Hashable, Sendable {
 }
 
 extension ClusterKeys {
-  /// The error for a state directory that has nothing of the cluster.
+  /// Returns the error for a state directory that has none of the cluster's keys.
   package func missingUserKey(on subject: String) -> ForgeError {
     ForgeError(
       .unreachable, "the state directory does not have the cluster's SSH keys", on: subject,
@@ -66,7 +68,8 @@ extension ClusterKeys {
       next: Remedy.findingKeys, disposition: .final, code: .keysMissing)
   }
 
-  /// The error for a state directory that has the cluster's user key.
+  /// Returns the error for a state directory that has the cluster's user key, but not the node's
+  /// host key.
   package func missingHostKey(of node: NodeName) -> ForgeError {
     ForgeError(
       .unreachable, "the state directory does not have the node's host key", on: "\(node)",

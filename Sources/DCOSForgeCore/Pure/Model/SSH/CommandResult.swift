@@ -1,34 +1,34 @@
 package import ForgeSupport
 
-/// How a command ended and what it printed.
+/// A command's exit status and output.
 package struct CommandResult: Hashable, Sendable {
-  /// How a command ended.
   package enum Status: Hashable, Sendable {
-    /// It exited by itself.
     case exited(Int32)
-    /// A signal ended it; the name without `SIG`.
+    /// A signal ended the command.
+    ///
+    /// The signal's name omits the `SIG` prefix.
     case signalled(String)
   }
 
   package struct Delay: Sendable {
-    /// Behind the logins to other nodes.
+    /// This time was spent waiting for logins to other nodes.
     package var queue = Duration.zero
     package var login = Duration.zero
 
     package init() {}
   }
 
-  /// How it ended.
   package var status: Status
-  /// All of its standard output.
   package var standardOutput: String
-  /// All of its standard error.
   package var standardError: String
-  /// How many bytes it printed that were not kept.
+  /// This counts the bytes of output that were discarded.
   package var omitted = 0
-  /// What passed before it started, where a shell logs in with the command.
+  /// This time passed before the command started, and is set only by shells that log in as part of
+  /// running a command.
   @Uncompared package var delay = Delay()
-  /// What was read of such outputs before; nil for what a real node printed.
+  /// The simulation uses this cache to avoid parsing identical output twice.
+  ///
+  /// It is nil for output from a real node.
   @Uncompared package var cache: OutputCache? = nil
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {
@@ -37,10 +37,9 @@ package struct CommandResult: Hashable, Sendable {
     self.standardError = standardError
   }
 
-  /// Whether it exited with 0.
   package var succeeded: Bool { status == .exited(0) }
 
-  /// What follows from a node's standard output, read unless the cache has it.
+  /// Parses a node's standard output with `read`, unless the result is already cached.
   package func reading<Value>(
     on node: NodeName, _ read: (Self, NodeName) throws(ForgeError) -> Value
   ) throws(ForgeError) -> Value {
@@ -48,7 +47,8 @@ package struct CommandResult: Hashable, Sendable {
     return try cache.value(of: standardOutput) { () throws(ForgeError) in try read(self, node) }
   }
 
-  /// What follows from its standard output and from `more`, read unless the cache has it.
+  /// Parses the standard output with `read`, unless a result for the same output and the same
+  /// `more` is cached.
   package func reading<More: Hashable, Value>(
     with more: More, _ read: () throws(ForgeError) -> Value
   ) throws(ForgeError) -> Value {

@@ -1,13 +1,13 @@
 import ForgeSupport
 internal import FoundationEssentials
 
-/// The forms of a public Ed25519 key.
+/// Converts a public Ed25519 key between its formats.
 package enum HostKey {
-  /// The name of the algorithm on the wire and in files.
   package static let algorithm = "ssh-ed25519"
-  /// Where sshd has the private key on a node, and cloud-init puts it.
+  /// cloud-init writes the node's private host key to this path, where sshd reads it.
   package static let privatePath = "/etc/ssh/ssh_host_ed25519_key"
-  /// What stands before the 32 bytes on the wire: both parts with their lengths (RFC 8709).
+  /// In the wire format, the 32 key bytes follow this header: the length-prefixed algorithm name
+  /// and the key length (RFC 8709).
   private static let head = [0, 0, 0, 11] + Array(algorithm.utf8) + [0, 0, 0, 32]
 
   package static func blob(of publicKey: [UInt8]) -> [UInt8] { head + publicKey }
@@ -16,12 +16,13 @@ package enum HostKey {
     Data(blob(of: publicKey)).base64EncodedString()
   }
 
-  /// The line of a `.pub` file without a comment.
+  /// Returns the key as a line of a `.pub` file, without a comment.
   package static func line(of publicKey: [UInt8]) -> String {
     "\(algorithm) \(base64(of: publicKey))"
   }
 
-  /// The 32 bytes of the key in the line of a `.pub` file; nil when there is no such key.
+  /// Returns the 32 key bytes from a line of a `.pub` file, or nil if the line is not an Ed25519
+  /// key.
   package static func publicKey(inLine line: String) -> [UInt8]? {
     let words = line.split(separator: " ")
     guard words.count > 1, words[0] == algorithm, let blob = Data(base64Encoded: String(words[1])),
@@ -30,18 +31,18 @@ package enum HostKey {
     return Array(blob.suffix(32))
   }
 
-  /// The fingerprint of a 32-byte public key as `ssh-keygen -l` prints it.
+  /// Returns the fingerprint of a 32-byte public key, as `ssh-keygen -l` prints it.
   package static func fingerprint(of publicKey: [UInt8]) -> String {
     fingerprint(ofBlob: blob(of: publicKey))
   }
 
-  /// The same for a key of any type in its wire form.
+  /// Returns the fingerprint of a key of any type, given in SSH's wire format.
   package static func fingerprint(ofBlob blob: [UInt8]) -> String {
     let text = Data(SHA256.digest(of: blob)).base64EncodedString()
     return "SHA256:" + text.prefix { $0 != "=" }
   }
 
-  /// A line of a `known_hosts` file, without the final newline.
+  /// Returns a line for a `known_hosts` file, without the final newline.
   package static func knownHostsLine(address: String, port: Int, publicKey: [UInt8]) -> String {
     let host = port == 22 ? address : "[\(address)]:\(port)"
     return "\(host) \(line(of: publicKey))"

@@ -2,12 +2,12 @@ internal import FoundationEssentials
 
 /// A public key in SSH's wire format.
 ///
-/// Source: RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709 section 4, OpenSSH's PROTOCOL.u2f.
+/// See RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709 section 4, and OpenSSH's PROTOCOL.u2f.
 package struct KeyBlob {
   package let type: String
   private let fields: [ArraySlice<UInt8>]
 
-  /// Nil unless it has exactly the fields of its type.
+  /// Returns nil unless the blob has exactly the number of fields that its key type requires.
   package init?(_ base64: String) {
     guard var rest = Data(base64Encoded: base64).map({ [UInt8]($0)[...] }) else { return nil }
     var fields: [ArraySlice<UInt8>] = []
@@ -34,7 +34,8 @@ package struct KeyBlob {
     return modulus.count * 8 - (modulus.first?.leadingZeroBitCount ?? 0)
   }
 
-  /// Whether OpenSSH has the type, and a curve's point has its length.
+  /// This is true if OpenSSH supports the key type and, for an elliptic curve key, the point has
+  /// the correct length.
   package var isReadable: Bool {
     switch type {
     case "ssh-ed25519", "sk-ssh-ed25519@openssh.com": fields[1].count == 32

@@ -1,13 +1,15 @@
 import ForgeSupport
 
-/// Finds why sshd would not take an entry of `ssh.authorized_keys` as it is meant.
+/// Checks an entry of `ssh.authorized_keys` for mistakes that would make sshd reject or misread it.
 ///
-/// Source: auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and later.
+/// The rules follow auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and
+/// later.
 package struct KeyEntryReview {
-  /// The message continues a sentence that begins with the entry's path.
+  /// A problem with an entry, whose message continues a sentence that starts with the entry's path
+  /// in the cluster file.
   package typealias Fault = (id: String, message: String, hint: String)
 
-  /// Nil for the operator's own, whose OpenSSH may be the latest.
+  /// The image is nil if the operator supplies a custom one, which may have the latest OpenSSH.
   private let image: CloudImage?
 
   package init(image: CloudImage?) { self.image = image }
@@ -22,12 +24,12 @@ package struct KeyEntryReview {
     "command", "environment", "expiry-time", "from", "permitlisten", "permitopen", "principals",
     "tunnel",
   ]
-  /// The first OpenSSH with each option that 7.4 lacks.
+  /// This maps each option that OpenSSH 7.4 lacks to the first version that supports it.
   private static let since: [String: (Int, Int)] = [
     "expiry-time": (7, 7), "permitlisten": (7, 8), "touch-required": (8, 2),
     "verify-required": (8, 4),
   ]
-  /// `SSH_MAX_PUBKEY_BYTES`, less the line break and the NUL.
+  /// The limit is `SSH_MAX_PUBKEY_BYTES` minus the line break and the terminating NUL.
   private static let lineLimit = 16382
 
   package func fault(in line: String) -> Fault? {
@@ -77,7 +79,7 @@ package struct KeyEntryReview {
     guard let blob = KeyBlob(key.blob), blob.isReadable else {
       return (id, "is a key that OpenSSH cannot read", hint)
     }
-    // A point of low order: anyone can forge a signature for it.
+    // The all-zero key is a point of low order, so anyone can forge a signature for it.
     if key.blob.hasSuffix(String(repeating: "A", count: 43)), key.type == "ssh-ed25519" {
       return (id, "is the example key of all zeros, which is insecure", hint)
     }
@@ -127,7 +129,7 @@ package struct KeyEntryReview {
     }
   }
 
-  /// Nil if sshd takes what follows the option's name.
+  /// Returns advice on fixing an option's value, or nil if sshd accepts the value.
   private static func remedy(forOption name: String, _ assignment: Substring) -> String? {
     guard valued.contains(name) else { return assignment.isEmpty ? nil : "it takes no value" }
     let parts = String(assignment).replacing("\\\"", with: "'")
@@ -154,7 +156,9 @@ package struct KeyEntryReview {
     }
   }
 
-  /// A host name never matches, because the seed sets `UseDNS no`.
+  /// Returns whether an item of a `from` option is an address, range or address pattern.
+  ///
+  /// A host name would never match, because the seed image sets `UseDNS no`.
   private static func isSource(_ item: Substring) -> Bool {
     let pattern = item.trimmingPrefix("!")
     if pattern.contains(":") { return pattern.allSatisfy { $0.isHexDigit || ":./*?".contains($0) } }

@@ -1,16 +1,17 @@
-/// Where a node listens, and the key it must show.
+/// A node's SSH address and the host key that it must present.
 package struct NodeEndpoint: Hashable, Sendable {
-  /// The node, for messages.
+  /// The node's name is used only in messages.
   package var node: NodeName
   package var address: IPv4Address
-  /// The port of its sshd.
   package var port: Int
   package var user: String
-  /// The planned Ed25519 host key: 32 bytes.
+  /// The expected Ed25519 host key has 32 bytes.
   package var hostKey: [UInt8]
-  /// The local socket that leads to its sshd; nil where address and port do.
+  /// This local socket is forwarded to the node's sshd.
+  ///
+  /// If nil, the address and port are used directly.
   package var socket: String?
-  /// On an imported cluster, takes the place of address, port, user and host key.
+  /// For an imported cluster, this login replaces the address, port, user and host key.
   package var login: OperatorLogin?
 
   package init(node: NodeName, address: IPv4Address, port: Int, user: String, hostKey: [UInt8]) {

@@ -1,13 +1,15 @@
-/// How OpenSSH 9.8 and later block a client's address (`PerSourcePenalties`, srclimit.c).
+/// Describes how OpenSSH 9.8 and later block a client's address (`PerSourcePenalties`, srclimit.c).
 ///
-/// A refused login costs 5 s, a connection without a login 1 s, and an expired `LoginGraceTime`
-/// 10 s. Penalties add up and run down in real time. Above 15 s, sshd drops every connection from
-/// the address until they have run down; a dropped connection costs nothing.
+/// A refused login adds a penalty of 5 s, a connection without a login 1 s, and an expired
+/// `LoginGraceTime` 10 s. Penalties accumulate, and expire in real time. Above 15 s, sshd drops
+/// every connection from the address until the penalties have expired. A dropped connection adds no
+/// penalty.
 package enum SSHPenalty {
-  /// Refused logins that are this far apart never add up.
+  /// Refused logins that are at least this far apart never accumulate a penalty.
   package static let pause = Duration.seconds(6)
 
-  /// What sshd sends in place of its banner, also beyond `MaxStartups`.
+  /// sshd sends this text instead of its banner to a blocked address, and to connections beyond
+  /// `MaxStartups`.
   package static let notice = "Not allowed at this time"
 
   package static let advice =

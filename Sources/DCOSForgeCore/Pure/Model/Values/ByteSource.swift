@@ -1,13 +1,13 @@
 package import ForgeSupport
 
-/// Bytes to send somewhere: from memory or from a local file.
+/// The content of an upload, taken from memory or from a local file.
 package enum ByteSource: Hashable, Sendable {
-  /// Bytes in memory.
   case bytes([UInt8])
-  /// The whole content of a local file, with its checksum when one was computed before.
+  /// The content is an entire local file.
+  ///
+  /// `sum` is its checksum, if that was computed earlier.
   case file(path: String, size: Int64, sum: SHA256Sum? = nil)
 
-  /// How many bytes there are.
   package var count: Int64 {
     switch self {
     case .bytes(let bytes): Int64(bytes.count)
@@ -15,7 +15,7 @@ package enum ByteSource: Hashable, Sendable {
     }
   }
 
-  /// Throws unless what was read of a file, hashed, is what it was when its checksum was computed.
+  /// Throws if the hash of the bytes that were sent differs from the file's earlier checksum.
   package func check(
     _ hash: borrowing SHA256, _ category: ForgeError.Category
   ) throws(ForgeError) {

@@ -1,11 +1,11 @@
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// The address in host byte order: 10.1.1.8 is `0x0A01_0108`.
+  /// The value is in host byte order, so 10.1.1.8 is `0x0A01_0108`.
   package let rawValue: UInt32
 
-  /// Makes an address from its 32 bits in host byte order.
   package init(rawValue: UInt32) { self.rawValue = rawValue }
 
-  /// Reads a strict dotted quad, as `inet_pton` does: four decimal numbers, no leading zeros.
+  /// Parses a dotted quad as strictly as `inet_pton` does, accepting only four decimal numbers
+  /// without leading zeros.
   package init?(_ text: some StringProtocol) {
     let parts = String(text).utf8.split(
       separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
@@ -22,17 +22,16 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
     self.rawValue = bits
   }
 
-  /// The dotted quad.
   package var description: String {
     "\(rawValue >> 24).\(rawValue >> 16 & 0xFF).\(rawValue >> 8 & 0xFF).\(rawValue & 0xFF)"
   }
 
-  /// The address `offset` further up, or nil past the end of the address space.
+  /// Returns the address `offset` positions higher, or nil if that is outside the address space.
   package func advanced(by offset: Int) -> IPv4Address? {
     UInt32(exactly: Int(rawValue) + offset).map(IPv4Address.init(rawValue:))
   }
 
-  /// Orders addresses by their number, so that 10.1.1.9 stands before 10.1.1.10.
+  /// Orders addresses numerically, so that 10.1.1.9 precedes 10.1.1.10.
   package static func < (one: IPv4Address, other: IPv4Address) -> Bool {
     one.rawValue < other.rawValue
   }
@@ -40,12 +39,10 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
 /// An IPv4 network in CIDR form, without host bits.
 package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
-  /// The network's own (lowest) address.
   package let address: IPv4Address
-  /// The length of the prefix, 0 to 32.
   package let prefixLength: Int
 
-  /// Makes a network, or nil when the prefix is not 0 to 32 or the address has host bits.
+  /// Returns nil if the prefix length is not between 0 and 32, or if the address has host bits set.
   package init?(address: IPv4Address, prefixLength: Int) {
     guard (0...32).contains(prefixLength) else { return nil }
     self.address = address
@@ -53,7 +50,8 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     guard address.rawValue & ~mask.rawValue == 0 else { return nil }
   }
 
-  /// Reads `10.1.1.0/24`; nil when malformed or when host bits are set.
+  /// Parses CIDR notation such as `10.1.1.0/24`, and returns nil if it is malformed or has host
+  /// bits set.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let address = IPv4Address(parts[0]), parts[1].utf8.count <= 2,
@@ -63,41 +61,39 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     self.init(address: address, prefixLength: length)
   }
 
-  /// The network mask, 255.255.255.0 for a /24.
   package var mask: IPv4Address {
     IPv4Address(rawValue: prefixLength == 0 ? 0 : ~UInt32(0) << UInt32(32 - prefixLength))
   }
 
-  /// The highest address, which is the broadcast address up to /30.
+  /// This is the network's highest address, which is a true broadcast address only for prefixes up
+  /// to /30.
   package var broadcast: IPv4Address {
     IPv4Address(rawValue: address.rawValue | ~mask.rawValue)
   }
 
-  /// Whether the address lies in the network, its own and broadcast address included.
+  /// Returns whether the address is in the network, counting the network and broadcast addresses.
   package func contains(_ candidate: IPv4Address) -> Bool {
     candidate.rawValue & mask.rawValue == address.rawValue
   }
 
-  /// Whether a host may carry the address: inside, and neither network nor broadcast address.
+  /// Returns whether a host may use the address, which excludes the network and broadcast addresses
+  /// for prefixes up to /30.
   package func isHost(_ candidate: IPv4Address) -> Bool {
     contains(candidate) && (prefixLength > 30 || (candidate != address && candidate != broadcast))
   }
 
-  /// Whether the two networks share an address.
   package func overlaps(_ other: IPv4Network) -> Bool {
     contains(other.address) || other.contains(address)
   }
 
-  /// The CIDR form.
   package var description: String { "\(address)/\(prefixLength)" }
 }
 
-/// An Ethernet hardware address.
 package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
-  /// The 48 bits, first octet highest.
+  /// The value has 48 bits, and the first octet is the most significant.
   package let rawValue: UInt64
 
-  /// Reads six hexadecimal octets separated by colons; nil for anything else.
+  /// Parses six hexadecimal octets separated by colons, and returns nil for anything else.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: ":", omittingEmptySubsequences: false)
     guard parts.count == 6 else { return nil }
@@ -110,17 +106,17 @@ package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
     self.rawValue = bits
   }
 
-  /// The address dcosforge gives to a node: locally administered prefix `02:dc`, then the
-  /// four octets of the node's IPv4 address, so that it survives a wipe and is unique where the
-  /// IPv4 address is.
+  /// Derives a node's MAC address from its IPv4 address.
+  ///
+  /// The result is the locally administered prefix `02:dc` followed by the four octets, so it
+  /// survives a wipe and is as unique as the IPv4 address.
   package init(for address: IPv4Address) {
     self.rawValue = 0x02DC_0000_0000 | UInt64(address.rawValue)
   }
 
-  /// Whether the address names one station: the multicast bit is off and it is not all zero.
+  /// This is true if the multicast bit is clear and the address is not all zeros.
   package var isUnicast: Bool { rawValue >> 40 & 1 == 0 && rawValue != 0 }
 
-  /// The usual form, lower case.
   package var description: String {
     stride(from: 40, through: 0, by: -8).map {
       let octet = String(rawValue >> UInt64($0) & 0xFF, radix: 16)

@@ -1,27 +1,23 @@
 package import ForgeSupport
 
-/// A number of bytes.
 package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// The number, never negative.
   package let bytes: Int64
 
-  /// Makes a count; negative numbers become zero.
+  /// Negative values are clamped to zero.
   package init(bytes: Int64) { self.bytes = max(0, bytes) }
 
-  /// Makes a count of binary gibibytes.
   package static func gibibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 30) }
-  /// Makes a count of binary mebibytes.
   package static func mebibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 20) }
 
-  /// The binary units that a size may be written in, largest first.
+  /// The units are ordered from largest to smallest.
   static let units: [(suffix: String, shift: Int64)] = [
     ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10),
   ]
 
-  /// Reads a whole number with a unit: `8GiB`, `512 MiB`, `8G`, `8Gi`, `8gb`.
+  /// Parses a whole number with a unit, such as `8GiB`, `512 MiB`, `8G`, `8Gi` or `8gb`.
   ///
-  /// Every unit is binary, as memory is sold and as QEMU reads it. A bare number is refused:
-  /// whether it meant bytes, megabytes or gigabytes is a guess.
+  /// Every unit is binary, which matches how memory is sold and how QEMU reads sizes. A number
+  /// without a unit is rejected as ambiguous.
   package init?(_ text: some StringProtocol) {
     var digits = text.prefix { !$0.isLetter }
     let written = text.dropFirst(digits.count).lowercased()
@@ -36,7 +32,7 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
     self.bytes = number << unit.shift
   }
 
-  /// The shortest exact form in binary units: `8GiB`, `1536MiB`.
+  /// The description uses the largest binary unit that is exact, such as `8GiB` or `1536MiB`.
   package var description: String {
     for unit in Self.units where bytes > 0 && bytes % (1 << unit.shift) == 0 {
       return "\(bytes >> unit.shift)\(unit.suffix)"
@@ -44,24 +40,19 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
     return "\(bytes)B"
   }
 
-  /// Orders by size.
   package static func < (one: ByteCount, other: ByteCount) -> Bool { one.bytes < other.bytes }
-  /// Adds two counts.
   package static func + (one: ByteCount, other: ByteCount) -> ByteCount {
     ByteCount(bytes: one.bytes + other.bytes)
   }
 }
 
-/// A release of DC/OS, such as 1.11.2.
+/// A DC/OS version, such as 1.11.2.
 package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// The version installed unless the cluster file names another.
+  /// This version is installed unless the cluster file names another.
   package static let `default` = DCOSVersion(1, 11, 2)
 
-  /// The first number.
   package let major: Int
-  /// The second number.
   package let minor: Int
-  /// The third number.
   package let patch: Int
 
   package init(_ major: Int, _ minor: Int, _ patch: Int) {
@@ -70,7 +61,7 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
     self.patch = patch
   }
 
-  /// Reads three decimal numbers separated by dots; nil for anything else.
+  /// Parses three decimal numbers separated by dots, and returns nil for anything else.
   package init?(_ text: some StringProtocol) {
     let parts = String(text).utf8.split(
       separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
@@ -80,24 +71,21 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
     self.init(numbers[0], numbers[1], numbers[2])
   }
 
-  /// Reads a release as people write it, also as the tag `v1.13.9`.
+  /// Parses a version that may be written as a tag, such as `v1.13.9`.
   package init?(spelling: String) { self.init(spelling.lowercased().trimmingPrefix("v")) }
 
-  /// The three numbers with dots.
   package var description: String { "\(major).\(minor).\(patch)" }
 
-  /// Orders by release.
   package static func < (one: DCOSVersion, other: DCOSVersion) -> Bool {
     (one.major, one.minor, one.patch) < (other.major, other.minor, other.patch)
   }
 }
 
-/// The SHA-256 of some content, 64 lower-case hexadecimal digits.
+/// A SHA-256 checksum, stored as 64 lowercase hexadecimal digits.
 package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
-  /// The digits.
   package let description: String
 
-  /// Reads 64 hexadecimal digits of either case; nil for anything else.
+  /// Parses 64 hexadecimal digits of either case, and returns nil for anything else.
   package init?(_ text: some StringProtocol) {
     guard text.utf8.count == 64, text.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
       return nil
@@ -105,15 +93,14 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
     self.description = text.lowercased()
   }
 
-  /// Takes the digest of what has come so far.
+  /// Creates the checksum of the bytes that have been hashed so far.
   package init(_ hash: borrowing SHA256) { self.description = Self.hexadecimal(hash.digest) }
 
-  /// Computes the checksum of bytes.
   package init(hashing bytes: [UInt8]) {
     self.description = Self.hexadecimal(SHA256.digest(of: bytes))
   }
 
-  /// Two lower-case digits for each byte.
+  /// Returns two lowercase hexadecimal digits for each byte.
   package static func hexadecimal(_ bytes: [UInt8]) -> String {
     var text: [UInt8] = []
     text.reserveCapacity(2 * bytes.count)
@@ -128,7 +115,8 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ByteCount {
-  /// A short form for messages, one decimal in the largest fitting binary unit: `7.3 GiB`.
+  /// This short form for messages has one decimal in the largest binary unit that fits, such as
+  /// `7.3 GiB`.
   package var rounded: String {
     for unit in Self.units where bytes >> unit.shift > 0 {
       let tenths = ((bytes >> (unit.shift - 10)) * 10) >> 10

@@ -1,11 +1,11 @@
-/// The host and the port of `scheme://user@host:port/path`, of which all but the host may be left
-/// out.
+/// The host and port of a URL of the form `scheme://user@host:port/path`, where only the host is
+/// required.
 ///
-/// It reads what a URL parser would refuse, to say why.
+/// It accepts text that a URL parser would reject, so that an error message can say what is wrong.
 package struct URLAuthority: Hashable, Sendable {
-  /// A name, an address, or an IPv6 address in brackets.
+  /// The host is a name, an IPv4 address, or an IPv6 address in brackets.
   package let host: String
-  /// What follows the host's colon; nil without one.
+  /// This is the text after the colon that follows the host, or nil if there is no colon.
   package let port: String?
 
   package init(of url: some StringProtocol) {
@@ -19,10 +19,10 @@ package struct URLAuthority: Hashable, Sendable {
     port = colon.map { String(place[$0...].dropFirst()) }
   }
 
-  /// Why nothing can be reached there; nil when host and port are well-formed.
+  /// This explains why the host or port is malformed, and is nil if both are valid.
   package var fault: String? { hostFault ?? portFault }
 
-  /// Why the host is none.
+  /// This explains why the host is malformed, and is nil if it is valid.
   package var hostFault: String? {
     if host.isEmpty { return "the URL has no host" }
     if host.contains(where: { "<>{}$%".contains($0) }), !host.hasPrefix("[") {
@@ -42,7 +42,7 @@ package struct URLAuthority: Hashable, Sendable {
     return isName && !host.contains("..") ? nil : "the host is not a valid host name"
   }
 
-  /// Why the port is none.
+  /// This explains why the port is malformed, and is nil if it is valid or absent.
   package var portFault: String? {
     guard let port, !port.isEmpty else { return nil }
     return Int(port).map((1...65535).contains) == true

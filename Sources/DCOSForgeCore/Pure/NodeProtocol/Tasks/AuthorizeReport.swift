@@ -10,9 +10,9 @@ extension NodeScript {
   }
 }
 
-/// What ``NodeTask/authorize(key:account:claim:)`` did.
+/// The result of ``NodeTask/authorize(key:account:claim:)``.
 package struct AuthorizeReport: Hashable, Sendable {
-  /// What the script prints (`authorized`): `added`, `present` or `claimed`.
+  /// The script's `authorized` record, whose state is `added`, `present` or `claimed`.
   private struct Record: Codable, Hashable {
     static let kind = "authorized"
 
@@ -20,15 +20,16 @@ package struct AuthorizeReport: Hashable, Sendable {
     var other: String?
   }
 
-  /// Where an existing machine says which node of which cluster it is.
+  /// On an existing machine, this file records which cluster and node the machine belongs to.
   package static let claimPath = "/var/lib/dcosforge/claim"
 
-  /// Whether the key is new to the account.
+  /// This is true if the account did not already authorize the key.
   package var isNew: Bool
-  /// What the machine says that it is, when that is another node; nothing was changed then.
+  /// This is the machine's existing claim if it belongs to a different node, in which case nothing
+  /// was changed.
   package var other: String?
 
-  /// Reads the output; throws category `step` when the script failed or was torn.
+  /// Throws a `step` error if the script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "authorizing the user key"
     let name = node.description
@@ -38,12 +39,12 @@ package struct AuthorizeReport: Hashable, Sendable {
     other = record.state == "claimed" ? record.other ?? "" : nil
   }
 
-  /// The output of a script that let a key in.
+  /// Returns the output that the node script would print after authorizing a key.
   package static func text(isNew: Bool) -> String {
     NodeReport.line(Record.kind, Record(state: isNew ? "added" : "present")) + NodeReport.end
   }
 
-  /// The output of a script that found the machine in another cluster.
+  /// Returns the output that the node script would print for a machine that is already claimed.
   package static func text(claimedBy other: String) -> String {
     NodeReport.line(Record.kind, Record(state: "claimed", other: other)) + NodeReport.end
   }

@@ -6,8 +6,10 @@ extension NodeScript {
   }
 }
 
-/// A node's clock as the kernel sees it (`adjtimex`, what DC/OS's check-time asks): the record
-/// `clock` of ``NodeTask/clock``, ``NodeTask/facts(_:)`` and ``NodeTask/readHealth(_:)``.
+/// The state of a node's clock according to `adjtimex`, which DC/OS's check-time also uses.
+///
+/// ``NodeTask/clock``, ``NodeTask/facts(_:)`` and ``NodeTask/readHealth(_:)`` print it as the
+/// record `clock`.
 package struct ClockRecord: Hashable, Codable, Sendable {
   private enum CodingKeys: String, CodingKey {
     case isSynchronised = "synchronised"
@@ -16,15 +18,16 @@ package struct ClockRecord: Hashable, Codable, Sendable {
 
   static let kind = "clock"
 
-  /// Whether the kernel counts the clock as synchronised.
   package var isSynchronised: Bool
-  /// The estimated error in milliseconds; DC/OS refuses more than 100.
+  /// This is the kernel's error estimate, or nil if it could not be read.
   ///
-  /// Nil when it could not be read.
+  /// DC/OS rejects more than 100 ms.
   package var errorMilliseconds: Double?
-  /// What disciplines the clock, for messages.
+  /// This names the clock's time source, for use in messages.
   package var source: String
-  /// How far chronyd still has to move the clock forward (back: negative); nil if it was not asked.
+  /// chronyd still has to move the clock forward by this much, or backward if negative.
+  ///
+  /// It is nil if chronyd was not queried.
   package var lagSeconds: Double?
 
   package init(isSynchronised: Bool, errorMilliseconds: Double?, source: String) {
@@ -39,29 +42,30 @@ package struct ClockRecord: Hashable, Codable, Sendable {
     errorMilliseconds = try fields.decodeIfPresent(
       InRange<NodeNumbers.ClockError>.self, forKey: .errorMilliseconds)?.wrappedValue
     source = try fields.decode(String.self, forKey: .source)
-    // Anything beyond a century is no reading.
+    // A lag of more than a century is treated as invalid.
     lagSeconds = try fields.decodeIfPresent(Double.self, forKey: .lagSeconds)
       .flatMap { abs($0) < 3.2e9 ? $0 : nil }
   }
 
-  /// Whether DC/OS would accept the clock.
+  /// This is true if DC/OS would accept the clock.
   package var isGood: Bool { isSynchronised && (errorMilliseconds ?? 0) <= 100 }
 }
 
 extension ClockRecord {
-  /// The ``source`` of a server that trusts its own clock, as the bootstrap node may.
+  /// A time server that trusts its own clock, as the bootstrap node may, reports this as its
+  /// ``source``.
   package static let local = "local"
 
-  /// Reads what ``NodeTask/clock`` printed.
+  /// Parses the output of ``NodeTask/clock``.
   ///
-  /// Throws category `step` when the script failed or was torn.
+  /// Throws a `step` error if the script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the clock"
     let report = try NodeReport(result, of: action, on: node.description)
     self = try report.record(Self.kind, of: action, on: node.description)
   }
 
-  /// The output of a script that prints this record.
+  /// Returns the output that the node script would print for this record.
   package static func text(_ record: Self) -> String {
     NodeReport.line(kind, record) + NodeReport.end
   }

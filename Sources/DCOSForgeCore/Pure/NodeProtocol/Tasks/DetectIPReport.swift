@@ -2,7 +2,10 @@ import ForgeDCOS
 package import ForgeModel
 
 extension NodeScript {
-  /// Runs the script up to three times, until once within DC/OS's limit; each run may take 10 s.
+  /// Runs the ip-detect script up to three times, stopping once a run finishes within DC/OS's
+  /// timeout.
+  ///
+  /// Each run may take 10 s.
   static func detectIP(_ script: String) -> NodeScript {
     NodeScript(
       [
@@ -13,28 +16,26 @@ extension NodeScript {
   }
 }
 
-/// What an ip-detect script did on a node.
+/// The result of running an ip-detect script on a node.
 ///
-/// Every unit of DC/OS calls it at each start. The strictest demands together: an own shebang, LF
-/// line ends, exit 0, exactly one strict dotted quad and nothing else, nothing on standard error,
-/// within a second, the same answer for ever (dcos-net `parse_ipv4strict_address`, dcos-checks
-/// `cmd/checks/ip`).
+/// Every DC/OS unit runs the script each time it starts. To satisfy all of them, the script must
+/// have a shebang and LF line endings, and exit with 0 within a second. It must print exactly one
+/// strict dotted quad, always the same, and nothing on standard error. See
+/// `parse_ipv4strict_address` in dcos-net and `cmd/checks/ip` in dcos-checks.
 package struct DetectIPReport: Hashable, Sendable {
-  /// One run of the script under an empty environment (`run`).
+  /// The `run` record, which describes one run of the script with an empty environment.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "run"
 
-    /// Its exit status; 124 when it was stopped because it took too long, 137 when only a kill
-    /// stopped it.
+    /// The exit status is 124 if the script timed out, and 137 if it then had to be killed.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// How long it took.
     @InRange<NodeNumbers.Milliseconds> package var milliseconds: Int
-    /// The bytes it printed, in hexadecimal; the first 4096.
+    /// This is the first 4096 bytes of standard output, in hexadecimal.
     package var stdout: String
-    /// What it wrote to standard error; the first 4096 bytes.
+    /// This is the first 4096 bytes of standard error.
     package var stderr: String
 
-    /// Whether it was stopped because it took too long.
+    /// This is true if the script timed out.
     package var isStopped: Bool { status == 124 || status == 137 }
 
     package init(status: Int, milliseconds: Int, stdout: [UInt8], stderr: String = "") {
@@ -45,26 +46,25 @@ package struct DetectIPReport: Hashable, Sendable {
         .joined()
     }
 
-    /// The bytes it printed.
     package var output: [UInt8] {
       let digits = stdout.utf8.map { UInt8(Character(Unicode.Scalar($0)).hexDigitValue ?? 0) }
       return stride(from: 0, to: digits.count - 1, by: 2).map { digits[$0] << 4 | digits[$0 + 1] }
     }
   }
 
-  /// The time that DC/OS's own check gives the script.
+  /// DC/OS's own check gives the script this much time.
   package static let limitMilliseconds = 1000
 
-  /// The runs, in the order in which they were made.
+  /// The runs are in chronological order.
   package var runs: [Record]
 
   package init(runs: [Record]) {
     self.runs = runs
   }
 
-  /// Reads the output of ``NodeTask/detectIP(script:)``.
+  /// Parses the output of ``NodeTask/detectIP(script:)``.
   ///
-  /// Throws category `step` when it could not be run at all.
+  /// Throws a `step` error if the script could not be run at all.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     runs = try NodeReport(result, of: "running ip-detect", on: node.description)
       .records(Record.kind)
@@ -73,13 +73,13 @@ package struct DetectIPReport: Hashable, Sendable {
     }
   }
 
-  /// The output of a script that reports these runs.
+  /// Returns the output that the node script would print for these runs.
   package static func text(_ runs: [Record]) -> String {
     runs.map { NodeReport.line(Record.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// What is wrong with what the script did on a node; empty when DC/OS would get the planned
-  /// address.
+  /// Returns the problems with the script's behavior, or an empty list if DC/OS would get the
+  /// planned address.
   package func findings(planned: IPv4Address, isMaster: Bool = false) -> [String] {
     guard let last = runs.last else { return ["the script was not run"] }
     var findings: [String] = []
@@ -102,10 +102,10 @@ package struct DetectIPReport: Hashable, Sendable {
     return findings
   }
 
-  /// The error of a script that DC/OS could not work with on a node; nil when it could.
+  /// Returns an error if DC/OS could not use the script on this node, and nil otherwise.
   ///
-  /// One that was stopped is to be run again: the node may be busy. Everything else is the script's
-  /// fault.
+  /// A timeout is retryable because the node may be busy, while any other problem requires fixing
+  /// the script.
   package func failure(
     of script: String, on node: NodeSpec, genconf: String
   ) -> ForgeError? {
@@ -123,10 +123,9 @@ package struct DetectIPReport: Hashable, Sendable {
       disposition: isStopped ? .retry : .afterFix, code: .detectIPWrong)
   }
 
-  /// What to say of a script that answers too slowly for DC/OS's own check of it; nil when it does
-  /// not.
+  /// This is a warning if the script is too slow for DC/OS's own check, and nil otherwise.
   ///
-  /// A doubt, not a fault: the check only reports, and an emulated or busy machine is slow at
+  /// It is not an error, because that check only reports, and an emulated or busy node is slow at
   /// everything.
   package var slowness: String? {
     guard let fastest = runs.map(\.milliseconds).min(), fastest > Self.limitMilliseconds else {
@@ -139,7 +138,8 @@ package struct DetectIPReport: Hashable, Sendable {
     _ output: [UInt8], _ planned: IPv4Address, _ isMaster: Bool
   ) -> [String] {
     var answer = output[...]
-    // A shell's $() takes the line ends off; dcos-net takes one.
+    // Only one trailing newline is allowed: a shell's $() strips all of them, but dcos-net strips
+    // only one.
     if answer.last == UInt8(ascii: "\n") { answer = answer.dropLast() }
     guard !answer.isEmpty else { return ["the script printed nothing"] }
     let text = String(decoding: answer, as: UTF8.self)
@@ -161,7 +161,7 @@ package struct DetectIPReport: Hashable, Sendable {
     return ["the output is not a valid IPv4 address: \(shown(output))"]
   }
 
-  /// Bytes as a quoted text with escapes, cut to a readable length.
+  /// Formats bytes as a quoted, escaped string, shortened to a readable length.
   private static func shown(_ bytes: [UInt8]) -> String {
     let text = String(decoding: bytes.prefix(200), as: UTF8.self).debugDescription
     return bytes.count > 200 ? text + "…" : text

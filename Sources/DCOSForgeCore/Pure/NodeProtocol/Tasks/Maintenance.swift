@@ -2,15 +2,17 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// The disks of a VM that ``NodeTask/setUpDisks(_:)`` makes usable.
+/// The parameters of ``NodeTask/setUpDisks(_:)``, which formats, mounts and grows a VM's disks.
 package struct DiskSetup: Hashable, Sendable {
   package var disks: [DataDisk]
   package var role: NodeRole
-  /// The serial numbers of the disks that must not be formatted.
+  /// The disks with these serial numbers must not be formatted.
   package var kept: [String] = []
-  /// False while an agent may have its file of resources, but no DC/OS.
+  /// If true, an agent is updated to offer the disks to Mesos.
+  ///
+  /// This is false before DC/OS is installed, when the agent may already have its resources file.
   package var updatesAgent = true
-  /// Whether a blank disk that is not kept may take the place of one that was set up before.
+  /// If true, a blank disk that is not in ``kept`` may replace a disk that was set up earlier.
   package var replacesLost = false
 
   package init(_ disks: [DataDisk], role: NodeRole) {
@@ -19,18 +21,23 @@ package struct DiskSetup: Hashable, Sendable {
   }
 }
 
-/// What ``NodeTask/repairZooKeeper(_:)`` does on a master.
+/// An operation that ``NodeTask/repairZooKeeper(_:)`` performs on a master.
 package enum ZooKeeperRepair: Hashable, Sendable {
-  /// Names the torn epoch files, unless no snapshot is intact either; changes nothing.
+  /// Lists the corrupt epoch files without changing anything.
+  ///
+  /// It lists none if no snapshot is intact either.
   case inspectEpochs
   case repairEpochs
-  /// Moves all data aside.
+  /// Moves all of ZooKeeper's data aside.
   case reset
-  /// Prints as ``SystemVolumes`` those that the data do not mention; changes nothing.
+  /// Prints, as ``SystemVolumes``, those of the given volumes that ZooKeeper's data does not
+  /// mention.
+  ///
+  /// It changes nothing.
   case listUnknown(volumes: [String])
 }
 
-/// What a task that sets up disks, steps a clock, or repairs ZooKeeper or Mesos has done.
+/// The result of a task that sets up disks, steps a clock, or repairs ZooKeeper or Mesos.
 package struct MaintenanceReport: Codable, Hashable, Sendable {
   package var detail: String
 
@@ -42,13 +49,13 @@ package struct MaintenanceReport: Codable, Hashable, Sendable {
     detail = detail.shortened(to: 600)
   }
 
-  /// The output of a script that did this.
+  /// This is the output that the node script would print for this report.
   package var text: String { NodeReport.line("done", self) + NodeReport.end }
 }
 
 extension NodeScript {
   static func setUpDisks(_ setup: DiskSetup) -> NodeScript {
-    // A parent directory is mounted before what lies in it.
+    // Sorting ensures that a parent directory is mounted before any mount point below it.
     let disks = setup.disks.sorted { $0.mount < $1.mount }
     let agent =
       setup.role.isAgent

@@ -1,14 +1,15 @@
 package import ForgeModel
 
-/// A script of the operator, as one node runs it.
+/// One of the operator's scripts, prepared to run on one node.
 package struct OperatorScript: Hashable, Sendable {
-  /// The name of its file.
   package let name: String
   package let content: String
-  /// What a node remembers it by: the same content runs once in each phase.
+  /// A node records this digest of the phase and content, so that the same content runs only once
+  /// in each phase.
   package let digest: String
   let environment: [String]
-  /// Its proxy, certificates and repositories are in place before the script runs.
+  /// The proxy, certificates and repositories in these settings are configured before the script
+  /// runs.
   let preparation: Preparation
   let isImported: Bool
 
@@ -44,22 +45,21 @@ extension NodeScript {
   }
 }
 
-/// What ``NodeTask/runScript(_:)`` printed.
+/// The result of ``NodeTask/runScript(_:)``.
 package struct ScriptReport: Hashable, Codable, Sendable {
   private static let kind = "script"
 
-  /// What became of the script.
   package enum State: String, Codable, Sendable {
-    /// It had succeeded before.
+    /// The script had already succeeded on this node, and was not run again.
     case current
     case succeeded
     case failed
   }
 
   package var state: State
-  /// Its exit status; nil when it did not run to an end.
+  /// This is the script's exit status, or nil if it did not finish.
   private var status: InRange<NodeNumbers.ExitStatus>?
-  /// The end of what it printed.
+  /// This is the end of the script's output.
   package var output: String
 
   package init(_ state: State, status: Int? = nil, output: String = "") {
@@ -68,14 +68,14 @@ package struct ScriptReport: Hashable, Codable, Sendable {
     self.output = output
   }
 
-  /// Reads the output; throws category `step` when that is torn.
+  /// Throws a `step` error if the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "running a script"
     self = try NodeReport(result, of: action, on: node.description)
       .record(Self.kind, of: action, on: node.description)
   }
 
-  /// The error of a script that failed, with the end of its output.
+  /// Returns an error with the end of the script's output if the script failed, and nil otherwise.
   package func failure(of script: OperatorScript, on node: NodeName) -> ForgeError? {
     guard state == .failed else { return nil }
     let ending = status.map { "exited with status \($0.wrappedValue)" } ?? "was killed"
@@ -89,6 +89,6 @@ package struct ScriptReport: Hashable, Codable, Sendable {
       ])
   }
 
-  /// The output of a script that prints this report.
+  /// This is the output that the node script would print for this report.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

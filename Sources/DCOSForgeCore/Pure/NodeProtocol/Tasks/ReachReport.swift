@@ -10,17 +10,16 @@ extension NodeScript {
   }
 }
 
-/// How a node reaches others of its cluster: what ``NodeTask/reachPeers(_:)`` printed.
+/// The result of ``NodeTask/reachPeers(_:)``, in which a node pings other nodes of its cluster.
 package struct ReachReport: Sendable {
-  /// What a peer answered.
+  /// The result of pinging one peer.
   package struct Record: Codable, Hashable, Sendable {
-    /// Its address.
     package var address: String
-    /// Whether small packets come back.
+    /// This is true if the peer replied to small packets.
     package var small: Bool
-    /// Whether large ones do.
+    /// This is true if the peer replied to large packets.
     package var large: Bool
-    /// The hardware address that answers; empty where the peer is behind a router.
+    /// This is the MAC address that replied, or empty if the peer is behind a router.
     package var hardware: String
 
     package init(address: String, small: Bool, large: Bool, hardware: String) {
@@ -31,24 +30,27 @@ package struct ReachReport: Sendable {
     }
   }
 
-  /// The largest IP packet that DC/OS's overlay sends: 1420 bytes of its own (`dcos_overlay_mtu` in
-  /// gen/calc.py) and 50 of VXLAN.
+  /// DC/OS's overlay network sends IP packets of up to this size, which is its MTU of 1420 bytes
+  /// (`dcos_overlay_mtu` in gen/calc.py) plus 50 bytes for VXLAN.
   package static let largePacket = 1470
-  /// What a ping of that size carries besides 20 bytes of IP and 8 of ICMP.
+  /// This is the ping payload that yields ``largePacket``, after 20 bytes of IP header and 8 bytes
+  /// of ICMP header.
   static let largeData = largePacket - 28
 
   private static let kind = "peer"
 
-  /// The answers, in the order in which they came.
   package let peers: [Record]
 
-  /// Throws category `step` when the script failed or was torn.
+  /// Throws a `step` error if the script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "pinging the other nodes", on: node.description)
     peers = report.records(Self.kind)
   }
 
-  /// Why DC/OS would not work between the node and one of these; nil when nothing is wrong.
+  /// Returns an error if the network between the node and any of the given peers would not work for
+  /// DC/OS, and nil otherwise.
+  ///
+  /// Peers in `mayBeOff` are checked only if they respond.
   package func failure(
     on node: NodeName, to wanted: [NodeSpec], mayBeOff: [NodeSpec] = []
   ) -> ForgeError? {
@@ -76,7 +78,7 @@ package struct ReachReport: Sendable {
         + "drops bridged traffic, and that the MTU is the same everywhere")
   }
 
-  /// The output of a script that saw this.
+  /// Returns the output that the node script would print for these peers.
   package static func text(_ peers: [Record]) -> String {
     peers.map { NodeReport.line(kind, $0) }.joined() + NodeReport.end
   }

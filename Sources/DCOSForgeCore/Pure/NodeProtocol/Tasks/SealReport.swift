@@ -6,13 +6,15 @@ extension NodeScript {
   }
 }
 
-/// What ``NodeTask/seal`` printed: nothing but the end, before the machine powers off.
+/// Checks the output of ``NodeTask/seal``, which prints only the `end` record before the VM powers
+/// off.
 package enum SealReport {
-  /// Throws category `step` when the script failed, as it does where DC/OS is, or was torn.
+  /// Throws a `step` error if the output is truncated or the script failed, as it does on a node
+  /// that has DC/OS.
   package static func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     _ = try NodeReport(result, of: "sealing the disk", on: node.description)
   }
 
-  /// The output of a script that sealed the disk.
+  /// This is the output that the node script would print after sealing the disk.
   package static var text: String { NodeReport.end }
 }

@@ -1,28 +1,32 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A verified backup on this host; `docs/formats.md` lists its files.
+/// A verified backup archive on the workstation.
+///
+/// `docs/formats.md` lists the files in it.
 package struct BackupArchive: Hashable, Sendable {
   package var path: String
   package var file: LocalArtifact
   package var clusterID: String
-  /// Empty in an archive of 52b4c04, which holds only a link to `dcos-version.json`.
+  /// The DC/OS version is empty in an archive written by dcosforge commit 52b4c04, which contains
+  /// only a link to `dcos-version.json`.
   package var release: String
-  /// As ``NodeDescription/Record/packages``.
+  /// This lists the active packages in the same format as ``NodeDescription/Record/packages``.
   package var packages = ""
   package var unpackedSize = ByteCount(bytes: 0)
-  /// ISO 8601; nil without a manifest.
+  /// The creation time is in ISO 8601 format, and is nil if the archive has no manifest.
   package var created: String?
-  /// Whether it holds the IAM database.
+  /// This is true if the archive contains the IAM database.
   package var hasUsers = false
   package var hasEtcd = false
-  /// Whether it holds the overlay network's replicated log, as none up to 0.2.0 does.
+  /// This is true if the archive contains the overlay network's replicated log, which dcosforge
+  /// 0.2.0 and earlier did not save.
   package var hasOverlay = false
-  /// The stores whose files are in a format that cannot be read back here.
+  /// These stores could not be verified, because their files are in an unknown format.
   package var unverified: [BackupStore] = []
-  /// The files that could not be saved, as its manifest names them.
+  /// The manifest lists these files as ones that could not be saved.
   package var missing = ""
-  /// What the schedulers and Mesos listed, by file name.
+  /// These are the saved API responses of the schedulers and Mesos, keyed by file name.
   package var listings: [String: [UInt8]] = [:]
 
   package init(path: String, file: LocalArtifact, clusterID: String, release: String) {
@@ -32,10 +36,11 @@ package struct BackupArchive: Hashable, Sendable {
     self.release = release
   }
 
-  /// Whether a node runs the DC/OS version that the backup was taken from.
+  /// Returns whether a node runs the DC/OS version that the backup was taken from.
   package func hasVersion(of node: NodeDescription) -> Bool {
     guard release.isEmpty else { return release == node.release }
-    // The IDs of all packages but those of the configuration follow from the version.
+    // The DC/OS version determines every package ID except those of the configuration packages, so
+    // the IDs are compared instead.
     let ids = [packages, node.about.packages].map { links in
       Set(
         links.split(separator: "\n").compactMap { $0.split(separator: "/").last }

@@ -2,25 +2,27 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A backup, and what the operator wants restored of it.
+/// A backup, together with the operator's choice of what to restore from it.
 package struct Restoration: Hashable, Sendable {
   package var backup: BackupArchive
   package var stores: [BackupStore]
-  /// Whether another cluster ID is accepted, and an IAM database that cannot be saved first.
+  /// If true, the restore accepts a backup with a different cluster ID, and replaces the IAM
+  /// database even if it cannot be saved first.
   package var force = false
-  /// Whether persistent volumes that the backup does not know may be destroyed.
+  /// If true, the restore may destroy persistent volumes that the backup does not know.
   package var destroysVolumes = false
-  /// The least epoch that ZooKeeper continues from.
+  /// ZooKeeper continues from at least this epoch.
   package var epoch: Int64 = 0
   private var rebuilds = false
 
-  /// Everything that the backup holds.
+  /// Creates a restoration of everything that the backup contains.
   package init(_ backup: BackupArchive) {
     self.backup = backup
     stores = backup.stores
   }
 
-  /// A rebuild from a surviving master, whose archive is yet to be made.
+  /// Creates a restoration that rebuilds the masters from a survivor, whose archive does not exist
+  /// yet.
   package init(rebuilding spec: ClusterSpec) {
     var backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
     backup.hasUsers = spec.dcos.version.hasBouncer
@@ -29,12 +31,14 @@ package struct Restoration: Hashable, Sendable {
     rebuilds = true
   }
 
-  /// Clients may have seen an epoch that no master remembers, as after `wipe --all`.
+  /// Returns a ZooKeeper epoch that is higher than any epoch a client can have seen, even if no
+  /// master remembers it, as after `wipe --all`.
   ///
-  /// No ensemble has held an election in every minute since 1970.
+  /// The epoch is the number of minutes since 1970, which exceeds the number of elections in any
+  /// real ensemble.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
-  /// Those that are replaced while their servers are stopped.
+  /// These stores are replaced while their servers are stopped.
   var offlineStores: [BackupStore] { stores.filter { $0 == .zooKeeper || $0 == .etcd } }
 
   package func request(
@@ -51,13 +55,14 @@ package struct Restoration: Hashable, Sendable {
   }
 }
 
-/// What is on the agents now.
+/// The agents' current volumes, IDs and tasks, which show what a restore would lose.
 package struct AgentSurvey: Hashable, Sendable {
   package var volumes: Set<PersistentVolume> = []
   package var ids: Set<String> = []
-  /// The IDs of the running tasks of each agent that answered.
+  /// This maps each agent that responded to the IDs of its running tasks.
   package var tasks: [NodeName: Set<String>] = [:]
-  /// The agents whose volumes neither they nor the leading master have listed.
+  /// The volumes of these agents are unknown, because neither the agent nor the Mesos leader listed
+  /// them.
   package var unknown: Set<NodeName> = []
 
   package init() {}

@@ -2,13 +2,16 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The plan of `restore`, whose steps are the same whatever an earlier run has left.
+/// Plans `restore`.
+///
+/// The steps are the same regardless of what an interrupted earlier run left behind.
 struct RestorePlanner {
   let spec: ClusterSpec
   let restoration: Restoration
   let step: StepFactory
 
-  /// How many task IDs are shown for one agent, and how many volumes in a refusal.
+  /// These limit how many task IDs are shown per agent, and how many volumes are shown in a
+  /// refusal.
   private static let listedTasks = 10
   private static let listedVolumes = 50
 
@@ -20,7 +23,8 @@ struct RestorePlanner {
     }
     var steps = restoreSteps
     var refusals: [ForgeError] = []
-    // The schedulers act on their restored data as soon as they run again.
+    // The losses belong to the step that resumes the services, because the schedulers act on their
+    // restored data as soon as they run again.
     if restoration.stores.contains(.zooKeeper),
       let resume = steps.firstIndex(where: { $0.id.kind == .resumeServices })
     {
@@ -36,17 +40,22 @@ struct RestorePlanner {
       ordering: steps + [step.health(after: steps)], refusals: refusals, warnings: warnings)
   }
 
-  /// New masters assign the overlay's subnets again, in order of arrival, while old agents keep
-  /// theirs (dcos-mesos-modules, `overlay/master.cpp`); returns the warnings.
+  /// Decides whether to restore the overlay network's subnets, updates the steps accordingly, and
+  /// returns the warnings.
+  ///
+  /// New masters would assign the subnets again in order of arrival, while existing agents keep
+  /// their old ones (`overlay/master.cpp` of dcos-mesos-modules).
   private func planOverlay(
     _ steps: inout [PlannedStep], _ masters: [NodeName: NodeDescription], _ agents: AgentSurvey
   ) -> [String] {
     let backup = restoration.backup
     let masters = masters.values.map(\.about)
     let areNew = !masters.contains { $0.clusterID == backup.clusterID }
-    // On all masters or none: old replicas could outvote one that knows later agents.
+    // The log is restored on all masters or on none, because restored replicas could outvote a
+    // replica that knows newer agents.
     let areEmpty = masters.allSatisfy { $0.lacksOverlay == true }
-    guard restoration.stores.contains(.zooKeeper), areNew || areEmpty && backup.hasOverlay else {
+    let canFillEmptyReplicas = areEmpty && backup.hasOverlay
+    guard restoration.stores.contains(.zooKeeper), areNew || canFillEmptyReplicas else {
       return []
     }
     let cure = "stop its containers, run `docker network rm dcos dcos6`, and reboot"
@@ -101,7 +110,8 @@ struct RestorePlanner {
     if stores.contains(.mesos) {
       steps.append(step(.restoreMesos, reason: "the backup holds Mesos's settings"))
     }
-    let clients = stores.contains(.etcd) ? spec.members : staging.isEmpty ? [] : masters
+    let affectedMasters: [NodeSpec] = staging.isEmpty ? [] : masters
+    let clients = stores.contains(.etcd) ? spec.members : affectedMasters
     return steps
       + clients.map { node in
         var restart = step(.restartClients, node.name, reason: "they have cached the replaced data")
@@ -111,7 +121,8 @@ struct RestorePlanner {
       }
   }
 
-  /// The tasks that their restored schedulers will kill, and what cannot be known.
+  /// Returns the tasks that the restored schedulers will kill, and the possible losses on agents
+  /// whose state is unknown.
   private func agentLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
     spec.members.filter(\.role.isAgent).flatMap { agent -> [Loss] in
       let volumes = Loss(
@@ -185,7 +196,9 @@ struct RestorePlanner {
 }
 
 extension Loss {
-  /// Marathon, and schedulers built on dcos-commons, destroy every volume that they do not know
+  /// Returns the loss of each given persistent volume.
+  ///
+  /// Marathon and schedulers built on dcos-commons destroy every volume that they do not know
   /// (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
   static func erasures(of volumes: Set<PersistentVolume>, in spec: ClusterSpec) -> [Loss] {
     let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }

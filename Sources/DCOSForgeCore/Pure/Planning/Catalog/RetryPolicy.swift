@@ -1,22 +1,22 @@
-/// How often a step that failed with disposition `retry` is tried again, and after which pauses.
+/// The number of attempts, and the delays between them, for a step that fails with the disposition
+/// `retry`.
 package struct RetryPolicy: Hashable, Sendable {
-  /// The number of attempts in all.
   package let attempts: Int
-  /// The pause before the second attempt; it doubles from then on.
+  /// This delay precedes the second attempt, and doubles for each further attempt.
   let firstDelay: Duration
-  /// The longest pause.
   private static let longestDelay = Duration.seconds(60)
 
-  /// Steps that wait by themselves until their limit.
+  /// This policy is for steps that do their own waiting until their timeout.
   static let never = RetryPolicy(attempts: 1, firstDelay: .zero)
-  /// Work on the hypervisor: cheap to repeat.
+  /// This policy is for hypervisor calls, which are cheap to repeat.
   package static let hypervisor = RetryPolicy(attempts: 3, firstDelay: .seconds(2))
-  /// A prepared layer: begins from nothing each time.
+  /// This policy is for building a prepared layer, which starts from scratch on every attempt.
   static let layer = RetryPolicy(attempts: 2, firstDelay: .seconds(3))
-  /// Work on a node, repeated when the connection broke: each node task checks first and does only
-  /// what is missing.
+  /// This policy is for node tasks, which are repeated if the connection breaks.
+  ///
+  /// That is safe because each task checks first and does only what is missing.
   static let node = RetryPolicy(attempts: 5, firstDelay: .seconds(3))
-  /// DC/OS's own set-up: a node under it may be hard to reach for long.
+  /// This policy is for DC/OS's own setup, during which a node may be unresponsive for a long time.
   static let install = RetryPolicy(attempts: 10, firstDelay: .seconds(3))
 
   private init(attempts: Int, firstDelay: Duration) {
@@ -24,10 +24,11 @@ package struct RetryPolicy: Hashable, Sendable {
     self.firstDelay = firstDelay
   }
 
-  /// The pause after an attempt (from 1): doubled each time, then spread over half to all of it, so
-  /// that nodes that failed together do not come back together.
+  /// Returns the delay after an attempt, where attempts are numbered from 1.
   ///
-  /// The same seed, step and attempt give the same pause.
+  /// The delay doubles each time, and is scaled by a jitter factor between 0.5 and 1 so that nodes
+  /// that failed together do not retry together. The same seed, step and attempt always give the
+  /// same delay.
   package func delay(after attempt: Int, of step: StepID, seed: UInt64) -> Duration {
     var delay = firstDelay
     for _ in 1..<max(attempt, 1) { delay = min(delay * 2, Self.longestDelay) }

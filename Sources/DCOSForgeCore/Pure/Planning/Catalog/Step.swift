@@ -1,196 +1,213 @@
 package import ForgeModel
 
-/// The stages of `up`, in order; `--until` names one.
+/// The stages of `up`, in execution order.
+///
+/// `up --until` stops after one of them.
 package enum Stage: String, CaseIterable, Sendable, Comparable {
-  /// Network, storage, VMs that are reachable over SSH.
+  /// Creates the network, the storage, and VMs that are reachable over SSH.
   case machines
-  /// Time, packages, Docker, settings, ip-detect verified.
+  /// Sets up time, packages, Docker and system settings, and verifies ip-detect.
   case prerequisites
-  /// DC/OS generated, served and fetched.
+  /// Generates and serves DC/OS on the bootstrap node, and checks that nodes can fetch it.
   case bootstrap
-  /// DC/OS's own preflight on every node.
+  /// Runs DC/OS's own preflight checks on every master and agent.
   case preflight
-  /// DC/OS on all masters.
+  /// Installs DC/OS on all masters.
   case masters
-  /// The ZooKeeper quorum verified.
+  /// Verifies the ZooKeeper quorum.
   case quorum
-  /// DC/OS on all agents, each listed by the leader.
+  /// Installs DC/OS on all agents, and waits until the Mesos leader lists each one.
   case agents
-  /// Every component is healthy.
+  /// Verifies that every component is healthy.
   case health
 
-  /// Orders by the course of a run.
   package static func < (one: Stage, other: Stage) -> Bool { one.ordinal < other.ordinal }
 
   private var ordinal: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
-/// The kinds of step that runs are made of.
-///
-/// A closed list, in the order of a run.
+/// Every kind of step that a run can contain, in execution order.
 package enum StepKind: String, CaseIterable, Sendable {
-  /// A node's host key and generation are in the state directory, and the user key is on the node.
-  /// Only `adopt` runs it.
+  /// Stores a node's host key and generation in the state directory, and authorizes the cluster's
+  /// user key on the node.
+  ///
+  /// Only `adopt` runs this step.
   case adopt
-  /// The libvirt network with its fixed hosts.
+  /// Creates the libvirt network with its static host entries.
   case network
-  /// The storage pool.
+  /// Creates the storage pool.
   case pool
-  /// The base image in the pool, named by its SHA-256.
+  /// Uploads the base image to the pool, in a volume named after its SHA-256.
   case baseImage = "base-image"
-  /// An agent whose VM is about to be removed has stopped its tasks, from DC/OS 2.0 on.
+  /// Stops the tasks of an agent whose VM is about to be removed.
+  ///
+  /// Draining requires DC/OS 2.0 or later.
   case drain
-  /// The remaining masters keep the quorum without the node.
+  /// Verifies that the remaining masters keep their quorum without this master.
   case quorumGuard = "quorum-guard"
-  /// The masters that outlived a majority are stopped, and the newest data are downloaded.
+  /// Stops the masters that survived the loss of a majority, and downloads the newest data among
+  /// them.
   case saveSurvivor = "save-survivor"
-  /// A node's VM of an earlier generation is gone; its disks stay, unless the pool is too full.
+  /// Removes a node's VM of an earlier generation.
+  ///
+  /// Its disks are kept unless the pool is too full.
   case remove
-  /// An agent's checkpoint is saved and its system disk erased; its data disks stay.
+  /// Saves an agent's checkpoint and erases its system disk, keeping its data disks.
   case reimage
-  /// An agent runs again on the system disk that an interrupted `reimage` was to erase.
+  /// Restarts an agent on the system disk that an interrupted `reimage` step did not get to erase.
   case resumeAgent = "resume-agent"
-  /// The VM that builds a layer has the prerequisites, before the packages are served.
+  /// Installs the prerequisites on the temporary VM that builds a prepared layer, while the DC/OS
+  /// packages are not yet served.
   case layerBuilder = "layer-builder"
-  /// A disk with the prerequisites and the staged packages, which backs the disks of later VMs.
+  /// Builds a disk with the prerequisites and staged packages, which then backs the system disks of
+  /// new VMs.
   case preparedLayer = "prepared-layer"
-  /// A VM is shut down.
+  /// Shuts down a VM.
   case stop
-  /// Every VM has a part of the snapshot.
+  /// Creates the cluster snapshot on every VM.
   case createSnapshot = "create-snapshot"
-  /// Every VM has the disks and the definition of the snapshot.
+  /// Reverts every VM's disks and definition to a snapshot.
   case revertSnapshot = "revert-snapshot"
   case deleteSnapshot = "delete-snapshot"
-  /// The selected kept disks of a hypervisor are deleted.
+  /// Deletes the selected kept disks on a hypervisor.
   case deleteDisks = "delete-disks"
-  /// Nothing of the cluster is left on a hypervisor.
+  /// Removes everything that belongs to the cluster from a hypervisor.
   case destroy
-  /// Overlay, seed and domain of one node, started.
+  /// Creates a node's system disk, seed image and domain, and starts the VM.
   case machine
-  /// The VM of an installed node is started or resumed, with its network link up.
+  /// Starts or resumes the VM of an installed node, and brings its network link up.
   case start
-  /// SSH login works with the expected host key, and cloud-init is done.
+  /// Waits until SSH login works with the expected host key, and cloud-init has finished.
   case reachable
-  /// A VM accepts the keys of `ssh.authorized_keys`, and none that has left that list.
+  /// Authorizes the keys in `ssh.authorized_keys` on a VM, and revokes keys that were removed from
+  /// that list.
   case authorizedKeys = "authorized-keys"
-  /// A VM's network configuration has `network.resolvers`.
+  /// Writes `network.resolvers` to a VM's network configuration.
   case resolvers = "set-resolvers"
-  /// Data disks are formatted and mounted, and file systems fill their disks.
+  /// Formats and mounts data disks, and grows file systems to fill their disks.
   case disks
-  /// The VMs start with their host, or not, as the cluster file says.
+  /// Sets whether the VMs start with their host, as the cluster file specifies.
   case autostart
-  /// The disks that a migration left are marked, so that no VM boots from them.
+  /// Marks the disks that a migration left behind as superseded, so that no VM boots from them.
   case recordMigration = "record-migration"
-  /// A clock that has fallen behind or jumped is stepped.
+  /// Steps a clock that has fallen behind or jumped.
   case stepClock = "step-clock"
-  /// An agent that was drained for an interrupted restart gets tasks again.
+  /// Reactivates an agent that an interrupted restart left drained.
   case reactivate
-  /// The operator's scripts before the prerequisites.
+  /// Runs the operator's scripts that precede the prerequisites.
   case preScripts = "pre-scripts"
-  /// The clock is configured and synchronised.
+  /// Configures the node's time service, and waits until the clock is synchronized.
   case time
-  /// The prerequisites of DC/OS.
+  /// Installs the prerequisites of DC/OS.
   case prerequisites
-  /// ip-detect prints the node's address.
+  /// Verifies that ip-detect prints the node's address.
   case ipDetect = "ip-detect"
-  /// The node reaches the others across hypervisors.
+  /// Verifies that the node can reach the nodes on other hosts.
   case reachPeers = "reach-peers"
-  /// The cluster is healthy enough to be upgraded.
+  /// Verifies that the cluster is healthy enough to be upgraded.
   case upgradeGate = "upgrade-gate"
-  /// What an upgrade could lose is in the state directory.
+  /// Saves the data that an upgrade could lose to the state directory.
   case backup
-  /// `dcos_generate_config.sh` is on the bootstrap node.
+  /// Uploads `dcos_generate_config.sh` to the bootstrap node.
   case uploadInstaller = "upload-installer"
-  /// genconf on the bootstrap node, `dcos_generate_config.sh` run.
+  /// Uploads `genconf/` to the bootstrap node, and runs `dcos_generate_config.sh`.
   case generate
-  /// The nginx container.
+  /// Starts the nginx container that serves the installation files.
   case serve
-  /// The original bootstrap node of an imported cluster serves what the masters run.
+  /// Verifies that an imported cluster's original bootstrap node serves the configuration that the
+  /// masters run.
   case verifyServed = "verify-served"
-  /// The served files arrive on the node.
+  /// Verifies that the node can download the served files.
   case fetch
-  /// DC/OS's own preflight and ours.
+  /// Runs DC/OS's own preflight and dcosforge's additional checks.
   case preflight
-  /// The packages of an installation are unpacked beside `/opt/mesosphere`.
+  /// Unpacks the DC/OS packages next to `/opt/mesosphere`, ahead of the installation.
   case stagePackages = "stage-packages"
-  /// The packages of an upgrade are on the node.
+  /// Downloads the packages for an upgrade to the node.
   case fetchPackages = "fetch-packages"
-  /// The databases of a new master cannot start before it has the survivor's data.
+  /// Keeps a new master's databases from starting until it has the surviving master's data.
   case fenceMaster = "fence-master"
-  /// `dcos_install.sh` on a master.
+  /// Runs `dcos_install.sh` on a master.
   case installMaster = "install-master"
-  /// DC/OS on the masters is upgraded, one at a time.
+  /// Upgrades DC/OS on the masters, one at a time.
   case upgradeMasters = "upgrade-masters"
-  /// A backup is unpacked on a master. This and the next two belong to `restore` and rebuilds.
+  /// Unpacks a backup on a master, as part of a restore or a rebuild.
   case stageBackup = "stage-backup"
-  /// The master's services are stopped, and its data are those of the backup.
+  /// Stops a master's services and replaces their data with the backup's, as part of a restore or a
+  /// rebuild.
   case replaceData = "replace-data"
-  /// The master's services are started again.
+  /// Starts a master's services again, as part of a restore or a rebuild.
   case resumeServices = "resume-services"
-  /// ZooKeeper loads its data again after an epoch file was torn. Only `repair` runs it.
+  /// Repairs a corrupt epoch file so that ZooKeeper can load its data.
+  ///
+  /// Only `repair` runs this step.
   case repairEpoch = "repair-epoch"
-  /// A master's corrupt ZooKeeper data are replaced by those of the others. Only `repair` runs it.
+  /// Replaces a master's corrupt ZooKeeper data with that of the other masters.
+  ///
+  /// Only `repair` runs this step.
   case resyncZooKeeper = "resync-zookeeper"
-  /// A quorum of masters has Mesos's replicated log again, from one that kept it.
+  /// Copies Mesos's replicated log from a master that still has it, so that a quorum of masters has
+  /// it again.
   case copyReplicatedLog = "copy-replicated-log"
-  /// The ZooKeeper quorum is verified.
+  /// Verifies the ZooKeeper quorum.
   case quorum
-  /// etcd has the backup's keys of the v2 API.
+  /// Restores the backup's etcd v2 API keys.
   case restoreEtcdKeys = "restore-etcd-keys"
-  /// The IAM database is that of the backup.
+  /// Restores the backup's IAM database.
   case restoreUsers = "restore-users"
-  /// Mesos has the backup's quotas, weights and maintenance schedule.
+  /// Restores the backup's Mesos quotas, weights and maintenance schedule.
   case restoreMesos = "restore-mesos"
-  /// The node's services that have cached restored data are restarted.
+  /// Restarts the node's services that cache data which the restore replaced.
   case restartClients = "restart-clients"
-  /// The master no longer records an unfinished rebuild.
+  /// Clears a master's record of an unfinished rebuild.
   case finishRebuild = "finish-rebuild"
-  /// An agent that cannot use its ID, and runs no task, registers with a new one.
+  /// Registers an agent under a new ID, if it cannot use its old ID and runs no tasks.
   case resetAgent = "reset-agent"
-  /// DC/OS on an agent is upgraded.
+  /// Upgrades DC/OS on an agent.
   case upgradeAgent = "upgrade-agent"
-  /// Mesos and its frameworks have given up the agent whose disks this run erases.
+  /// Marks an agent gone in Mesos, so that Mesos and its frameworks give up on the agent whose
+  /// disks this run erases.
   case markGone = "mark-gone"
-  /// `dcos_install.sh` on an agent.
+  /// Runs `dcos_install.sh` on an agent.
   case installAgent = "install-agent"
-  /// A reimaged agent is active again, with its persistent volumes.
+  /// Brings a reimaged agent back into service with its persistent volumes.
   case recoverAgent = "recover-agent"
-  /// The leader lists the agent.
+  /// Waits until the Mesos leader lists the agent.
   case join
-  /// The operator's scripts after the installation.
+  /// Runs the operator's scripts that follow the installation.
   case postScripts = "post-scripts"
-  /// An agent has registered with the attributes of the cluster file.
+  /// Makes an agent register with the attributes in the cluster file.
   case attributes
-  /// A node that an earlier run resized is back in the cluster.
+  /// Waits until a node that an earlier run resized has rejoined the cluster.
   case rejoin
-  /// A node is rebooted, with its new size if it has one, and is back in the cluster.
+  /// Reboots a node, applying any new size, and waits until it has rejoined the cluster.
   case restart
-  /// An agent that was removed from the cluster file is drained and undefined; its disks stay.
+  /// Drains and undefines an agent that was removed from the cluster file, keeping its disks.
   case retire
-  /// Every component is healthy.
+  /// Verifies that every component is healthy.
   case health
-  /// A task runs on each new agent.
+  /// Verifies that a task can run on each new agent.
   case trial
-  /// The old disks of the nodes that this run has wiped are erased.
+  /// Erases the old disks of the nodes that this run wiped.
   case eraseDisks = "erase-disks"
 }
 
-/// Names a step: its kind and, unless it is the whole cluster's, its node or its hypervisor.
+/// Identifies a step by its kind and by the node or hypervisor that it applies to, if any.
 package struct StepID: Hashable, Sendable, CustomStringConvertible {
   package var kind: StepKind
-  /// The node, or nil for a step of the whole cluster.
+  /// The node is nil for a step that applies to a hypervisor or to the whole cluster.
   package var node: NodeName?
-  /// The hypervisor that it is for; nil with only one.
+  /// The hypervisor is nil unless the step applies to a named hypervisor.
   package var hypervisor: String?
 
-  /// Names a step; an empty hypervisor is the only one.
+  /// An empty `hypervisor` stands for the cluster's single, unnamed hypervisor.
   package init(_ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "") {
     self.kind = kind
     self.node = node
     self.hypervisor = hypervisor.isEmpty ? nil : hypervisor
   }
 
-  /// Reads a ``description``; nil for any other text.
+  /// Parses a ``description``, and returns nil for any other text.
   package init?(_ text: String) {
     let words = text.split(separator: " ").map(String.init)
     guard (1...4).contains(words.count), let kind = StepKind(rawValue: words[0]) else { return nil }
@@ -204,7 +221,7 @@ package struct StepID: Hashable, Sendable, CustomStringConvertible {
     self.init(kind, node, on: isPlaced ? words[words.count - 1] : "")
   }
 
-  /// `install-agent lxb001`, `pool on hv1`, or the kind alone.
+  /// The description looks like `install-agent lxb001` or `pool on hv1`, or is just the kind.
   package var description: String {
     kind.rawValue + (node.map { " \($0)" } ?? "") + (hypervisor.map { " on \($0)" } ?? "")
   }

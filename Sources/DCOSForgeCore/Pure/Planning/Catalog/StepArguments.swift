@@ -1,62 +1,72 @@
 package import ForgeModel
 
-/// What the planner has decided for one step, besides its node or hypervisor.
+/// The planner's decisions for one step, apart from its node or hypervisor.
 package enum StepArguments: Hashable, Sendable {
-  /// `returning` is the metadata of a VM over kept disks.
+  /// `returning` is the metadata to use if the VM is defined over kept disks, and is nil for a VM
+  /// with new disks.
   case machine(returning: VMMetadata?)
-  /// The metadata of a VM that is reinstalled over used data disks.
+  /// The VM is reinstalled on a new system disk with this metadata, keeping its used data disks.
   case newSystemDisk(VMMetadata)
-  /// `stage-backup`, with the overlay network's log.
+  /// The `stage-backup` step also stages the overlay network's replicated log.
   case stageOverlay
-  /// In place of `machine`: the plan is made again once the pool can be listed.
+  /// The `machine` step creates no VM, but makes the run plan again once the pool can be listed.
   case replan
-  /// `isStaged` if the layer holds DC/OS's packages.
+  /// `isStaged` is true if the prepared layer contains DC/OS's packages.
   case layer(isStaged: Bool)
   case saveSurvivor(among: [NodeName])
-  /// Agents are marked gone this early only if the next step erases their disks.
+  /// The listed agents are marked gone right after the drain.
+  ///
+  /// That happens this early only if the next step erases their disks.
   case drain(thenMarkingGone: [FormerAgent])
   case markGone([FormerAgent])
-  /// The quorum guard runs again for these masters.
+  /// The quorum guard runs again for the listed masters before the disks are erased.
   case eraseDisks(guarding: [NodeName])
   /// `keptAgents` have no VM, and are marked gone because their disks are erased.
   case deleteDisks(keptAgents: [VMMetadata])
   case reimage(savesCheckpoint: Bool, isForced: Bool)
-  /// The IDs of the persistent volumes that the agent had, as far as this run has seen them.
+  /// `volumes` has the IDs of the persistent volumes that the agent had, as far as this run
+  /// observed them.
   case recoverAgent(volumes: Set<String>)
-  /// `copiesOn` names hypervisors.
+  /// `copiesOn` names the hypervisors that have leftover copies of the VM's disks.
   case recordMigration(copiesOn: [String])
   case stop(StopMode)
-  /// Without `appliesChanges` a VM starts as it is defined, whatever the cluster file says.
+  /// If `appliesChanges` is false, the VM starts with its current definition, regardless of the
+  /// cluster file.
   case start(appliesChanges: Bool)
   case restart(StopMode, appliesChanges: Bool)
-  /// `name` is libvirt's.
+  /// `name` is the snapshot's name in libvirt, rather than the operator's label.
   case snapshot(SnapshotAction, name: String)
-  /// `keepsImage` leaves the pool with the base images and the prepared layers.
+  /// If `keepsImage` is true, the pool is kept with its base images and prepared layers.
   case destroy(keepsImage: Bool)
-  /// A node that is installed only according to its VM's metadata is checked once it answers.
+  /// `isAssumedInstalled` is true if only the VM's metadata says that DC/OS is installed, which the
+  /// step verifies once the node responds.
   case reachable(isAssumedInstalled: Bool)
-  /// The agents that have left the cluster file, and those in the middle of an earlier upgrade.
+  /// `leaving` has the agents that were removed from the cluster file, and `excused` has those that
+  /// an earlier upgrade left unfinished.
   case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
-  /// A recovered installer must reproduce the configuration of the `witnesses`.
+  /// A recovered installer must reproduce the configuration of the listed nodes.
+  ///
+  /// `upgradesFrom` has the DC/OS versions that need an upgrade script.
   case generate(witnesses: [NodeName], upgradesFrom: [DCOSVersion])
   case resync(awaitsQuorum: Bool)
   case upgradeMasters(from: [DCOSVersion])
   case health(excluded: Set<NodeName>)
-  /// `excluded` is for the health check that follows a slow trial.
+  /// The nodes in `excluded` are left out of the health check that follows a slow trial.
   case trial(agents: [NodeName], excluded: Set<NodeName>)
 }
 
-/// An agent whose disks a run erases.
+/// An agent whose disks the run erases.
 package struct FormerAgent: Hashable, Sendable {
   package var metadata: VMMetadata
-  /// The hypervisor that has its disks.
+  /// The agent's disks are on this hypervisor.
   package let hypervisor: String
-  /// Whether any agent that Mesos lists at its address is this one.
+  /// If true, any agent that Mesos lists at this agent's address can be taken to be this agent.
   package let ownsAddress: Bool
 }
 
 extension FormerAgent {
-  /// `id` is the one that the agent itself has reported.
+  /// `id` is the agent ID that the agent itself reported, and overrides the ID in the metadata if
+  /// it is valid.
   init(_ vm: VM, id: String?) {
     self.init(metadata: vm.metadata, hypervisor: vm.record.hypervisor, ownsAddress: true)
     if let id, VMMetadata.isAgentID(id) { metadata.agentID = id }
@@ -65,15 +75,15 @@ extension FormerAgent {
 
 package enum SnapshotAction: Sendable { case create, revert, delete }
 
-/// How a VM is stopped.
 package enum StopMode: Sendable {
-  /// A guest that does not shut down fails the step.
+  /// The step fails if the guest does not shut down.
   case graceful
-  /// A guest that does not shut down is powered off, and no quorum guard runs.
+  /// The VM is powered off if the guest does not shut down, and no quorum guard runs.
   case forced
-  /// As `forced`, but a master stops only while the others keep the quorum.
+  /// This is like `forced`, except that a master is stopped only if the other masters keep their
+  /// quorum.
   case guarded
-  /// The power is cut.
+  /// The VM is powered off without a shutdown.
   case immediate
 }
 

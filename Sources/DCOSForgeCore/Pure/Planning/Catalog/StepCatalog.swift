@@ -1,16 +1,18 @@
 import ForgeModel
 
-/// What `up` does: a row for each kind of step, in the order of a run.
+/// The table of properties and dependencies for each kind of step, in execution order.
 ///
-/// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows
-/// the rows.
+/// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows the
+/// table.
 package enum StepCatalog {
-  /// A shutdown ends an agent's tasks, and detaches what only the running VM has.
+  /// Shutting down a VM also ends an agent's tasks, and detaches devices that only the running VM
+  /// has.
   private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
 
-  /// The rows, in the order of ``StepKind``.
+  /// The rows are in the order of ``StepKind``.
   package static let rows: [StepRow] = [
-    // Five attempts; the login, reading a host key and writing a user key take 90 s at most.
+    // The timeout covers five attempts. In each, logging in, reading a host key and writing a user
+    // key take at most 90 s.
     StepRow(
       .adopt, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
       limit: { _ in .seconds(480) }),
@@ -180,7 +182,8 @@ package enum StepCatalog {
     StepRow(
       .upgradeGate, .once, stage: .bootstrap, retry: .never, usualTime: .seconds(5),
       limit: \.preflight, changes: false,
-      // It would hold the slot that these steps need to make the cluster healthy.
+      // The gate must wait for these steps, or it would occupy the concurrency slot that they need
+      // to make the cluster healthy.
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
         .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
@@ -193,12 +196,14 @@ package enum StepCatalog {
     StepRow(
       .uploadInstaller, .each(.bootstrap), stage: .bootstrap, lane: .transfers, retry: .node,
       usualTime: .seconds(5), limit: \.transfer,
-      // A data disk or a script may mount its directory; a refused upgrade keeps the old installer.
+      // A data disk or a script may mount the installer's directory. Waiting for the backup ensures
+      // that a refused upgrade keeps the old installer.
       requires: [.step(.reachable), .step(.disks), .step(.preScripts), .step(.backup)]),
     StepRow(
       .generate, .each(.bootstrap), stage: .bootstrap, prepares: true,
       retry: .node, usualTime: .seconds(150), limit: { $0.generate + $0.transfer },
-      // What is generated is a sign for later runs that the backup was made.
+      // This step must follow the backup, because later runs take the generated files as evidence
+      // that the backup exists.
       requires: [
         .step(.reachable), .step(.prerequisites), .step(.backup), .step(.uploadInstaller),
       ],
@@ -231,7 +236,8 @@ package enum StepCatalog {
         .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
       ], input: .installerChecksum),
 
-    // Its command times out first, and then the node is installed without a stage.
+    // The staging command times out before the step does, and the node is then installed without
+    // staged packages.
     StepRow(
       .stagePackages, .each(.members), stage: .preflight, lane: .installs, retry: .never,
       usualTime: .seconds(70), limit: { $0.install + $0.answer + .seconds(60) },
@@ -251,7 +257,8 @@ package enum StepCatalog {
       usualTime: .seconds(80),
       limit: \.install,
 
-      // A fault that all nodes share fails the masters too, so they need not wait for the agents.
+      // The masters need not wait for the agents' preflight, because a problem that all nodes share
+      // also fails the masters' preflight.
       requires: [.all(.preflight, of: .masters), .step(.stagePackages), .step(.fenceMaster)],
       input: .installerChecksum),
 
@@ -419,7 +426,6 @@ package enum StepCatalog {
 }
 
 extension StepKind {
-  /// The kind's row in the table.
   package var row: StepRow {
     guard let row = StepCatalog.byKind[self] else {
       preconditionFailure("\(rawValue) has no row in StepCatalog")
@@ -427,6 +433,5 @@ extension StepKind {
     return row
   }
 
-  /// The stage the kind belongs to.
   package var stage: Stage { row.stage }
 }

@@ -2,7 +2,8 @@ import ForgeModel
 
 /// Creates the steps of one plan.
 ///
-/// It is a class for the same reason as ``ClusterInventory``.
+/// It is a class because every planner stores it, and copying it as a struct would cost code size
+/// and time.
 final class StepFactory: Sendable {
   let spec: ClusterSpec
   let request: Request
@@ -21,15 +22,16 @@ final class StepFactory: Sendable {
     self.upgradingAgents = upgradingAgents
   }
 
-  /// The factory for a plan that also upgrades these agents.
+  /// Returns a factory for a plan that also upgrades the given agents.
   func upgrading(_ agents: [NodeSpec]) -> StepFactory {
     StepFactory(
       spec: spec, request: request, placement: placement, assessor: assessor,
       upgradingAgents: agents)
   }
 
-  /// A step with what its row in ``StepCatalog`` says; `requires` and `after` are what the row
-  /// leaves to the planner.
+  /// Creates a step from its row in ``StepCatalog``.
+  ///
+  /// `requires` and `after` add the dependencies that the row leaves to the planner.
   func callAsFunction(
     _ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "", reason: String,
     requires: [StepID] = [], after: [StepID] = []
@@ -57,7 +59,9 @@ final class StepFactory: Sendable {
     return self(.stepClock, node.name, reason: reason, after: server.map { [$0] } ?? [])
   }
 
-  /// The arguments that follow from the command; callers add those of one node.
+  /// Returns a step's default arguments, which depend only on the command.
+  ///
+  /// Callers override them with node-specific values.
   func arguments(of kind: StepKind) -> StepArguments? {
     let appliesChanges = [.up, .wipe, .repair].contains(request.command)
     return switch kind {
@@ -90,9 +94,10 @@ final class StepFactory: Sendable {
     }
   }
 
-  /// The nodes for which a kind of step can be planned.
+  /// Returns the nodes in a group for which a step of the given kind can be planned.
   private func nodes(_ group: StepRow.Nodes, for kind: StepKind) -> [NodeSpec] {
-    // Else each agent that is installed would name all others.
+    // Only agents that are being upgraded count. Otherwise every `install-agent` step would list
+    // all other agents as dependencies.
     guard kind != .upgradeAgent else { return upgradingAgents }
     return NodeRole.allCases.filter(group.contain).flatMap(spec.nodes)
   }

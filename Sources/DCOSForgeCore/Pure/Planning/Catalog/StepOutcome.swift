@@ -1,23 +1,23 @@
 package import ForgeModel
 
-/// How a step ended.
 package enum StepOutcome: Hashable, Sendable {
-  /// It changed something.
+  /// The step succeeded and changed something.
   case changed(String)
-  /// It found nothing to do, or only looked.
+  /// The step succeeded, and either was read-only or found nothing to do.
   case unchanged(String)
   case failed(ForgeError)
-  /// It was not begun because of another step.
+  /// The step was never started, because of the outcome of another step.
   case skipped(because: StepID, String)
-  /// It was not begun, or cut short, because the operator stopped the run.
+  /// The operator interrupted the run before the step started or finished.
   case stopped
 }
 
 extension StepOutcome {
-  /// What sets a warning off in the text of an outcome, as journals and events keep it.
+  /// This separator precedes each warning in an outcome's text, which is how journals and events
+  /// store warnings.
   private static let warningMark = "; warning: "
 
-  /// The outcome of a step that only looked, and has these warnings.
+  /// Returns the outcome of a step that changed nothing but produced warnings.
   package static func unchanged(_ text: String, warnings: [String]) -> StepOutcome {
     .unchanged(([text] + warnings).joined(separator: warningMark))
   }
@@ -26,7 +26,6 @@ extension StepOutcome {
     .changed(([text] + warnings).joined(separator: warningMark))
   }
 
-  /// What the step warned of.
   package var warnings: [String] {
     switch self {
     case .changed(let text), .unchanged(let text):

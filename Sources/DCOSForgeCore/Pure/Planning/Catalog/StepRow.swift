@@ -1,35 +1,34 @@
 package import ForgeModel
 
-/// What holds for every step of one kind.
+/// The properties that all steps of one kind share, forming one row of ``StepCatalog``.
 package struct StepRow: Sendable {
   package let kind: StepKind
-  /// What it is planned for.
   package let extent: Extent
-  /// The stage it belongs to.
   package let stage: Stage
-  /// The parallel limit that it counts against.
+  /// The step counts against this concurrency limit.
   package let lane: Lane
-  /// Whether it is a part of preparing its node, which counts against `parallel.preparations`.
+  /// If true, the step is part of preparing its node, and counts against `parallel.preparations`.
   ///
-  /// A node has at most one such step at a time.
+  /// A node runs at most one such step at a time.
   package let prepares: Bool
-  /// How often it is tried.
   package let retry: RetryPolicy
-  /// What it takes in `dcosforge rehearse`, which stands for VMs under KVM.
+  /// The step takes this long in `dcosforge rehearse`, which models VMs under KVM.
   package let usualTime: Duration
-  /// The longest it may take, all its attempts included.
+  /// This computes the step's timeout, which covers all of its attempts.
   package let limit: @Sendable (LimitSpec) -> Duration
-  /// Whether it changes something, or only looks and waits.
+  /// This is false for a step that only checks or waits.
   package let changes: Bool
-  /// What it may take away; the planner names the objects, and a step can take no others.
+  /// The step may cause only these kinds of loss.
+  ///
+  /// The planner names the affected objects, and the step cannot affect any others.
   package let losses: Set<Loss.Kind>
-  /// The steps that must have succeeded.
+  /// These steps must have succeeded before this step starts.
   package let requires: [Wait]
-  /// The steps that must have ended, well or not.
+  /// These steps must have finished before this step starts, whether or not they succeeded.
   package let after: [Wait]
-  /// What it needs from an earlier step.
+  /// The step needs this value from an earlier step.
   package let input: StepValue?
-  /// What it produces for later steps.
+  /// The step produces this value for later steps.
   package let output: StepValue?
 
   init(
@@ -55,29 +54,28 @@ package struct StepRow: Sendable {
     self.output = output
   }
 
-  /// What a kind of step is planned for.
+  /// Describes whether a kind of step runs once per cluster, per hypervisor, or per node.
   package enum Extent: Hashable, Sendable {
-    /// The whole cluster: at most one step, without a node.
+    /// A plan has at most one such step, which belongs to no node.
     case once
-    /// Each hypervisor.
     case eachHypervisor
-    /// Some or all of these nodes: a step for each.
+    /// A plan has one such step for each node in the group that needs it.
     case each(Nodes)
   }
 
-  /// Nodes, by what they are for.
+  /// A group of nodes, selected by role.
   package enum Nodes: Sendable {
     case bootstrap, masters, agents
-    /// The agents that are not public ones.
+    /// The group contains the agents that are not public agents.
     case privateAgents
-    /// All but the bootstrap node.
+    /// The group contains the masters and agents.
     case members
-    /// All.
+    /// The group contains every node, including the bootstrap node.
     case nodes
-    /// Those that left the file.
+    /// The group contains the nodes that were removed from the cluster file.
     case departed
 
-    /// Whether a node of the file belongs to them.
+    /// Returns whether a node of the cluster file with this role belongs to the group.
     package func contain(_ role: NodeRole) -> Bool {
       switch self {
       case .bootstrap: role == .bootstrap
@@ -91,36 +89,42 @@ package struct StepRow: Sendable {
     }
   }
 
-  /// Steps that are waited for, as far as they are planned.
+  /// A dependency on other steps, which applies only to those that are in the plan.
   package enum Wait: Sendable {
-    /// The same node's step of this kind, or that of its hypervisor, or the cluster's.
+    /// Waits for the step of this kind that belongs to the same node, to that node's hypervisor, or
+    /// to the whole cluster.
     case step(StepKind)
-    /// The steps of all these nodes.
+    /// Waits for the steps of this kind on all nodes in the group.
     case all(StepKind, of: Nodes)
-    /// Those steps of these nodes that the planner picks; which, in words.
+    /// Waits for the steps of this kind that the planner selects within the group.
+    ///
+    /// The string describes the selection for the documentation.
     case some(StepKind, of: Nodes, String)
-    /// All steps of all other kinds but these.
+    /// Waits for every step of every other kind, except the listed kinds.
     case everything(but: [StepKind])
-    /// Those of ``RejoinGates``, if the same run reinstalls the node.
+    /// Waits for the steps in ``RejoinGates``, if the same run reinstalls the node.
     case rejoinGates
   }
 }
 
 /// A value that one step passes to later steps of the same run.
 package enum StepValue: String, Sendable {
-  /// The SHA-256 of the `dcos_install.sh` that the bootstrap node serves.
+  /// The value is the SHA-256 of the `dcos_install.sh` that the bootstrap node serves.
   case installerChecksum = "installer checksum"
-  /// The path and SHA-256 of a `dcos_node_upgrade.sh` for each installed version.
+  /// The value has the path and SHA-256 of a `dcos_node_upgrade.sh` for each installed DC/OS
+  /// version.
   case upgradeScripts = "upgrade scripts"
 }
 
-/// What steps compete for: keys of `parallel` in the cluster file.
+/// A concurrency limit that steps count against, named after its key under `parallel` in the
+/// cluster file.
 ///
-/// All steps together compete for `steps`, and nodes for `preparations`.
+/// Every step also counts against `steps`. The separate limit `preparations` counts nodes rather
+/// than steps.
 package enum Lane: Int, CaseIterable, Sendable {
   case steps, machines, transfers, installs
 
-  /// How many steps may run at once.
+  /// Returns how many steps may run at once under this limit.
   package func limit(_ limits: ParallelSpec) -> Int {
     switch self {
     case .steps: limits.steps

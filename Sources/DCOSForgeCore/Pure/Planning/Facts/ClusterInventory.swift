@@ -2,36 +2,39 @@ import ForgeModel
 
 typealias VM = (record: DomainRecord, metadata: VMMetadata)
 
-/// What the hypervisors have of a cluster, indexed for planning.
+/// An index, for planning, of the cluster's VMs, disks and snapshots on all hypervisors.
 ///
-/// It is a class because every planner holds it: copying it as a struct takes much code and time.
+/// It is a class because every planner stores it, and copying it as a struct would cost code size
+/// and time.
 final class ClusterInventory: Sendable {
   let blueprint: Blueprint
   let hypervisors: [String: ObservedHypervisor]
-  /// The cluster's VMs.
+  /// These are all VMs that belong to the cluster.
   let owned: [VM]
-  /// Those whose node has left the cluster file.
+  /// These VMs belong to nodes that were removed from the cluster file.
   let departed: [VM]
-  /// The cluster's VMs by the addresses that they were created with.
+  /// The cluster's VMs are grouped by the address that they were created with.
   let machines: [IPv4Address: [VM]]
-  /// The domains that may stand in the place of each node.
+  /// This maps each node to the domains that have its metadata or its domain name.
   private let domains: [NodeName: [DomainRecord]]
   let placement: Placement
-  /// What is in the cluster's pool, by hypervisor; nothing where it does not run.
+  /// This maps each hypervisor to the volumes in the cluster's pool, and has no entry for a pool
+  /// that is not active.
   let volumes: [String: Set<String>]
-  /// What of it belongs to prepared layers.
+  /// This maps each hypervisor to the volumes that belong to prepared layers.
   let layers: [String: Set<String>]
-  /// The hypervisors whose pool has none of the disks of their VMs.
+  /// On these hypervisors, the cluster's pool contains none of the VMs' disks.
   let emptyPools: Set<String>
   let keptDisks: [KeptDisk]
-  /// The snapshots of the cluster's domains, by UUID.
+  /// The snapshots of the cluster's domains are keyed by domain UUID.
   let snapshots: [String: [SnapshotRecord]]
   let keptDisksByNode: [NodeName: [KeptDisk]]
-  /// By hypervisor.
+  /// The disk usage is keyed by hypervisor name.
   let diskUsage: [String: DiskUsage]
   let networkUsage: NetworkUsage
   let ownership: ClusterOwnership
-  /// Whether a master or agent that stays was installed behind a verified quorum.
+  /// This is true if a master or agent that is not being replaced was installed in a cluster with a
+  /// verified quorum.
   let hasInstalledMember: Bool
 
   init(_ blueprint: Blueprint, _ observed: ObservedCluster) {
@@ -73,7 +76,7 @@ final class ClusterInventory: Sendable {
   var spec: ClusterSpec { blueprint.spec }
   var request: Request { blueprint.request }
 
-  /// Whether a hypervisor has anything of the cluster.
+  /// This is true if any hypervisor has a VM, kept disk or pool of the cluster.
   var hasObjects: Bool {
     !owned.isEmpty || !keptDisks.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
   }
@@ -86,7 +89,6 @@ final class ClusterInventory: Sendable {
     blueprint.transition(node, among: domains[node.name, default: []])
   }
 
-  /// The cluster's pool on a hypervisor, when there is one.
   func pool(on name: String) -> PoolRecord? {
     hypervisors[name]?.pools.first { $0.uuid == blueprint.identity.poolUUID }
   }
@@ -103,7 +105,8 @@ final class ClusterInventory: Sendable {
     }
   }
 
-  /// The disk's overlays that are in the pool of its volume, from the top down.
+  /// Returns the disk's overlays that are in the same pool as its volume, from the top of the chain
+  /// down.
   func overlayVolumes(of disk: DivergedDisk) -> [VolumeID] {
     let volume = disk.volume
     guard let usage = diskUsage[volume.hypervisor],
@@ -115,7 +118,7 @@ final class ClusterInventory: Sendable {
     }
   }
 
-  /// Whether Mesos may know an agent's VM, judged by the metadata alone.
+  /// Returns whether the agent may have registered with Mesos, judging only by the VMs' metadata.
   func mayHaveRegistered(_ agent: NodeSpec) -> Bool {
     guard let metadata = vm(of: agent.name)?.metadata, metadata.pending.contains(.installation),
       metadata.agentID == nil, !metadata.isReimaging
@@ -127,7 +130,8 @@ final class ClusterInventory: Sendable {
     return metadata.hasAnswered && !awaitsFirstQuorum
   }
 
-  /// One of these kept disks for each agent that can never return once they are erased.
+  /// Returns one erased disk for each agent that can never return once the given kept disks are
+  /// erased.
   func lastDisksOfAgents(among erased: [KeptDisk]) -> [KeptDisk] {
     let ids = Set(erased.map(\.id))
     let staying =
@@ -139,7 +143,7 @@ final class ClusterInventory: Sendable {
     var generations: [NodeName: Set<Int>] = [:]
     for (node, generation, _) in staying { generations[node, default: []].insert(generation) }
     return erased.filter { disk in
-      // Only agents can leave the cluster file.
+      // A node that is no longer in the cluster file must have been an agent.
       let role = disk.metadata?.role ?? spec.node(disk.node)?.role ?? .agent
       return role.isAgent && disk.metadata?.agentID.map(stayingIDs.contains) != true
         && generations[disk.node, default: []].insert(disk.generation).inserted
@@ -147,11 +151,12 @@ final class ClusterInventory: Sendable {
   }
 }
 
-/// A disk of a VM that is no longer just the volume that dcosforge created for it.
+/// A VM's disk that has gained overlays, or was replaced by a copy, since dcosforge created its
+/// volume.
 struct DivergedDisk {
   let volume: VolumeID
-  /// Nil for the system disk.
+  /// This is nil for the system disk.
   let data: DataDisk?
-  /// The overlays above the volume, or the copy that has replaced it.
+  /// These are the paths of the overlays above the volume, or of the copy that replaced it.
   let files: [String]
 }

@@ -1,14 +1,15 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Whether the VMs that carry the cluster's name are those of this state directory.
+/// Checks that the VMs with the cluster's name belong to this cluster file and state directory.
 ///
-/// A name is unique on a hypervisor, but any of its users can write it into a cluster file.
+/// A name alone is not enough, because any user of the hypervisor can write the same name into a
+/// cluster file.
 package struct ClusterOwnership: Sendable {
   private let spec: ClusterSpec
   private var keys: ClusterKeys
   package let vms: [(record: DomainRecord, metadata: VMMetadata)]
-  /// Without any VM, the metadata beside the disks.
+  /// This is the VMs' metadata or, if no VM exists, the copies stored with the kept disks.
   private let vmMetadata: [VMMetadata]
   private var userKey: String
 
@@ -22,7 +23,7 @@ package struct ClusterOwnership: Sendable {
     userKey = Blueprint.userKeyPart(keys.userPublicLine)
   }
 
-  /// The same VMs, compared with other keys.
+  /// Returns a copy that checks the same VMs against different keys.
   package func with(_ keys: ClusterKeys) -> ClusterOwnership {
     var ownership = self
     ownership.keys = keys
@@ -41,13 +42,17 @@ package struct ClusterOwnership: Sendable {
 
   private var hasAnyKey: Bool { vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) } }
 
-  /// The refusal of every command if the VMs are another cluster's.
+  /// Every command refuses with this error if the VMs belong to another cluster.
   package var refusal: ForgeError? { refusal(comparingIDs: true) }
 
-  /// `adopt` need not compare IDs: it erases nothing, and must log in to the nodes.
+  /// Returns a refusal if the VMs belong to another cluster.
+  ///
+  /// `adopt` need not compare cluster IDs, because it erases nothing and has to log in to the nodes
+  /// anyway.
   package func refusal(comparingIDs: Bool) -> ForgeError? {
-    // Another cluster may be on one of several hosts. A group of agents alone proves nothing:
-    // `adopt` skips those that have left the file.
+    // VMs are also checked in groups by user key, because another cluster may be on just one of
+    // several hosts. A group of only agents is ignored, because `adopt` does not update agents that
+    // have left the cluster file.
     let groups = Dictionary(grouping: vms.map(\.metadata)) { $0.parts[.userKey] }.values
       .filter { !$0.allSatisfy(\.mayRetire) }
     let foreign = ([vmMetadata] + groups).filter { !isOwn($0, comparingIDs: comparingIDs) }
@@ -76,12 +81,14 @@ package struct ClusterOwnership: Sendable {
       code: .otherCluster)
   }
 
-  /// The file must share a node with the VMs, and have their keys or their ID.
+  /// Returns whether the VMs belong to this cluster, which requires a node in common with the
+  /// cluster file, and matching keys or a matching cluster ID.
   private func isOwn(_ vmMetadata: [VMMetadata], comparingIDs: Bool) -> Bool {
     let hasKey = vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) }
     let hasID = vmMetadata.contains { $0.clusterID == spec.id }
     guard vmMetadata.contains(where: isInFile) else {
-      // All agents may have left the file of a cluster whose other nodes are no VMs, or are gone.
+      // No VM matches the cluster file. That is legitimate if all agents were removed from it, and
+      // the other nodes are existing machines or have no VM.
       return vmMetadata.isEmpty || hasKey && hasID && vmMetadata.allSatisfy(\.mayRetire)
     }
     return hasKey || hasID || !comparingIDs
@@ -91,19 +98,21 @@ package struct ClusterOwnership: Sendable {
     spec.node(metadata.node)?.address == metadata.address
   }
 
-  /// The error for the whole cluster if the state directory has none of its keys.
+  /// This error is set if the state directory has none of the cluster's keys.
   package var missingKeys: ForgeError? {
     vmMetadata.isEmpty || hasAnyKey ? nil : keys.missingUserKey(on: spec.name)
   }
 
-  /// Why nothing can be said of any node.
+  /// This error is set if no node can be inspected, because the VMs belong to another cluster or
+  /// all keys are missing.
   package var obstacle: ForgeError? {
     refusal ?? missingKeys.flatMap { inaccessibleNodes.isEmpty ? nil : $0 }
   }
 
-  /// The nodes whose VM cannot be opened with these keys, and why.
+  /// This gives the error for each node whose VM cannot be logged in to with these keys.
   ///
-  /// Another user key alone does not count: `adopt` leaves the previous one authorized.
+  /// A different user key alone is not an error, because `adopt` leaves the previous key
+  /// authorized.
   package var inaccessibleNodes: [NodeName: ForgeError] {
     var errors: [NodeName: ForgeError] = [:]
     for (record, metadata) in vms where record.whyUnusable == nil {
@@ -116,7 +125,7 @@ package struct ClusterOwnership: Sendable {
     return errors
   }
 
-  /// Which key is missing for a VM that has other keys.
+  /// Returns an error that says whether the user key or the host key is missing for a VM.
   func error(for metadata: VMMetadata) -> ForgeError {
     hasUserKey(of: metadata)
       ? keys.missingHostKey(of: metadata.node) : keys.missingUserKey(on: "\(metadata.node)")

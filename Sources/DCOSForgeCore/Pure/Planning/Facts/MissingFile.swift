@@ -1,7 +1,7 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// The local files that only some steps read.
+/// A local input file that only some steps need.
 package enum InputFile: CaseIterable, Sendable {
   case image, installer, nginxArchive, genconf, siteFiles
 
@@ -16,12 +16,16 @@ package enum InputFile: CaseIterable, Sendable {
   }
 }
 
-/// An input file that is absent or invalid, and counts as unchanged until a step reads it.
+/// An input file that is absent or invalid.
+///
+/// It is assumed to be unchanged, and causes an error only if a planned step needs it.
 package struct MissingFile: Hashable, Sendable {
   package var error: ForgeError
-  /// The checksum that the cluster file requires; nil accepts what the cluster has.
+  /// The cluster file requires this checksum.
+  ///
+  /// If nil, whatever the cluster already has is accepted.
   package var sum: SHA256Sum?
-  /// Whether a download has yet to be tried.
+  /// This is true if the file has a download URL that has not been tried yet.
   package var isDownloadable = false
 
   package init(_ error: ForgeError, sum: SHA256Sum? = nil) {
@@ -31,7 +35,8 @@ package struct MissingFile: Hashable, Sendable {
 }
 
 extension WantedCluster {
-  /// Whether each VM's image counts as the wanted one.
+  /// This is true if the image file is missing and no checksum is required, so that each VM's
+  /// current image counts as the wanted one.
   var acceptsAnyImage: Bool { missing[.image].map { $0.sum == nil } ?? false }
 
   package mutating func set(_ file: InputFile, to result: LocalArtifact) {
@@ -49,12 +54,14 @@ extension WantedCluster {
     missing[file] = reason
   }
 
-  /// The first missing file without which the plan must not start.
+  /// Returns the first missing file that the plan needs, or nil if the plan can run without the
+  /// missing files.
   package func missingFile(for plan: Plan) -> (file: InputFile, reason: MissingFile)? {
     guard !missing.isEmpty, plan.refusals.isEmpty else { return nil }
     var kinds = Set(plan.steps.map(\.id.kind))
     let bootstrap = plan.steps.filter { $0.id.node != nil && $0.id.node == spec.bootstrap?.name }
-    // After this wipe, nothing could be installed any more.
+    // A wipe of the bootstrap node needs the installer files, or no node could be installed
+    // afterward.
     if kinds.contains(.remove), bootstrap.contains(where: { $0.id.kind == .machine }) {
       kinds.formUnion([.generate, .serve])
     }
@@ -62,7 +69,8 @@ extension WantedCluster {
       .compactMap { file in missing[file].map { (file, $0) } }.first
   }
 
-  /// With the checksums that the cluster has recorded of the missing files.
+  /// Returns a copy in which the checksums of missing files are filled in from what the cluster has
+  /// recorded.
   func completed(from observed: ObservedCluster) -> WantedCluster {
     var wanted = self
     if let reason = missing[.image], let sum = reason.sum ?? imageInPool(observed) {
@@ -82,7 +90,8 @@ extension WantedCluster {
     return wanted
   }
 
-  /// The image of most VMs; without any VM, the only one in the pools.
+  /// Returns the checksum of the image that most VMs use or, if there is no VM, of the only base
+  /// image in the pools.
   private func imageInPool(_ observed: ObservedCluster) -> SHA256Sum? {
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let used = (vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms)
@@ -94,7 +103,8 @@ extension WantedCluster {
 }
 
 extension [String: ObservedHypervisor] {
-  /// The checksum of the only base image in the pools that starts with these digits.
+  /// Returns the checksum of the base image in the pools that starts with `prefix`, or nil unless
+  /// exactly one matches.
   func baseImage(prefix: String?) -> SHA256Sum? {
     let volumes = values.flatMap { $0.poolContents?.volumes ?? [] }
     let sums = Set(volumes.compactMap(Blueprint.baseSum)).filter {
@@ -105,7 +115,9 @@ extension [String: ObservedHypervisor] {
 }
 
 extension ClusterInventory {
-  /// What may make a missing file unnecessary: the planner cannot look into what is stopped.
+  /// Returns remedies that may make a missing file unnecessary.
+  ///
+  /// A stopped pool or bootstrap node may already have the file, but the planner cannot inspect it.
   func remedies(avoiding file: InputFile) -> [Remedy] {
     let stopped = spec.nodes.filter { if case .start = transition($0) { true } else { false } }
     switch file {

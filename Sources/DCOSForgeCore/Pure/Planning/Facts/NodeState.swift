@@ -1,29 +1,33 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// A node with what was found of it.
+/// The planner's view of one node, which combines its specification, its observed state and the
+/// transition of its VM.
 struct NodeState {
   var node: NodeSpec
   var transition: MachineTransition
   var inside: ObservedCluster.Node
   var layerBuild: LayerBuild?
-  /// The node's own VM.
   let vm: VM?
-  /// Whether it cannot be asked, and its VM's metadata is trusted that it is installed.
+  /// This is true if the node could not be inspected, and its VM's metadata is trusted to show that
+  /// DC/OS is installed.
   var isAssumedInstalled = false
-  /// Whether its VM changes in the rolling restart, not before it is prepared.
+  /// If true, changes to the VM are applied during the rolling restart, rather than before the node
+  /// is prepared.
   var needsRollingRestart = false
-  /// Whether it gets a new domain over its system disk.
+  /// This is true if the node gets a new domain over its existing system disk.
   var reusesSystemDisk: Bool { restoredMetadata != nil }
-  /// The metadata of that VM.
+  /// This is the metadata for the new domain if the node reuses its system disk, and nil otherwise.
   var restoredMetadata: VMMetadata?
   let storage: NodeStorage
-  /// What the plan does about missing disks; `intact` where something else decides first.
+  /// This says how the plan handles missing disks.
+  ///
+  /// It stays `intact` if the VM's transition takes precedence.
   private(set) var outcome = NodeStorage.Outcome.intact
   private var replacementError: ForgeError?
-  /// Whether a new system disk beside its data disks is planned or unfinished.
+  /// This is true if a reimage that keeps the node's data disks is planned or unfinished.
   var keepsDataDisks = false
-  /// Whether it answers although no hypervisor runs its VM.
+  /// This is true if the node responds although no hypervisor runs its VM.
   let isStray: Bool
   let agent: AgentStateReport?
   let systemVolumes: Result<SystemVolumes, ForgeError>?
@@ -51,7 +55,8 @@ struct NodeState {
     guard let vm, !keepsDataDisks else { return }
     let isSelected = request.reimaging.contains(name)
     keepsDataDisks = isSelected || vm.metadata.isReimaging
-    // A reimage that broke begins again, because a replacement would mark the agent gone.
+    // A reimage that left a broken installation is started again, because replacing the VM would
+    // mark the agent gone.
     if isSelected
       || vm.metadata.isReimaging && brokenRefusal != nil
         && storage.missing.allSatisfy({ $0.data == nil })
@@ -62,7 +67,8 @@ struct NodeState {
       inside = .notRunning
     }
     guard case .restart = transition, request.resizes else { return }
-    // A larger VM may be what the installation needs.
+    // A node whose installation is unfinished is resized right away, because the installation may
+    // need the larger VM.
     needsRollingRestart =
       node.role == .bootstrap
       ? facts?.served != nil && facts?.generated == blueprint.generation.inputs
@@ -97,18 +103,19 @@ struct NodeState {
     }
   }
 
-  /// Whether its VM is of an earlier generation, and is about to be removed.
+  /// This is true if the node's VM is of an earlier generation, and is about to be removed.
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
-  /// Whether blank disks take the place of missing ones, in the same generation.
+  /// This is true if blank disks replace missing ones without starting a new generation.
   var replacesDisks: Bool {
-    outcome == .newDataDisks || outcome == .newSystemDisk && !storage.hasCheckpoint
+    let replacesSystemDisk = outcome == .newSystemDisk && !storage.hasCheckpoint
+    return outcome == .newDataDisks || replacesSystemDisk
   }
 
-  /// Whether a master that is being reinstalled has the cluster's data all the same.
+  /// This is true if a master that is being reinstalled keeps the cluster's data on its data disks.
   var keepsStores: Bool { keepsDataDisks && storage.keepsStores }
 
-  /// Whether it is a VM that has brought no disk from an earlier installation.
+  /// This is true if the node is a VM that has no disk from an earlier installation.
   var isBlank: Bool {
     node.existing == nil && !reusesSystemDisk && !keepsDataDisks
       && retainedMetadata?.keptSerials.isEmpty != false
@@ -116,12 +123,13 @@ struct NodeState {
 
   var awaitsRejoin: Bool { vm?.metadata.pending.contains(.rejoin) == true }
 
-  /// The facts, when the node answered.
   var facts: FactsReport? {
     if case .facts(let facts) = inside { facts } else { nil }
   }
 
-  /// Why the node must be looked at from the inside first; nil when it answered.
+  /// This explains why the node's facts are unknown, so that a run has to inspect it first.
+  ///
+  /// It is nil if the node reported its facts.
   var unknown: String? {
     switch inside {
     case .facts: nil
@@ -133,7 +141,10 @@ struct NodeState {
     }
   }
 
-  /// Why DC/OS has to be installed; nil on the bootstrap node and where it is installed.
+  /// This explains why DC/OS has to be installed.
+  ///
+  /// It is nil for the bootstrap node, and for a node that is installed, assumed to be installed,
+  /// or broken.
   var install: String? {
     guard node.role != .bootstrap, !isAssumedInstalled else { return nil }
     switch facts?.dcos {
@@ -144,17 +155,19 @@ struct NodeState {
     }
   }
 
-  /// The metadata of the disk that the node will run on; nil for a new disk.
+  /// This is the metadata that belongs to the system disk which the node will keep running on, or
+  /// nil if the node gets a new disk.
   var retainedMetadata: VMMetadata? { restoredMetadata ?? (transition.makes ? nil : vm?.metadata) }
 
-  /// Whether the node's packages, Docker and settings stay as they are: they work.
+  /// This is true for an imported node that already works, whose packages, Docker and system
+  /// settings are therefore left unchanged.
   var keepsSystem: Bool {
     guard isImported, let facts else { return false }
     guard node.role == .bootstrap else { return facts.dcos.isFinished }
     return facts.prerequisites.contains { $0.item == "docker:service" && !$0.isToDo }
   }
 
-  /// The VM whose system disk the plan replaces.
+  /// This is the VM whose system disk the plan replaces while keeping its data disks, if any.
   var reimagedVM: VM? {
     if case .remake = transition, keepsDataDisks { vm } else { nil }
   }
@@ -165,7 +178,8 @@ struct NodeState {
     } ?? []
   }
 
-  /// Why only a reimage repairs the node; nil for all others.
+  /// This is the refusal and the kind of problem if only a reimage can repair the node, and nil
+  /// otherwise.
   var brokenRefusal: (ForgeError, Problem.Kind)? {
     func refused(
       _ summary: String, _ observed: String
@@ -198,7 +212,8 @@ struct NodeState {
 extension [NodeState] {
   var masters: [NodeState] { filter { $0.node.role == .master } }
 
-  /// Marks the nodes whose VM's metadata is trusted in place of their own answer.
+  /// These are the same states, with `isAssumedInstalled` set for the uninspected nodes whose
+  /// metadata shows a finished installation.
   var assumingInstalled: [NodeState] {
     func assuming(_ nodeState: NodeState) -> NodeState {
       var nodeState = nodeState
@@ -216,11 +231,15 @@ extension [NodeState] {
       return nodeState
     }
     let members = map { $0.node.role == .bootstrap ? $0 : assuming($0) }
-    // An installation needs to know what the bootstrap node serves.
+    // If any node needs to be installed, the bootstrap node gets no such assumption, because the
+    // installation must know what it serves.
     return members.contains { $0.install != nil } ? members : map(assuming)
   }
 
-  /// Start masters before steps that query them; with one slot the query would deadlock.
+  /// These are the `reachable` steps of the masters that this run starts.
+  ///
+  /// A step that queries the masters must wait for them, or it would deadlock when only one step
+  /// may run at a time.
   var comingMasters: [StepID] {
     filter { nodeState in
       guard nodeState.node.role == .master else { return false }

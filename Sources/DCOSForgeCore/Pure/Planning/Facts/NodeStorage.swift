@@ -1,15 +1,18 @@
 import ForgeModel
 
-/// What is left of a node: its domain, its disks, and the metadata beside them.
+/// Describes which of a node's domain, disks and stored metadata still exist, and how to recover
+/// from any that are missing.
 struct NodeStorage {
   enum Domain { case undefined, off, on }
 
-  /// A disk is `unlisted` while its pool is inactive, or looks unmounted.
+  /// Describes whether a disk exists.
+  ///
+  /// A disk is `unlisted` while its pool is inactive or appears to be unmounted.
   enum Presence { case present, missing, unlisted }
 
   struct Disk {
     let id: VolumeID
-    /// Nil for the system disk.
+    /// This is nil for the system disk.
     let data: DataDisk?
     let presence: Presence
 
@@ -17,17 +20,19 @@ struct NodeStorage {
   }
 
   enum Outcome {
-    /// Nothing is known to be missing; without a domain, one is defined over the disks.
+    /// No disk is known to be missing.
+    ///
+    /// If the domain is missing, a new one is defined over the disks.
     case intact
-    /// Only QEMU still has a deleted disk open.
+    /// A disk was deleted, and the running QEMU process has its last copy open.
     case lastCopy
-    /// DC/OS is installed again, over the data disks that survive.
+    /// DC/OS is reinstalled on a new system disk, and the surviving data disks are kept.
     case newSystemDisk
-    /// The system disk stays, and blank disks take the place of the missing ones.
+    /// The system disk is kept, and blank disks replace the missing data disks.
     case newDataDisks
-    /// The node begins a new generation, and any disks of the old one are kept.
+    /// The node starts a new generation, and any disks of the old generation are kept.
     case replacement
-    /// There is nothing to return to.
+    /// The node has no domain and no known disks to reuse.
     case empty
   }
 
@@ -35,11 +40,11 @@ struct NodeStorage {
   let domain: Domain
   let system: Disk
   let data: [Disk]
-  /// Of the domain, or else the copy beside the disks.
+  /// This is the domain's metadata or, without a domain, the copy stored with the disks.
   let metadata: VMMetadata?
-  /// Whether an interrupted reimage has left the agent's checkpoint in the pool, and no domain.
+  /// This is true if an interrupted reimage left the agent's checkpoint in the pool, but no domain.
   var hasCheckpoint = false
-  /// The paths of deleted files that a running VM still has open beneath its disks.
+  /// These backing files were deleted, but a running VM still has them open.
   var missingBacking: [(path: String, of: VolumeID)] = []
 
   var outcome: Outcome {
@@ -49,24 +54,26 @@ struct NodeStorage {
     case (.on, _): missing.isEmpty && missingBacking.isEmpty ? .intact : .lastCopy
     case (.off, .missing): hasData ? .newSystemDisk : .replacement
     case (.undefined, .missing): hasData ? .newSystemDisk : .empty
-    // The step looks again once the pool is active.
+    // The step checks for disks again once the pool is active.
     case (.undefined, .unlisted): .empty
     case (.off, .present), (.off, .unlisted), (.undefined, .present):
-      !lacksData ? .intact : lacksStores ? .replacement : .newDataDisks
+      lacksData ? outcomeWithoutDataDisks : .intact
     }
   }
 
+  private var outcomeWithoutDataDisks: Outcome { lacksStores ? .replacement : .newDataDisks }
+
   var missing: [Disk] { ([system] + data).filter { $0.presence == .missing } }
 
-  /// What is missing, in words.
+  /// This describes each missing disk and backing file, for use in messages.
   var missingFiles: [String] {
     missing.map(\.purpose) + missingBacking.map { "backing file \($0.path.fileName)" }
   }
 
-  /// The disks that are missing themselves, or lack a backing file.
+  /// These disks are either missing themselves, or lack a backing file.
   var dependingOnMissingFiles: [VolumeID] { missing.map(\.id) + missingBacking.map(\.of) }
 
-  /// The data disks that may hold files.
+  /// These data disks may contain files, and so must not be formatted.
   var kept: [DataDisk] {
     let left = data.filter {
       $0.presence == .present || $0.presence == .unlisted && domain != .undefined
@@ -79,22 +86,27 @@ struct NodeStorage {
     return left.filter { metadata.keptSerials.contains($0.serial) }
   }
 
-  /// The disks with a master's ZooKeeper, which stands for all its stores.
+  /// These disks contain a master's ZooKeeper data, which is taken as representative of all its
+  /// databases.
   private var storeDisks: [Disk] {
     ["snapshot", "transactions"].map { disk(holding: "/var/lib/dcos/exhibitor/zookeeper/" + $0) }
   }
 
-  /// An empty ZooKeeper must not vote, so such a master cannot simply start.
+  /// This is true if a master has lost its ZooKeeper data.
+  ///
+  /// Such a master cannot simply be started, because an empty ZooKeeper must not vote.
   var lacksStores: Bool { role == .master && storeDisks.contains { $0.presence == .missing } }
 
-  /// Whether a member of the ensemble has its stores, whatever happens to its system disk.
+  /// This is true if a member of the ensemble has its ZooKeeper data on surviving data disks,
+  /// regardless of what happens to its system disk.
   var keepsStores: Bool {
     storeDisks.allSatisfy { $0.data.map(kept.contains) == true } && metadata?.awaitsProof != true
   }
 
   var lacksCheckpoint: Bool { role.isAgent && lacks("/var/lib/mesos/slave/meta") && !hasCheckpoint }
 
-  /// The MOUNT disks that have outlived the agent's record of their reservations.
+  /// These Mesos MOUNT disks survive, but the agent has lost the checkpoint that records their
+  /// reservations.
   var unreservedDisks: [DataDisk] {
     kept.filter { lacksCheckpoint && $0.mount.hasPrefix("/dcos/volume") }
   }
@@ -120,15 +132,17 @@ extension ClusterInventory {
       emptyPools.contains(host)
       || hypervisors.keys.contains { pool(on: $0) != nil && volumes[$0] == nil }
     let isKept = !listed.isEmpty && blueprint.keptVolumes(of: node, among: listed) != nil
-    // A new system disk may come with new data disks.
+    // If the node gets a new system disk, data disks that the old metadata does not list are new
+    // rather than missing.
     let expected = node.size.dataDisks.filter {
       isKept || metadata?.dataDisks.map(\.mount).contains($0.mount) != false
     }
+    let presenceIfNotKept: NodeStorage.Presence = mayBeHidden ? .unlisted : .missing
     return NodeStorage(
       role: node.role, domain: .undefined,
       system: .init(
         id: VolumeID(names.disk, in: blueprint.identity.poolName, on: host), data: nil,
-        presence: isKept ? .present : mayBeHidden ? .unlisted : .missing),
+        presence: isKept ? .present : presenceIfNotKept),
       data: expected.map { disk in
         let id = VolumeID(
           names.name(of: disk), in: disk.pool ?? blueprint.identity.poolName, on: host)
@@ -147,7 +161,8 @@ extension ClusterInventory {
       return .init(
         id: id, data: data, presence: isExpected && metadata.hasAnswered ? found : .present)
     }
-    // A disk is where its domain says, also after it was moved.
+    // The domain's own disk path is authoritative, so a disk that was moved out of the pool does
+    // not count as missing.
     let isInPool =
       record.diskPath == hypervisors[host]?.poolContents.map { "\($0.path)/\(name)" }
       && !name.isEmpty
@@ -167,7 +182,9 @@ extension ClusterInventory {
       missingBacking: record.state.isOn && metadata.hasAnswered ? missingBacking(of: vm) : [])
   }
 
-  /// Only the files of the pools that were listed can be missed.
+  /// Returns the VM's backing files that are missing.
+  ///
+  /// Only files in pools that could be listed can be detected as missing.
   private func missingBacking(of vm: VM) -> [(path: String, of: VolumeID)] {
     let host = vm.record.hypervisor
     let pools = hypervisors[host]?.pools ?? []
@@ -181,7 +198,7 @@ extension ClusterInventory {
     }
   }
 
-  /// The disks in a VM's metadata, each with the device that its domain has for it.
+  /// Returns the disks in a VM's metadata, each paired with the matching device of its domain.
   func attachedDisks(of vm: VM) -> [(id: VolumeID, disk: DomainRecord.Disk)] {
     let devices =
       [vm.record.systemDisk] + vm.metadata.dataDisks.map { vm.record.dataDisk($0.serial) }
@@ -199,7 +216,7 @@ extension ClusterInventory {
 }
 
 extension PoolRecord {
-  /// Whether a file is in the pool's directory.
+  /// Returns whether a file is directly in the pool's directory.
   func holds(_ file: String) -> Bool {
     path.map { file.isSamePath(as: "\($0)/\(file.fileName)") } ?? false
   }

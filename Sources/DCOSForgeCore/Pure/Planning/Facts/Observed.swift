@@ -2,56 +2,77 @@ package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// What there is, as far as it could be asked.
+/// The observed state of a cluster's hypervisors and nodes.
 ///
-/// What could not be asked is unknown, never absent.
+/// Anything that could not be queried is treated as unknown, never as absent.
 package struct ObservedCluster: Sendable {
-  /// What is known of a node's inside.
+  /// The result of trying to read a node's facts over SSH.
   package enum Node: Hashable, Sendable {
-    /// Its machine does not run, so nothing could be asked.
+    /// The node's VM is not running, so it was not queried.
     case notRunning
-    /// Its machine runs and did not answer.
+    /// The node should be running, but did not respond.
     case unreachable(ForgeError)
-    /// It answered.
+    /// The node reported these facts.
     case facts(FactsReport)
   }
 
-  /// The hypervisors, by their names in the cluster file.
+  /// The hypervisors are keyed by their names in the cluster file.
   package var hypervisors: [String: ObservedHypervisor]
-  /// The hypervisors that did not answer; empty for every command that creates something.
+  /// These hypervisors did not respond.
+  ///
+  /// This is always empty for a command that creates anything.
   package var unreachable: [String: ForgeError] = [:]
-  /// The planned nodes.
+  /// This has the observations of the nodes in the cluster file.
   package var nodes: [NodeName: Node]
-  /// The planned nodes that the run is not about: nothing is known of their inside.
+  /// These nodes are outside the run's selection, so they were not queried over SSH.
   package var unasked: Set<NodeName>
-  /// The masters in the order in which they should go down; empty unless some will.
+  /// The masters should be taken down in this order.
+  ///
+  /// The list is empty unless the request takes some down.
   package var masterOrder: [NodeName] = []
-  /// What the masters can spare; read only if the request takes one down.
+  /// This determines which masters can go down without losing the quorum.
+  ///
+  /// It is read only if the request takes a master down.
   package var quorum: QuorumGuard?
-  /// Read only for a plan that ``AvailabilityGuards`` must judge.
+  /// The masters' health is read only for a plan that ``AvailabilityGuards`` must check.
   package var masterHealth: ClusterHealth?
-  /// What the masters run; read only for `restore`, like ``survey``.
+  /// These describe the masters' DC/OS installations.
+  ///
+  /// Like ``survey``, they are read only for `restore`.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
-  /// The volumes that a surviving master has no record of; read only for a rebuild.
+  /// The surviving master has no record of these persistent volumes, so a rebuild would destroy
+  /// them.
+  ///
+  /// They are read only for a rebuild.
   package var doomedVolumes: Set<PersistentVolume> = []
-  /// The configuration on the bootstrap node; read only if a record differs from the file.
+  /// This is the `genconf/` on the bootstrap node.
+  ///
+  /// It is read only if the recorded inputs differ from the local configuration.
   package var generatedConfig: GenconfFiles?
-  /// The leader's list of agents; read only for `up`.
+  /// The Mesos leader's list of agents is read only for `up`.
   package var agentList: AgentsReport?
-  /// What has changed on nodes outside dcosforge, once the records are translated.
+  /// These changes were made on nodes outside dcosforge.
+  ///
+  /// The planner fills this in when it translates the nodes' recorded inputs.
   var drifts: [NodeName: NodeDrift] = [:]
-  /// The nodes that run what dcosforge has generated, once the records are translated.
+  /// These nodes run a configuration that dcosforge generated.
+  ///
+  /// The planner fills this in when it translates the nodes' recorded inputs.
   var generatedNodes: Set<NodeName> = []
-  /// The nodes that answer although no hypervisor has their VM.
+  /// These nodes respond although no hypervisor has their VM.
   package var strays: Set<NodeName> = []
-  /// By `MachinePart.login`: the listed keys of silent VMs from releases up to 0.1.0.
+  /// These are the authorized keys from the seed images of unreachable VMs that dcosforge 0.1.0 or
+  /// earlier created.
+  ///
+  /// They are keyed by the VM's `MachinePart.login` value.
   package var seedKeys: [String: [String]] = [:]
-  /// What the running agents that will be reimaged have on their system disks.
+  /// These persistent volumes are on the system disks of running agents that will be reimaged.
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
-  /// The state of the agents that will be restarted or erased.
+  /// This has the state of the agents that will be restarted or erased.
   package var agents: [NodeName: AgentStateReport] = [:]
-  /// The leader's list; read only if a disk is to be erased whose agent has not answered.
+  /// This list from the Mesos leader is read only if a disk is to be erased whose agent did not
+  /// respond.
   package var listedAgents: AgentsReport?
 
   package init(
@@ -63,24 +84,22 @@ package struct ObservedCluster: Sendable {
     self.unasked = unasked
   }
 
-  /// The domains of all hypervisors.
   package var domains: [DomainRecord] {
     hypervisors.sorted { $0.key < $1.key }.flatMap(\.value.domains)
   }
 
-  /// The kept disks of all hypervisors.
   package var keptDisks: [KeptDisk] {
     hypervisors.sorted { $0.key < $1.key }.flatMap(\.value.keptDisks)
   }
 
-  /// The nodes whose VM may be on an unreachable hypervisor.
+  /// Returns the nodes whose VM may be on an unreachable hypervisor.
   package func unlocatedNodes(of spec: ClusterSpec) -> [NodeSpec] {
     guard !unreachable.isEmpty else { return [] }
     let seen = Set(ClusterIdentity(spec).owned(among: domains).map(\.metadata.node))
     return spec.nodes.filter { $0.existing == nil && !seen.contains($0.name) }
   }
 
-  /// The error of work that has to wait for the unreachable hypervisors.
+  /// Returns the error for work that cannot proceed while some hypervisors are unreachable.
   package func hostError(_ summary: String, on subjects: [String]) -> ForgeError {
     let causes = unreachable.sorted { $0.key < $1.key }
     return ForgeError(
@@ -89,10 +108,12 @@ package struct ObservedCluster: Sendable {
       next: [.startHypervisor], code: .libvirtOutOfReach)
   }
 
-  /// The hosts by the names of their hypervisors.
+  /// The host facts are keyed by hypervisor name.
   package var hosts: [String: HostFacts] { hypervisors.mapValues(\.host) }
 
-  /// What is in the pools with that UUID; nil while one does not run, or where there is none.
+  /// Returns the volumes in the pools with this UUID on all hypervisors.
+  ///
+  /// Returns nil if no such pool exists, or if any of them cannot be listed.
   package func volumes(inPool uuid: String) -> [String]? {
     let there = hypervisors.values.filter { $0.pools.contains { $0.uuid == uuid } }
     guard !there.isEmpty, there.allSatisfy({ $0.poolContents != nil }) else { return nil }
@@ -100,29 +121,29 @@ package struct ObservedCluster: Sendable {
   }
 }
 
-/// A hypervisor as it is.
+/// The observed state of one hypervisor.
 package struct ObservedHypervisor: Sendable {
   package var host: HostFacts
-  /// All its networks.
   package var networks: [NetworkRecord]
-  /// All its storage pools.
   package var pools: [PoolRecord]
-  /// What is in the cluster's pool; nil while it is inactive, or has no directory.
+  /// This lists the cluster's pool, and is nil while the pool is inactive or has no directory.
   package var poolContents: PoolContents?
-  /// Whether only the directory of the cluster's pool is left; ``pools`` then lists it as inactive.
+  /// This is true if the cluster's pool is not defined but its directory still exists, in which
+  /// case ``pools`` lists it as inactive.
   package var isPoolUndefined = false
-  /// What others keep in the directory where the cluster's pool would be created.
+  /// These unrelated files are in the directory where the cluster's pool would be created.
   package var foreignFiles: [String] = []
-  /// What the pool's file system reports; only `doctor` asks it.
+  /// This is the free space that the pool's file system reports, which only `doctor` reads.
   package var freeSpace: ByteCount?
-  /// All its domains.
   package var domains: [DomainRecord]
-  /// The volumes of the other pools that may hold data disks; a pool that does not run is left out.
+  /// This maps each other pool that may contain data disks to its volumes.
+  ///
+  /// Inactive pools are left out.
   package var dataPools: [String: Set<String>] = [:]
   package var keptDisks: [KeptDisk] = []
-  /// The snapshots of all domains; read only if a VM or disk is to go.
+  /// The snapshots of all domains are read only if a VM or disk is to be removed.
   package var snapshots: [SnapshotRecord] = []
-  /// The disk images that may be overlays, and their backing files, by path.
+  /// This has the disk images that may be overlays, and their backing files, keyed by path.
   package var files: [String: VolumeRecord] = [:]
 
   package init(

@@ -1,12 +1,14 @@
 package import ForgeModel
 
-/// A node whose wipe has begun and has not ended; every command that meets it says so.
+/// A wipe of a node that was started but not finished.
+///
+/// Every command that encounters one reports it.
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
     case oldVMExists
-    /// The old VM is undefined, and the new one is not installed yet.
+    /// The old VM is undefined, and the new VM is not installed yet.
     case reinstalling
-    /// Only the erasure of the old disks is left.
+    /// The new VM is installed, but the old disks have not been erased yet.
     case reinstalled
     /// `wipe --keep-data-disks` has not erased the system disk yet.
     case reimaging
@@ -15,12 +17,14 @@ package struct UnfinishedWipe: Hashable, Sendable {
   package let node: NodeName
   let progress: Progress
   var canBeUndone = true
-  /// The kept disks that the wipe was to erase, unless they are all that the node has.
+  /// This names the kept disks that the wipe was going to erase.
+  ///
+  /// It is empty if they are all of the node's kept disks.
   private(set) var diskNames: [String] = []
-  /// The host key that the old VM shows, while that VM exists.
+  /// This is the old VM's host key, and is set only while that VM exists.
   package private(set) var hostKey: [UInt8]?
 
-  /// Those that the VMs and these kept disks show, in the order of the cluster file.
+  /// Returns the unfinished wipes that the VMs and kept disks reveal, in cluster file order.
   package static func all(
     in spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
     keptDisks: [KeptDisk]
@@ -47,7 +51,8 @@ package struct UnfinishedWipe: Hashable, Sendable {
     }
   }
 
-  /// What is left of the node, with one command that finishes the wipe and one that undoes it.
+  /// This error describes the node's state, and advises one command to finish the wipe and, if
+  /// possible, one to undo it.
   package var error: ForgeError {
     let reinstall = Remedy.run("up", to: "finish it, and keep the old disks")
     let disks = diskNames.isEmpty ? "\(node)" : diskNames.joined(separator: " ")
@@ -74,6 +79,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
 }
 
 extension VMMetadata {
-  /// Whether `wipe --keep-data-disks` has begun on an agent that had a finished installation.
+  /// This is true if `wipe --keep-data-disks` has started on an agent that had a finished
+  /// installation.
   var isReimageUndoable: Bool { pending.contains(.reimage) && !pending.contains(.installation) }
 }

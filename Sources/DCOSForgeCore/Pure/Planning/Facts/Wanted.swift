@@ -1,31 +1,31 @@
 package import ForgeGenconf
 package import ForgeModel
 
-/// What the files say, as values: the cluster file, the keys, and the contents that a run sends.
+/// The desired cluster with all its inputs loaded: the cluster file, the SSH keys, and the files
+/// that a run uploads.
 package struct WantedCluster: Hashable, Sendable {
-  /// The checked cluster file.
   package var spec: ClusterSpec
-  /// The keys of the cluster and its nodes.
   package var keys: ClusterKeys
-  /// The disk image that nodes start from.
   package var image: LocalArtifact
-  /// `dcos_generate_config.sh`.
+  /// The installer is `dcos_generate_config.sh`.
   package var installer: LocalArtifact
-  /// The archive of the image that serves the installation; nil when the bootstrap node pulls it.
+  /// This is the archive of the nginx image that serves the installation, or nil if the bootstrap
+  /// node pulls the image.
   package var nginxArchive: LocalArtifact?
-  /// The files that go into `genconf/` on the bootstrap node.
   package var genconf: GenconfFiles
-  /// The texts of the site's certificates and scripts, by path.
+  /// The contents of the site's certificates and scripts are keyed by path.
   package var siteFiles: [String: String] = [:]
-  /// Whether the cluster is that of a file, and not the built-in one.
+  /// This is false for the built-in default cluster, which has no cluster file.
   package var isFromFile = false
-  /// The machine that the run begins on; nil when nothing of it counts.
+  /// This describes the machine running dcosforge, and is nil if that machine does not need to be
+  /// checked.
   package var workstation: Workstation?
-  /// The files above that are only placeholders.
+  /// These input files are missing, so the corresponding properties contain only placeholders.
   package var missing: [InputFile: MissingFile] = [:]
-  /// What is wrong with the kernel and initrd on this machine.
+  /// These are the problems with the kernel and initrd files on the workstation.
   package var bootFaults: [ForgeError] = []
-  /// What the bootstrap node has recorded of a missing installer.
+  /// If the installer file is missing, this is what the bootstrap node recorded about the installer
+  /// that it last ran.
   var recordedInstaller: String?
   package var revocations = Revocations()
 
@@ -41,14 +41,15 @@ package struct WantedCluster: Hashable, Sendable {
     self.genconf = genconf
   }
 
-  /// For runs that neither create VMs nor generate DC/OS.
+  /// Creates a value without input files, for runs that neither create VMs nor generate DC/OS.
   package init(spec: ClusterSpec, keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:])) {
     self.init(
       spec: spec, keys: keys, image: .unneeded, installer: .unneeded,
       genconf: GenconfFiles(config: [], parameters: [], ipDetect: ""))
   }
 
-  /// ``ClusterSpec/bootstrapURL`` for nodes: with the password that `import` leaves in `genconf/`.
+  /// This is ``ClusterSpec/bootstrapURL`` as nodes use it, including any password that `import`
+  /// left in `genconf/`.
   package var bootstrapURL: String {
     guard spec.bootstrap == nil, let url = spec.imported?.bootstrapURL else {
       return spec.bootstrapURL
@@ -58,20 +59,24 @@ package struct WantedCluster: Hashable, Sendable {
   }
 }
 
-/// A content that is at hand on this machine, with its checksum.
+/// A file or byte buffer on the workstation, with its checksum.
 package struct LocalArtifact: Hashable, Sendable {
   package var content: ByteSource
   package var sum: SHA256Sum
-  /// The size of the disk that an image describes; nil for anything else.
+  /// This is a disk image's virtual size, and is nil for any other file.
   package var virtualSize: ByteCount?
-  /// The version of an installer that was recovered from a node; nil for anything else.
+  /// This is the DC/OS version of an installer that was recovered from a node, and is nil for any
+  /// other file.
   package var recoveredVersion: DCOSVersion?
-  /// The version of an installer that was built from the commit of a release.
+  /// This is the DC/OS version of an installer that was built from the commit of a published
+  /// release.
   package var publishedVersion: DCOSVersion?
   package var isEnterprise = false
-  /// The images in a Docker archive; nil if they are unknown.
+  /// These are the image tags in a Docker archive, or nil if they are unknown.
   package var tags: [String]?
-  /// Not thrown when the file is read, because a cluster may already run on it.
+  /// This error describes a damaged file.
+  ///
+  /// It is stored rather than thrown, because a cluster may already be running from that file.
   package var damage: ForgeError?
 
   package var isRecovered: Bool { recoveredVersion != nil }
@@ -81,10 +86,9 @@ package struct LocalArtifact: Hashable, Sendable {
     self.sum = sum
   }
 
-  /// In the place of a file that no step of the run sends.
+  /// This placeholder stands in for a file that no step of the run uploads.
   package static let unneeded = LocalArtifact(bytes: [])
 
-  /// Makes an artifact of bytes in memory.
   package init(bytes: [UInt8]) {
     self.init(content: .bytes(bytes), sum: SHA256Sum(hashing: bytes))
   }
@@ -92,14 +96,17 @@ package struct LocalArtifact: Hashable, Sendable {
 
 /// The files that go into `genconf/` on the bootstrap node.
 package struct GenconfFiles: Hashable, Sendable {
-  /// The DC/OS configuration; uploaded under the only name DC/OS reads, `config.yaml`.
+  /// The DC/OS configuration is uploaded as `config.yaml`, which is the only name that DC/OS reads.
   package let config: [UInt8]
   package let parameters: [WrittenParameter]
-  /// The file `ip-detect`; empty when there is none.
+  /// This is the content of `ip-detect`, or empty if there is no such file.
   package var ipDetect: String
-  /// The script that DC/OS installs to print a node's address; nil for ``ipDetect`` as it is.
+  /// DC/OS installs this script to print a node's address.
+  ///
+  /// It is nil if DC/OS installs ``ipDetect`` unchanged.
   package var installedDetect: String?
-  /// Further files by their name in `genconf/`, such as `ip-detect-public` or `check_bins/x`.
+  /// The remaining files are keyed by their path in `genconf/`, such as `ip-detect-public` or
+  /// `check_bins/x`.
   package var others: [String: [UInt8]]
 
   package init(
@@ -112,7 +119,7 @@ package struct GenconfFiles: Hashable, Sendable {
     self.others = others
   }
 
-  /// As they are read from `genconf/` once `import` has written them.
+  /// Creates the files as they would be read from `genconf/` after `import` has written them.
   package init(_ recovered: RecoveredGenconf) {
     var others = recovered.scripts
     let ipDetect = others.removeValue(forKey: "ip-detect") ?? []
@@ -123,14 +130,14 @@ package struct GenconfFiles: Hashable, Sendable {
 }
 
 extension GenconfFiles {
-  /// Makes a set of files; the parameters are those of the configuration.
+  /// Creates a set of files, parsing the parameters from `config`.
   package init(config: [UInt8], ipDetect: String, others: [String: [UInt8]] = [:]) {
     self.init(
       config: config, parameters: WrittenParameter.all(in: config), ipDetect: ipDetect,
       others: others)
   }
 
-  /// The files with another configuration.
+  /// Returns a copy with a different DC/OS configuration.
   package func with(config: [UInt8]) -> GenconfFiles {
     var files = GenconfFiles(config: config, ipDetect: ipDetect, others: others)
     files.installedDetect = installedDetect

@@ -2,10 +2,10 @@ import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
 
-/// The guards that need the masters' health: a node goes down only if it can come back.
+/// The guards that use the masters' health to refuse taking down a node that could not rejoin.
 ///
-/// They follow from a plan's steps and losses. Where the masters may yet recover, they leave the
-/// answer to the step, which waits.
+/// They examine a plan's steps and losses. If the masters may still recover, the guards do not
+/// refuse, and the step waits for the masters instead.
 package struct AvailabilityGuards {
   private let plan: Plan
   private let blueprint: Blueprint
@@ -20,12 +20,14 @@ package struct AvailabilityGuards {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// Whether the plan must be made again with ``ObservedCluster/masterHealth``.
+  /// This is true if the plan must be computed again after ``ObservedCluster/masterHealth`` has
+  /// been read.
   package var needsMasterHealth: Bool {
     !(agents.isEmpty && rejoining(after: .quorum).isEmpty && resizedMaster == nil)
   }
 
-  /// Whether that must include DC/OS's own checks, which only the guard of a master reads.
+  /// This is true if the masters' health must include DC/OS's own checks, which only the guard for
+  /// resizing a master uses.
   package var needsNodeChecks: Bool { resizedMaster != nil }
 
   private var applies: Bool {
@@ -33,19 +35,21 @@ package struct AvailabilityGuards {
     return switch request.action {
     case .reimage, .power(.restart, _): true
     case .wipe(_, let extent): extent.lastStage > .machines
-    // It waits for a silent master, as for any other node.
+    // `up` is not refused while a master is unreachable, because it waits for that master as for
+    // any other node.
     case .up:
       spec.nodes(.master).allSatisfy {
         if case .facts? = observed.nodes[$0.name] { true } else { false }
       }
-    // These promise no agent's return, or are themselves the way back to a quorum.
+    // These commands either do not promise that an agent rejoins, or are themselves needed to
+    // regain a quorum.
     case .power(.stop, _), .power(.start, _), .repair, .restore, .snapshot, .deleteDisks, .destroy,
       .undoWipe:
       false
     }
   }
 
-  /// The steps after which a master may be in better health.
+  /// These planned steps may improve a master's health.
   private var masterSteps: [StepID] {
     let masters = spec.nodes(.master).map(\.name)
     return plan.steps.filter {
@@ -53,7 +57,8 @@ package struct AvailabilityGuards {
     }.map(\.id).filter { ![.authorizedKeys, .recordMigration].contains($0.kind) }
   }
 
-  /// Nil if it was not read, or all that fails is still starting.
+  /// This is the masters' health, or nil if it was not read or every failing component is still
+  /// starting.
   private var health: ClusterHealth? {
     guard let health = observed.masterHealth else { return nil }
     let causes = health.causes
@@ -63,7 +68,9 @@ package struct AvailabilityGuards {
     return !causes.isEmpty && isStarting ? nil : health
   }
 
-  /// Those that lose their tasks or their registration.
+  /// These agents lose their tasks or their registration under the plan.
+  ///
+  /// The list is empty if the agent guard does not apply.
   private var agents: [NodeName] {
     guard applies, masterSteps.isEmpty else { return [] }
     let steps = plan.steps.filter { step in
@@ -78,7 +85,7 @@ package struct AvailabilityGuards {
       "the masters have no quorum, so an agent that goes down may not rejoin", agents, blocker)
   }
 
-  /// The selected nodes whose removal waits for a step of this kind.
+  /// Returns the wiped nodes whose removal or reimage waits for a gate of the given kind.
   private func rejoining(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
@@ -87,7 +94,8 @@ package struct AvailabilityGuards {
     return erasures.compactMap(\.id.node).filter(request.wiping.union(request.reimaging).contains)
   }
 
-  /// A wipe is not committed in front of a gate that is known to fail.
+  /// This refusal keeps a wipe from being committed if one of its rejoin gates is already known to
+  /// fail.
   var rejoinRefusal: ForgeError? {
     if let bootstrap = spec.bootstrap?.name, let seen = plan.unseen[bootstrap],
       case let nodes = rejoining(after: .serve), !nodes.isEmpty
@@ -96,7 +104,8 @@ package struct AvailabilityGuards {
         "cannot be reinstalled while the bootstrap node is unreachable", nodes,
         "\(bootstrap): \(seen)")
     }
-    // Without a quorum, no master serves until the plan has brought the others back.
+    // Without a quorum no master is serving, so the masters cannot be judged if the plan itself may
+    // bring the quorum back.
     guard let health, masterSteps.isEmpty || health.agentBlocker(of: spec) == nil else {
       return nil
     }
@@ -109,7 +118,8 @@ package struct AvailabilityGuards {
     )
   }
 
-  /// The first master that `up` restarts, unless it does other work on masters before.
+  /// This is the first master that `up` restarts, or nil if the plan also does other work on
+  /// masters.
   private var resizedMaster: NodeName? {
     guard applies, request.command == .up, spec.nodes(.master).count > 1 else { return nil }
     return masterSteps.allSatisfy { $0.kind == .restart } ? masterSteps.first?.node : nil
@@ -136,8 +146,10 @@ package struct AvailabilityGuards {
 }
 
 extension ClusterHealth {
-  /// Why no agent should go down: without a quorum there is no Mesos leader, or it aborts at the
-  /// registry write that losing or admitting an agent takes (`master.cpp`).
+  /// Returns why no agent should be taken down, or nil if the masters have a quorum.
+  ///
+  /// Without a quorum there is no Mesos leader, or the leader aborts on the registry write needed
+  /// to remove or admit an agent (`master.cpp`).
   package func agentBlocker(of spec: ClusterSpec) -> String? {
     let masters = spec.nodes(.master)
     let problems = masters.compactMap { problem(on: $0, in: HealthComponent.quorum) }

@@ -2,7 +2,8 @@ import ForgeDCOS
 import ForgeHealth
 package import ForgeModel
 
-/// What protects a running cluster from a request, in the order in which it is asked.
+/// The checks that protect a running cluster from a request, in the order in which they are
+/// evaluated.
 enum Guard: CaseIterable {
   case selection, keys, hypervisors, lastCopy, recoveredInstaller, masterQuorum, agentQuorum, rejoin
 
@@ -14,10 +15,10 @@ enum Guard: CaseIterable {
   }
 }
 
-/// Asks every guard about one plan.
+/// Evaluates every ``Guard`` against one plan.
 struct Guards {
   let inventory: ClusterInventory
-  /// As the cluster is before any commit point.
+  /// This is the cluster as it was actually observed, without the effects of the plan's commit.
   let observed: ObservedCluster
   let plan: Plan
 
@@ -34,7 +35,8 @@ struct Guards {
     return switch kind {
     case .selection: request.selectionRefusal(spec)
     case .hypervisors: hypervisorRefusal
-    // In a wipe no agent could be drained, and the nodes that stay would have other keys.
+    // Without the keys, a wipe could drain no agent, and the remaining nodes would have different
+    // keys than the new ones.
     case .keys: (commitsWipe ? inventory.ownership.obstacle : missingKey)?.asRefusal
     case .lastCopy: lastCopyRefusal
     case .recoveredInstaller:
@@ -71,7 +73,9 @@ struct Guards {
     return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
   }
 
-  /// A restart and a snapshot end with a login, and the quorum guard begins with one.
+  /// This error is set if the request has to log in to a node whose keys are missing.
+  ///
+  /// A restart and a snapshot end with a login, and the quorum guard starts with one.
   private var missingKey: ForgeError? {
     let missing = inventory.blueprint.wanted.keys.missing
     return switch request.action {
@@ -83,7 +87,7 @@ struct Guards {
     }
   }
 
-  /// What the unreachable hypervisors may have.
+  /// This refuses work that could conflict with VMs or disks on unreachable hypervisors.
   private var hypervisorRefusal: ForgeError? {
     guard !observed.unreachable.isEmpty else { return nil }
     let hidden = masters(among: unlocated).map(\.description)
@@ -100,7 +104,8 @@ struct Guards {
     where !isEverything(nodes) && !running.isDisjoint(with: masters(among: nodes)): break
     default: return nil
     }
-    // Two runs on disjoint hosts could each take a master down; only one can have the majority.
+    // Two runs that reach disjoint sets of hosts could each take a master down. Requiring a
+    // majority of the masters' VMs lets only one of them proceed.
     let vms = spec.nodes(.master).count { $0.existing == nil }
     guard !request.force, !hidden.isEmpty, hidden.count * 2 >= vms else { return nil }
     var refusal = observed.hostError("too many masters on unreachable hypervisors", on: hidden)
@@ -126,19 +131,20 @@ struct Guards {
       refusal.next = [.run("restart \(first) --force", to: "reboot one all the same")]
       return refusal
     }
-    // A VM that cannot be seen may be running.
+    // A VM that may be on an unreachable hypervisor is assumed to be running.
     let selected = Set(nodes)
     let on = running.union(unlocated)
     let order = observed.masterOrder
     let going = order.filter(selected.contains)
     guard action == .stop else {
-      // ZooKeeper and the paths decide whether to begin; each step then waits for every store.
+      // Only ZooKeeper and the network paths decide whether a restart may start. Each step then
+      // waits for all of the masters' databases.
       guard order.count > 1, let first = going.first(where: { !unlocated.contains($0) }),
         on.contains(first)
       else { return nil }
       return quorum.refusal(restarting: first, of: spec)
     }
-    // Nothing is left that needs ZooKeeper.
+    // No quorum is needed if every master and agent is being stopped or is already off.
     let isWhole = spec.members.allSatisfy {
       selected.contains($0.name) || $0.existing == nil && !on.contains($0.name)
     }
@@ -146,7 +152,8 @@ struct Guards {
       ? nil : quorum.refusal(stopping: going, of: spec)
   }
 
-  /// A restart waits for each node to rejoin, which takes a quorum.
+  /// Refuses a restart while most masters are off, because a restart waits for each node to rejoin,
+  /// which requires a quorum.
   private func stoppedRefusal(_ nodes: [NodeName]) -> ForgeError? {
     let masters = spec.nodes(.master)
     let off = masters.filter { $0.existing == nil && !running.contains($0.name) }
@@ -159,7 +166,8 @@ struct Guards {
 }
 
 extension Request {
-  /// Why it cannot apply to its nodes, whatever their state.
+  /// Returns a refusal if the request cannot apply to its selected nodes, regardless of their
+  /// state.
   package func selectionRefusal(_ spec: ClusterSpec) -> ForgeError? {
     let existing = spec.existingNodes.map(\.name)
     if case .restore = action { return spec.unsupported }

@@ -1,6 +1,7 @@
 import ForgeModel
 
-/// Makes the erasure of a node wait for the steps that verify what its return needs.
+/// Adds dependencies so that a node is erased only after the steps that verify that it can be
+/// reinstalled.
 struct RejoinGates {
   static let kinds: [StepKind] = [.baseImage, .serve, .verifyServed, .quorum]
 
@@ -22,7 +23,8 @@ struct RejoinGates {
     guard !erasures.isEmpty else { return steps }
     var steps = steps
     for gate in steps.map(\.id) where Self.kinds.contains(gate.kind) {
-      // A gate may itself need the node, as the quorum needs a master that is replaced.
+      // Steps that the gate itself depends on are skipped to avoid a cycle. For example, `quorum`
+      // needs a master that is being replaced.
       let needed = ancestors(of: gate, among: steps)
       for index in erasures
       where !needed.contains(steps[index].id) && !steps[index].requires.contains(gate) {

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// From a node that answers to one that runs DC/OS.
+/// Plans the steps that take a node from being reachable over SSH to running DC/OS.
 struct InstallPlanner {
   let blueprint: Blueprint
   let placement: Placement
@@ -12,18 +12,20 @@ struct InstallPlanner {
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// So many agents on blank VMs are installed without a canary, which would cost more time than
-  /// reimaging them.
+  /// Up to this many agents on blank VMs are installed without a canary, because waiting for one
+  /// would take longer than reimaging them all.
   private static let fewAgents = 5
 
   var packagesForLayers: LayerPlanner.Packages {
-    // An upgrade generates only after its gate, which waits for every new VM.
+    // An upgrade generates the packages only after its gate, which waits for every new VM, so
+    // layers cannot wait for the packages.
     guard upgrade.nodes.isEmpty, !defersUpgrade,
       let bootstrap = nodeStates.first(where: { $0.node.role == .bootstrap }),
       !bootstrap.isAssumedInstalled
     else { return .unavailable }
     guard let serve = bootstrapSteps(bootstrap).last else { return .served }
-    // Masters would wait in `reach-peers` for the agent that waits for its layer.
+    // Across hosts, waiting for the packages would deadlock: the masters would wait in
+    // `reach-peers` for an agent that is waiting for its layer.
     return blueprint.request.extent.lastStage < .bootstrap || spansHosts
       ? .unavailable : .servedBy(serve.id)
   }
@@ -36,9 +38,10 @@ struct InstallPlanner {
     var steps: [PlannedStep] = []
     let isPrepared = nodeState.keepsSystem
     if !isPrepared, let reason = prerequisiteReason(nodeState) {
-      // An existing machine with another address stays as it is.
-      let look = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
-      steps.append(step(.prerequisites, node.name, reason: reason, requires: look))
+      // ip-detect runs first, so that an existing machine with an unexpected address is left
+      // unchanged.
+      let addressCheck = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
+      steps.append(step(.prerequisites, node.name, reason: reason, requires: addressCheck))
     }
     let servesTime = blueprint.timeSettings(node).servesTo != nil
     if !isPrepared || servesTime, let reason = timeReason(nodeState) {
@@ -71,14 +74,16 @@ struct InstallPlanner {
     guard facts.isTimeSet else { return "time configuration does not match time.servers" }
     guard let clock = facts.clock else { return "clock status could not be read" }
     let serves = blueprint.timeSettings(nodeState.node).servesTo != nil
-    return clock.isGood || serves && clock.source == ClockRecord.local
+    let servesOwnClock = serves && clock.source == ClockRecord.local
+    return clock.isGood || servesOwnClock
       ? nil : "the clock is not synchronized (\(clock.source))"
   }
 
   private func bootstrapSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node.name
     let current = nodeState.facts?.generated == blueprint.generation.inputs
-    // What is generated tells later runs that the upgrade's backup was made.
+    // A deferred upgrade must not generate, because later runs take the generated files as evidence
+    // that the upgrade's backup exists.
     guard current || !defersUpgrade else { return [] }
     var steps: [PlannedStep] = []
     if !current || !upgrade.nodes.isEmpty {
@@ -88,9 +93,9 @@ struct InstallPlanner {
           ? "DC/OS has not been generated"
           : "configuration or installer changed since the last run")
       let asked = witnesses.map { StepID(.reachable, $0) }
-      // An existing machine's free space is checked first.
-      let look = nodeState.node.existing == nil ? [] : [StepID(.prerequisites, node)]
-      steps.append(step(.uploadInstaller, node, reason: reason, requires: look))
+      // On an existing machine, the prerequisites step checks the free space before the upload.
+      let spaceCheck = nodeState.node.existing == nil ? [] : [StepID(.prerequisites, node)]
+      steps.append(step(.uploadInstaller, node, reason: reason, requires: spaceCheck))
       steps.append(
         step(.generate, node, reason: reason, after: asked)
           .with(.generate(witnesses: witnesses, upgradesFrom: upgrade.releases.sorted())))
@@ -109,7 +114,7 @@ struct InstallPlanner {
     let masters = due.filter { $0.node.role == .master }
     let agents =
       due.filter { $0.node.role == .agent } + due.filter { $0.node.role == .publicAgent }
-    // What is looked at on a node before DC/OS is installed there.
+    // Every node is checked before DC/OS is installed on it.
     var steps = due.flatMap { nodeState in
       [StepKind.fetch, .preflight].map {
         step($0, nodeState.node.name, reason: nodeState.install ?? "")
@@ -132,7 +137,10 @@ struct InstallPlanner {
     return steps + agentSteps(agents)
   }
 
-  /// Agents let the masters have the bootstrap node first, and stage while the quorum forms.
+  /// Returns the steps that stage packages.
+  ///
+  /// The masters go first so that they have the bootstrap node to themselves, and the agents stage
+  /// while the quorum forms.
   private func stagingSteps(_ due: [NodeState]) -> [PlannedStep] {
     guard spec.dcos.stagesPackages else { return [] }
     let masters = due.masters.map { StepID(.stagePackages, $0.node.name) }
@@ -143,10 +151,10 @@ struct InstallPlanner {
     }
   }
 
-  /// Where a failure would cost more than a few blank VMs, the first agent is the canary: the
-  /// others begin once the leader lists it.
+  /// Returns the steps that install the agents, with public agents last.
   ///
-  /// Public agents come last.
+  /// If a failure would affect more than a few blank VMs, the first agent is a canary, and the
+  /// others start only after the Mesos leader lists it.
   private func agentSteps(_ agents: [NodeState]) -> [PlannedStep] {
     let needsCanary = agents.count > Self.fewAgents || !agents.allSatisfy(\.isBlank)
     let canary = needsCanary && agents.count > 1 ? agents[0].node.name : nil
@@ -167,7 +175,9 @@ struct InstallPlanner {
     }
   }
 
-  /// A few nodes that may run DC/OS, for the proof of a recovered installer; none for another.
+  /// A recovered installer is verified against these few nodes, which may already run DC/OS.
+  ///
+  /// The list is empty for any other installer.
   private var witnesses: [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }
     let staying = nodeStates.filter {
@@ -179,10 +189,11 @@ struct InstallPlanner {
     return (masters + candidates.filter(\.node.role.isAgent).prefix(2)).map(\.node.name)
   }
 
-  /// The steps for the operator's scripts that have not succeeded on their nodes.
+  /// These steps run the operator's scripts that have not yet succeeded on their nodes.
   ///
-  /// A script may restart anything. So where DC/OS runs, masters take turns and stop at the first
-  /// failure; and masters and the bootstrap node wait for the agents that depend on them.
+  /// A script may restart anything, so installed masters run theirs one at a time and stop at the
+  /// first failure. After the installation, the masters and the bootstrap node also wait for the
+  /// agents that depend on them.
   var scriptSteps: [PlannedStep] {
     guard !spec.site.scripts.isEmpty else { return [] }
     let agents = spec.nodes.filter(\.role.isAgent).flatMap {
@@ -198,7 +209,8 @@ struct InstallPlanner {
           nodeState.facts?.scripts.contains($0.digest) != true
         }
         guard !due.isEmpty, !nodeState.isAssumedInstalled else { return nil }
-        // An existing machine with another address stays as it is.
+        // ip-detect runs first, so that an existing machine with an unexpected address is left
+        // unchanged.
         var requires = isAfter || node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
         if node.role == .master, isAfter || nodeState.facts?.dcos.isFinished == true {
           requires += lastMaster

@@ -1,7 +1,7 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// The task that ends the installation of agents.
+/// Plans the trial task, which verifies that newly installed agents can run a task.
 struct TrialPlanner {
   let request: Request
   let spec: ClusterSpec
@@ -11,7 +11,8 @@ struct TrialPlanner {
   let hasLostMajority: Bool
   let step: StepFactory
 
-  /// For the agents that this run installs, or that a failed or interrupted one left untested.
+  /// The trial covers the agents that this run installs, and those that a failed or interrupted run
+  /// left untested.
   var steps: [PlannedStep] {
     let checks: [HealthComponent] = [.taskLaunch, .marathon]
     guard request.command.may(.trial), !mayAwaitRestore,
@@ -28,12 +29,17 @@ struct TrialPlanner {
     return [trial.with(.trial(agents: agents.map(\.node.name), excluded: unasked))]
   }
 
-  /// An offer can make Marathon destroy the volumes that its data lack.
+  /// This is true if the cluster's data may still have to be restored.
+  ///
+  /// The trial is then skipped, because a new resource offer can make Marathon destroy persistent
+  /// volumes that it does not know.
   private var mayAwaitRestore: Bool {
     let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.install != nil }
     let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.install == nil }
-    let isFenced = owned.contains { $0.metadata.isReimaging && unasked.contains($0.metadata.node) }
-    return hasLostMajority || mastersAreNew && agentsStay || isFenced
+    let hasOtherReimage = owned.contains {
+      $0.metadata.isReimaging && unasked.contains($0.metadata.node)
+    }
+    return hasLostMajority || (mastersAreNew && agentsStay) || hasOtherReimage
   }
 }
 
@@ -47,8 +53,8 @@ extension Plan {
 }
 
 extension LimitSpec {
-  /// Agents at a time; Marathon allows 100 deployments.
+  /// At most this many agents are tested at once, because Marathon allows only 100 deployments.
   package static let trialBatch = 40
-  /// The longest that one batch takes, with every timeout used up.
+  /// One batch takes at most this long, even if every timeout expires.
   package static let trialLimit = Duration.seconds(600)
 }

@@ -26,7 +26,8 @@ package enum Command: String, CaseIterable, Sendable {
       Self.installing.union(Self.upgrading).union([
         .attributes, .rejoin, .restart, .retire, .recordMigration, .trial,
       ])
-    // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
+    // A wipe includes the upgrade steps, because a node that an upgrade broke may be wiped midway,
+    // after which the upgrade continues.
     case .wipe:
       Self.rebuilding.union(Self.upgrading).union([.trial, .markGone, .eraseDisks, .resumeAgent])
     case .repair:

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeSupport
 
-/// The plans of `destroy` and `disks delete`.
+/// Plans `destroy` and `disks delete`.
 struct DestroyPlanner {
   let inventory: ClusterInventory
   let assessor: LossAssessor
@@ -9,7 +9,7 @@ struct DestroyPlanner {
   private var blueprint: Blueprint { inventory.blueprint }
   private var conflicts: UsageRefusals { UsageRefusals(inventory: inventory) }
 
-  /// One step for each hypervisor that has anything of the cluster.
+  /// Returns a plan with one step for each hypervisor that has any of the cluster's objects.
   func destroyPlan(keepingImage: Bool) -> Plan {
     var steps: [PlannedStep] = []
     var refusals: [ForgeError] = []
@@ -77,7 +77,7 @@ struct DestroyPlanner {
     return refusals
   }
 
-  /// Erases these kept disks and unused layers.
+  /// Returns the plan that erases the given kept disks and unused prepared layers.
   func plan(deleting ids: [VolumeID], unreachable: [String: ForgeError]) -> Plan {
     let byID = Dictionary(grouping: inventory.keptDisks, by: \.id)
     let disks = ids.compactMap { byID[$0]?.first }
@@ -119,7 +119,7 @@ struct DestroyPlanner {
 }
 
 extension ClusterIdentity {
-  /// The pools that may hold disks of the cluster, and cannot be listed.
+  /// Returns the pools that may contain disks of the cluster, but cannot be listed.
   package func inactivePools(_ found: ObservedHypervisor) -> [String] {
     let named = dataPools(among: found.domains, volumes: found.poolContents?.all ?? [])
     return found.pools.filter {
@@ -128,19 +128,22 @@ extension ClusterIdentity {
     }.map(\.name)
   }
 
-  /// The volumes of the cluster's pool that `destroy` deletes, those of format 1 first.
+  /// Returns the volumes in the cluster's pool that `destroy` deletes, starting with those of
+  /// format 1.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)
       + all.filter { isOursByName($0) && !(keepingImage && Self.isImage($0, among: all)) }
   }
 
-  /// Whether `destroy --keep-image` keeps the volume: a base image, or a sealed layer over one.
+  /// Returns whether `destroy --keep-image` keeps the volume, which it does for a base image and
+  /// for a sealed prepared layer over one.
   package static func isImage(_ volume: String, among volumes: [String]) -> Bool {
     Blueprint.isBase(volume) || PreparedLayer.isSealed(volume, among: volumes)
   }
 
-  /// What `destroy` takes of the cluster's pool, in words; nil for nothing.
+  /// Describes what `destroy` deletes from the cluster's pool, or returns nil if it deletes
+  /// nothing.
   package func poolInventory(_ found: ObservedHypervisor, keepingImage: Bool) -> String? {
     guard found.pools.contains(where: { $0.uuid == poolUUID }) else { return nil }
     guard found.poolContents != nil else {

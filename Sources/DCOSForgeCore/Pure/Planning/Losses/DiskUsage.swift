@@ -1,22 +1,24 @@
 package import ForgeModel
 
-/// What depends on each file of one hypervisor: the rules for writing and erasing a disk.
+/// Tracks which domains and overlays depend on each file of one hypervisor, to decide whether a
+/// disk may be written or erased.
 ///
-/// The planner and the gate both ask it.
+/// Both the planner and `LossGate` consult it.
 package struct DiskUsage: Sendable {
   private struct Use {
     let domain: DomainRecord
     let path: String
-    /// The file above it in the domain's backing chain.
+    /// This is the file directly above `path` in the domain's backing chain, or nil if `path` is
+    /// the top.
     let overlay: String?
   }
 
   private let identity: ClusterIdentity
   private let pools: [PoolRecord]
   private let files: [String: VolumeRecord]
-  /// By file name.
+  /// The uses are keyed by file name.
   private var uses: [String: [Use]] = [:]
-  /// The paths of overlays, by the name of their backing file.
+  /// The paths of the overlays are keyed by the file name of their backing file.
   private var overlays: [String: [String]] = [:]
 
   package init(
@@ -40,14 +42,17 @@ package struct DiskUsage: Sendable {
     }
   }
 
-  /// Where a volume is, or would be; only its name if its pool is not defined.
+  /// Returns the path that a volume has or would have, or just its name if its pool is not defined.
   package func path(of volume: VolumeID) -> String {
     (pools.first { $0.name == volume.pool }?.path).map { "\($0)/\(volume.name)" } ?? volume.name
   }
 
-  /// The overlays of a file, attached or not; the file itself need not exist.
+  /// Returns the overlays that are backed by a file, whether or not they are attached.
+  ///
+  /// The file itself need not exist.
   package func overlays(of path: String) -> [String] {
-    // A pool may have been moved behind a symbolic link, which libvirt does not resolve.
+    // The cluster's own volumes can also match by name alone, because a pool may have moved behind
+    // a symbolic link, which libvirt does not resolve.
     func matches(_ backing: String, below overlay: String) -> Bool {
       backing.isSamePath(as: path)
         || files[backing] == nil
@@ -62,7 +67,7 @@ package struct DiskUsage: Sendable {
     return Set(attached + listed).sorted()
   }
 
-  /// An overlay and all files above it, from the bottom up.
+  /// Returns an overlay and all files above it, from the bottom up.
   private func stack(from overlay: String) -> [String] {
     var stack = [overlay]
     var next = 0
@@ -73,13 +78,17 @@ package struct DiskUsage: Sendable {
     return stack
   }
 
-  /// Whether its backing file was written after it and after all files above it.
+  /// Returns whether an overlay's backing file was modified after the overlay and after all files
+  /// above it.
   private func isOutdated(_ overlay: String) -> Bool {
     guard let below = files[overlay]?.backing.flatMap({ files[$0]?.modified }) else { return false }
     return stack(from: overlay).allSatisfy { files[$0]?.modified ?? .max <= below }
   }
 
-  /// `virsh blockcommit` leaves the overlay behind, and the guest then writes to its backing file.
+  /// Returns whether an overlay is an unused leftover.
+  ///
+  /// `virsh blockcommit` leaves the overlay behind, while the guest goes on to write to its backing
+  /// file.
   private func isObsolete(_ overlay: String) -> Bool {
     user(of: overlay) == nil && files[overlay]?.backing.flatMap(user) != nil && isOutdated(overlay)
   }
@@ -88,7 +97,8 @@ package struct DiskUsage: Sendable {
     uses[path.fileName]?.first { $0.path.isSamePath(as: path) }?.domain
   }
 
-  /// Why the domain with this UUID must not write to a file.
+  /// Returns a refusal if the domain with this UUID must not write to a file, because the file
+  /// backs another disk or another domain is using it.
   package func refusal(writing path: String, by uuid: String, of node: NodeName?) -> ForgeError? {
     let subject = node?.description ?? ""
     if let overlay = overlays(of: path).first(where: { !isObsolete($0) }) {
@@ -112,7 +122,7 @@ package struct DiskUsage: Sendable {
     guard let user = user(of: overlay) else {
       let stack = stack(from: overlay)
       let removal = "move \(stack.map(\.fileName).joined(separator: ", ")) out of the pool"
-      // Committing an overlay onto a file that has changed since corrupts it.
+      // Committing an overlay into a backing file that has changed since would corrupt that file.
       if isOutdated(overlay) {
         return .external(.removeCopy, "the backing file is newer: " + removal)
       }
@@ -133,9 +143,10 @@ package struct DiskUsage: Sendable {
         command: "virsh blockpull \(user.name) \(target) --wait")
   }
 
-  /// Why a volume must not be erased, together with these domains and the volumes of these names.
+  /// Returns a refusal if another domain or overlay depends on a volume that is to be erased.
   ///
-  /// A digest in the name identifies the file under any path.
+  /// Domains whose UUIDs are in `own`, and volumes whose names are in `going`, are ignored because
+  /// they are removed too. A volume with a digest in its name is recognized under any path.
   package func refusal(
     erasing volume: VolumeID, besides own: Set<String>, with going: Set<String>
   ) -> ForgeError? {

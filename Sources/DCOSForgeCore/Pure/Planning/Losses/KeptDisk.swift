@@ -2,24 +2,29 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// A disk of the cluster that none of its VMs has.
+/// A disk that belongs to the cluster, but is not attached to any of its VMs.
 package struct KeptDisk: Hashable, Sendable {
   package let id: VolumeID
   package let node: NodeName
   package let generation: Int
-  /// `system disk`, or `data disk` with its mount point if that is a usual one.
+  /// The purpose is `system disk` or `data disk`, followed by the mount point if that can be
+  /// determined.
   package let purpose: String
   package var volume: VolumeRecord
-  /// The metadata that its VM had last.
+  /// This is the last metadata of the VM that the disk belonged to.
   package var metadata: VMMetadata?
-  /// Read only for a disk without ``metadata``, as releases up to 0.1.0 kept them.
+  /// The seed image is read only for a disk without ``metadata``, as kept by dcosforge 0.1.0 and
+  /// earlier.
   package var seed: SeedIdentity?
-  /// Whether `wipe --undo` returns its node to it; only `disks` finds that out.
+  /// This is true if `wipe --undo` would return the node to this disk.
+  ///
+  /// Only the `disks` command determines it.
   package var canReturn = false
-  /// The hypervisor on which its VM has another file of this name, as after a migration.
+  /// This names the hypervisor on which the VM uses another file of the same name, as happens after
+  /// a migration.
   package var supersededOn: String?
 
-  /// The volume's name, purpose and size.
+  /// This describes the disk's purpose, name and size, for use in messages.
   package var detail: String {
     "kept \(purpose) \(id.name) (\(volume.capacity.rounded))"
       + (supersededOn.map { " on \(id.hypervisor); the VM has its own on \($0)" } ?? "")
@@ -27,7 +32,7 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isSystemDisk: Bool { !id.name.contains(".data-") }
 
-  /// Whether a `wipe` was to erase it, and was interrupted.
+  /// This is true if an interrupted `wipe` was going to erase the disk.
   var isLeftByWipe: Bool { metadata?.pending.contains(.wiping) == true }
 
   fileprivate var wasReplacedAsBroken: Bool {
@@ -39,7 +44,7 @@ package struct KeptDisk: Hashable, Sendable {
 }
 
 extension [KeptDisk] {
-  /// `2 kept disks take 1.2GiB`; nil for none.
+  /// The summary reads like `2 kept disks take 1.2 GiB`, and is nil if there are no disks.
   package var summary: String? {
     guard !isEmpty else { return nil }
     let space = ByteCount(bytes: reduce(0) { $0 + $1.volume.allocation.bytes })
@@ -48,13 +53,14 @@ extension [KeptDisk] {
 }
 
 extension ClusterIdentity {
-  /// The kept disks on a hypervisor, without their sizes and dates.
+  /// Returns the kept disks on a hypervisor, without their sizes and modification times.
   package func keptDisks(on hypervisor: String, _ found: ObservedHypervisor) -> [KeptDisk] {
     let vms = owned(among: found.domains)
     let attached = Set(vms.flatMap(disks).map(\.id))
     let own = found.poolContents?.volumes ?? []
     let plain = Set(plainVolumes(among: own, domains: found.domains))
-    // Outside the cluster's pool, a file with the name of a system disk is somebody's copy.
+    // Only data disks count in other pools, because a file there with a system disk's name is
+    // someone's copy.
     let volumes =
       own.map { VolumeID($0, in: poolName, on: hypervisor) }
       + found.dataPools.sorted { $0.key < $1.key }.flatMap { pool, names in
@@ -72,7 +78,8 @@ extension ClusterIdentity {
     }
   }
 
-  /// The system disk to which `wipe --undo` returns a node, given its VM and its kept disks.
+  /// Returns the kept system disk that `wipe --undo` would return a node to, given the node's
+  /// current VM and its kept disks.
   package func formerSystemDisk(
     before vm: (record: DomainRecord, metadata: VMMetadata)?, among disks: [KeptDisk]
   ) -> KeptDisk? {
@@ -86,18 +93,22 @@ extension ClusterIdentity {
     if let vm {
       let current = age(volumes(of: vm).disk, vm.metadata.node, vm.metadata.generation)
       candidates.removeAll { age($0) >= current }
-      // The other masters would overwrite its data, which after a rebuild may be the only copy.
+      // A master may return only to the disk of an unfinished wipe. On any other disk the other
+      // masters would overwrite its data, which after a rebuild may be the only copy.
       if vm.metadata.role == .master, spec.nodes(.master).count > 1 {
         candidates.removeAll { !$0.isLeftByWipe }
       }
-      // A repeated undo must not go on to the disk that an earlier repair has replaced.
+      // A repeated undo must not continue back to a broken disk that an earlier repair replaced.
       candidates.removeAll(where: \.wasReplacedAsBroken)
       if vm.metadata.isReimaging { return nil }
     }
     return candidates.max { age($0) < age($1) }
   }
 
-  /// A name holds only the digest of the mount point.
+  /// Describes what a volume is for.
+  ///
+  /// A data disk's name contains only a digest of its mount point, so the configured and the common
+  /// mount points are tried.
   private func purpose(of volume: String) -> String {
     guard volume.contains(".data-") else { return "system disk" }
     let usual =
@@ -109,7 +120,7 @@ extension ClusterIdentity {
     return "data disk" + (mount.map { " \($0)" } ?? "")
   }
 
-  /// The disks that a VM's metadata lists, its system disk first.
+  /// Returns the disks that a VM's metadata lists, with the system disk first.
   package func disks(
     of vm: (record: DomainRecord, metadata: VMMetadata)
   ) -> [(id: VolumeID, detail: String)] {

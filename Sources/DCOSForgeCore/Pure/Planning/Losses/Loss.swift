@@ -1,41 +1,44 @@
 package import ForgeModel
 
-/// Something that a step takes away: it is shown before the run, and nothing else may be taken.
+/// Something that a step destroys or interrupts.
+///
+/// Losses are shown before the run, and a step may cause no loss that the plan does not declare.
 package struct Loss: Hashable, Sendable {
-  /// The worst first.
+  /// The kinds of loss, ordered from the most to the least severe.
   package enum Kind: String, CaseIterable, Sendable {
     case erase, detach
     case markGone = "mark-gone"
     case powerOff = "power-off"
     case interrupt
 
-    /// Whether the run itself does not bring it back.
+    /// This is true if the run itself does not undo the loss.
     package var isLasting: Bool { ![.powerOff, .interrupt].contains(self) }
   }
 
   package enum Object: Hashable, Sendable {
     case vm
     case disk(VolumeID)
-    /// One of ``DomainRecord/extraDevices``.
+    /// The device is one of ``DomainRecord/extraDevices``.
     case device(String)
-    /// The node's part of a snapshot, by libvirt's name.
+    /// This is the node's part of a cluster snapshot, identified by its name in libvirt.
     case snapshot(String)
-    /// What is on the node's disks, which themselves stay.
+    /// This is data stored on the node's disks, while the disks themselves remain.
     case data
-    /// A persistent volume of Mesos, by its ID.
+    /// This is a Mesos persistent volume, identified by its ID.
     case volume(String)
-    /// The node's ID in Mesos.
+    /// This is the node's agent ID in Mesos.
     case agent
     case tasks
     case services
-    /// What was changed in the node's DC/OS outside dcosforge.
+    /// These are changes that were made to the node's DC/OS outside dcosforge.
     case drift
-    /// The chance to undo a wipe, which it loses by erasing first.
+    /// This is the ability to undo a wipe, which is lost if the wipe erases the old disks first.
     case undo
-    /// The cluster's pool or network on a hypervisor.
+    /// This is the cluster's pool or network on a hypervisor.
     case shared(String, hypervisor: String)
 
-    /// Its kind, and the name of one that has a name: `disk lxb001-1-0a1b2c3d.qcow2`.
+    /// The name is the object's kind, followed by its own name if it has one, such as `disk
+    /// lxb001-1-0a1b2c3d.qcow2`.
     package var name: String {
       switch self {
       case .vm: "vm"
@@ -54,11 +57,12 @@ package struct Loss: Hashable, Sendable {
     }
   }
 
-  /// A loss without its words, which may differ between two plans.
+  /// The identity of a loss, which excludes its description because the wording may differ between
+  /// two plans.
   package struct Key: Hashable, Sendable {
     package var kind: Kind
     package var object: Object
-    /// Nil for what all nodes share.
+    /// The node is nil for an object that all nodes share.
     package var node: NodeName?
 
     package init(_ kind: Kind, _ object: Object, of node: NodeName?) {
@@ -69,9 +73,9 @@ package struct Loss: Hashable, Sendable {
   }
 
   package var key: Key
-  /// What it is, without the node's name.
+  /// This describes the loss to the operator, without the node's name.
   package var detail: String
-  /// For a persistent volume, as far as Mesos has described it.
+  /// `app` and `size` are set only for a persistent volume, and only if Mesos reported them.
   package var app: String?
   package var size: ByteCount?
 
@@ -80,26 +84,30 @@ package struct Loss: Hashable, Sendable {
     self.detail = detail
   }
 
-  /// Whether a workload cannot have its data afterward; no run causes that unless it is confirmed.
+  /// This is true if a workload loses access to its data.
+  ///
+  /// No run causes such a loss without confirmation.
   package var concernsData: Bool {
-    key.kind == .erase || key.kind == .markGone || key.kind == .detach && key.object == .data
+    let detachesData = key.kind == .detach && key.object == .data
+    return key.kind == .erase || key.kind == .markGone || detachesData
   }
 
-  /// The volume that is erased, if this is such a loss.
+  /// This is the erased volume if the loss erases a disk, and nil otherwise.
   package var erasedDisk: VolumeID? {
     if case .disk(let volume) = key.object, key.kind == .erase { volume } else { nil }
   }
 }
 
-/// What the operator has agreed to lose in one command.
+/// The losses that the operator has agreed to for one command.
 package struct Consent: Sendable {
-  /// Which further losses a later plan of the same command may have.
+  /// The additional losses that are allowed if the same command has to plan again.
   package enum Scope: Sendable {
-    /// An operator at a terminal has agreed to exactly what was shown.
+    /// No additional loss is allowed, because an operator at a terminal agreed to exactly what was
+    /// shown.
     case nothingElse
-    /// Nobody can be asked, so only what a first plan could do without confirmation.
+    /// No operator can be prompted, so only losses that would not need confirmation are allowed.
     case allButData
-    /// The command has `--yes`.
+    /// Every loss except an erasure is allowed, because the command was given `--yes`.
     case allButErasures
   }
 
@@ -111,10 +119,10 @@ package struct Consent: Sendable {
     self.scope = scope
   }
 
-  /// The losses that the operator has not seen.
+  /// Returns the losses that the operator has not been shown.
   package func unseen(among losses: [Loss]) -> [Loss] { losses.filter { !agreed.contains($0.key) } }
 
-  /// Whether a later plan may have these losses.
+  /// Returns whether a later plan may cause these losses without another confirmation.
   package func covers(_ losses: [Loss]) -> Bool {
     unseen(among: losses).allSatisfy { loss in
       switch scope {

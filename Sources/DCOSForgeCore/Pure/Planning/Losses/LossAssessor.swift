@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// What each step takes away.
+/// Determines the losses that each step causes.
 struct LossAssessor {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -11,7 +11,8 @@ struct LossAssessor {
 
   var volumes: VolumeLosses { VolumeLosses(inventory: inventory, observed: observed) }
 
-  /// The losses of a node's step, of the kinds that its row declares.
+  /// Returns the losses that a step causes on a node, which are always of the kinds that its
+  /// catalog row declares.
   func losses(of kind: StepKind, on node: NodeName) -> [Loss] {
     let vm = inventory.vm(of: node)
     func interruption(_ detail: String) -> [Loss] {
@@ -62,7 +63,9 @@ struct LossAssessor {
       + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
   }
 
-  /// A VM is undefined; unless it `erases`, its disks stay.
+  /// Returns the losses from undefining a VM.
+  ///
+  /// Its disks are erased if `erases` is true, and kept otherwise.
   func removal(of vm: VM, erases: Bool) -> [Loss] {
     let node = vm.metadata.node
     let kind = erases ? Loss.Kind.erase : .detach
@@ -80,12 +83,15 @@ struct LossAssessor {
       + (vm.record.state.hasMemory ? powerOff(vm) : [])
   }
 
-  /// These kept disks are erased.
+  /// Returns the losses from erasing kept disks, including the persistent volumes on them.
   func erasure(of disks: [KeptDisk]) -> [Loss] {
     disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
   }
 
-  /// Overlays in the volume's pool go with it; files elsewhere are not ours to delete.
+  /// Returns the losses of a diverged disk's extra files.
+  ///
+  /// Overlays in the volume's pool are erased with it, while files elsewhere are only detached
+  /// because dcosforge does not own them.
   private func erasure(of disk: DivergedDisk, on node: NodeName) -> [Loss] {
     let overlays = inventory.overlayVolumes(of: disk)
     let others = disk.files.filter { file in !overlays.contains { $0.name == file.fileName } }
@@ -104,7 +110,8 @@ struct LossAssessor {
     ].filter { path, _ in !vm.metadata.dataDisks.contains { path.hasPrefix($0.mount + "/") } }
     let detail = (contents.map(\.1) + ["all files outside the data disks"]).joined(separator: ", ")
     var losses: [Loss] = []
-    // An interrupted reimage may have erased it already, or have left a blank one in its place.
+    // An interrupted reimage may already have erased the system disk, or left a blank one in its
+    // place.
     if vm.metadata.hasAnswered,
       inventory.presence(of: system.id) != .missing || vm.record.state.isOn
     {
@@ -132,10 +139,11 @@ extension ForgeError {
 }
 
 extension AgentStateReport {
-  /// How many names of tasks the plan shows for one agent.
+  /// A plan shows at most this many task names for one agent.
   private static let shownNames = 8
 
-  /// The running tasks, such as `3 tasks: db, web (2)`; nil if there are none.
+  /// This describes the running tasks, such as `3 tasks: db, web (2)`, and is nil if there are
+  /// none.
   var taskList: String? {
     let groups = runningNames.sorted().gathered(by: \.self)
     var names = groups.prefix(Self.shownNames).map { same in

@@ -1,7 +1,7 @@
 package import ForgeModel
 package import ForgeSupport
 
-/// What a Mesos master says of the cluster in one answer, and who gave it.
+/// The Mesos leader's `state-summary` response, together with the leader's address.
 struct MesosSummary {
   struct Slave: Decodable {
     var id: String
@@ -12,7 +12,7 @@ struct MesosSummary {
     var domain: FaultDomain?
   }
 
-  /// Of all that an agent says of itself, whether it is a public one.
+  /// The only agent attribute that is decoded is `public_ip`, which marks a public agent.
   struct Attributes: Decodable {
     private enum CodingKeys: String, CodingKey { case isPublic = "public_ip" }
 
@@ -39,7 +39,7 @@ struct MesosSummary {
     var hostname: String?
     var active: Bool?
     var used: MesosResources
-    /// How many tasks have not ended; nil where Mesos gives no such numbers.
+    /// This counts the tasks that have not finished, and is nil if Mesos reports an invalid count.
     var tasks: Int?
 
     init(from decoder: any Decoder) throws {
@@ -56,7 +56,7 @@ struct MesosSummary {
     }
   }
 
-  /// Where a machine stands, where Mesos knows it.
+  /// The region and zone of a machine, if Mesos knows them.
   struct FaultDomain: Decodable {
     struct Place: Decodable {
       var name: String
@@ -76,12 +76,11 @@ struct MesosSummary {
     var frameworks: [Framework]
   }
 
-  /// The address of the leading master.
   var leader: String
   var slaves: [Slave]
   var frameworks: [Framework]
 
-  /// Reads the answer; throws category `step` when it holds no such answer.
+  /// Throws a `step` error if the report contains no valid summary from the Mesos leader.
   init(_ report: NodeReport, of action: String, on node: NodeSpec) throws(ForgeError) {
     let reading = try report.answer(to: .summary, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
@@ -96,17 +95,19 @@ struct MesosSummary {
 }
 
 extension HTTPReading {
-  /// The body as a value; throws category `step` when it is none.
+  /// Decodes the JSON response body, and throws a `step` error if the request failed or the body
+  /// cannot be decoded.
   func answer<Value: Decodable>(
     _ type: Value.Type, from who: String, on node: NodeSpec
   ) throws(ForgeError) -> Value {
-    // Mesos's summary has 60 values for each agent, in 1 KiB.
+    // The limit grows with the body, because Mesos's summary has about 60 JSON values in 1 KiB for
+    // each agent.
     let limit = max(ForeignJSON.valueLimit, text.utf8.count / 16)
     let value = isGood ? ReportText.decode(Value.self, from: text, valueLimit: limit) : nil
     if let value { return value }
     let seen =
       switch (status, http) {
-      // Marathon answers 502 from 1.7 on.
+      // Marathon 1.7 and later respond with 502 when there is no leader.
       case (0, 502), (0, 503): "no leader (HTTP \(http))"
       case (0, 401), (0, 403): "authentication required (HTTP \(http))"
       case (0, 200..<300): "unexpected response: \(ReportText.tail(text.shortened(to: 80)))"
@@ -126,33 +127,23 @@ extension ForgeError {
 
 /// The members of the cluster, as `dcos node` lists them.
 package struct NodesReport: Hashable, Sendable {
-  /// One member.
   package struct Member: Hashable, Sendable {
-    /// What a member is.
     package enum Kind: String, Sendable {
-      /// Runs tasks.
       case agent
-      /// Runs tasks that face the outside.
       case publicAgent = "agent (public)"
-      /// A master that does not lead.
       case master
-      /// The leading master.
       case leader = "master (leader)"
     }
 
-    /// The host name as Mesos or Mesos-DNS has it.
+    /// The host name is the one that Mesos or Mesos-DNS reports.
     package var hostname: String
-    /// The address.
     package var ip: String
-    /// The id that Mesos gave it; nil where Mesos says none.
+    /// Mesos assigned this ID, which is nil if Mesos reports none.
     package var id: String?
-    /// What it is.
     package var kind: Kind
-    /// Whether Mesos counts the agent as active; nil for masters.
+    /// This tells whether Mesos considers the agent active, and is nil for masters.
     package var isActive: Bool?
-    /// The region of its fault domain.
     package var region: String?
-    /// The zone of its fault domain.
     package var zone: String?
 
     package init(
@@ -169,11 +160,13 @@ package struct NodesReport: Hashable, Sendable {
     }
   }
 
-  /// The address of the leading master.
   package var leader: String
-  /// The agents by address, then the masters.
+  /// The agents come first and the masters last, each sorted by address.
   package var members: [Member]
-  /// Why the masters are those of the cluster file; nil when Mesos-DNS named them.
+  /// This explains why Mesos-DNS could not list the masters, so that they were taken from the
+  /// cluster file.
+  ///
+  /// It is nil if Mesos-DNS listed them.
   package var nameFault: String?
 
   private struct Master: Decodable {
@@ -195,8 +188,9 @@ package struct NodesReport: Hashable, Sendable {
     var ip: String
   }
 
-  /// Reads the answer to ``ClusterQuestion/nodes``; throws category `step` when it is torn, or no
-  /// leader answered.
+  /// Parses the response to ``ClusterQuestion/nodes``.
+  ///
+  /// Throws a `step` error if the output is truncated or no leader responded.
   package init(
     _ result: CommandResult, on node: NodeSpec, of spec: ClusterSpec
   ) throws(ForgeError) {
@@ -212,7 +206,8 @@ package struct NodesReport: Hashable, Sendable {
         isActive: slave.active, region: slave.domain?.fault?.region?.name,
         zone: slave.domain?.fault?.zone?.name)
     }
-    // The leader's id and place are a trimming: a list without them is a list.
+    // The leader's ID and fault domain are optional details, so failing to read them is not an
+    // error.
     let master = (try? report.answer(to: .master, of: action, on: node))
       .flatMap { $0.isGood ? ReportText.decode(Master.self, from: $0.text)?.content.info : nil }
     let hosts = try report.answer(to: .hosts, of: action, on: node)
@@ -237,7 +232,7 @@ package struct NodesReport: Hashable, Sendable {
     members = agents.sorted(by: Self.isBefore) + masters.sorted(by: Self.isBefore)
   }
 
-  /// The agents of the cluster file that Mesos does not list as active.
+  /// Returns the agents in the cluster file that Mesos does not list as active.
   package func missingAgents(of spec: ClusterSpec) -> [NodeSpec] {
     let active = Set(members.filter { $0.isActive != false }.map(\.ip))
     return spec.nodes.filter { $0.role.isAgent && !active.contains($0.address.description) }
@@ -250,7 +245,7 @@ package struct NodesReport: Hashable, Sendable {
     return key(one) < key(other)
   }
 
-  /// The address in `slave(1)@10.1.1.13:5051`.
+  /// Extracts the address from a libprocess PID such as `slave(1)@10.1.1.13:5051`.
   private static func address(ofProcess pid: String?) -> String? {
     guard let pid, let at = pid.lastIndex(of: "@"), let colon = pid.lastIndex(of: ":"), at < colon
     else { return nil }
@@ -260,34 +255,32 @@ package struct NodesReport: Hashable, Sendable {
 
 /// The services that are registered with Mesos, as `dcos service` lists them.
 package struct ServicesReport: Hashable, Sendable {
-  /// One service: a framework in the words of Mesos.
+  /// A service, which Mesos calls a framework.
   package struct Service: Hashable, Sendable {
-    /// Its name.
     package var name: String
-    /// Where its scheduler runs.
+    /// The service's scheduler runs on this host.
     package var host: String
-    /// Whether it gets offers.
+    /// An active service receives resource offers.
     package var isActive: Bool
-    /// How many tasks it has that have not ended; this and the next are nil where Mesos gives no
-    /// such number.
+    /// This counts the tasks that have not finished.
+    ///
+    /// It is nil, as are the resource amounts, if Mesos reports no valid number.
     package var tasks: Int?
-    /// The CPUs that its tasks use.
     package var cpus: Double?
-    /// The memory that its tasks use, in MiB.
+    /// The service's tasks use this much memory, in MiB.
     package var memory: Double?
-    /// The disk space that its tasks use, in MiB.
+    /// The service's tasks use this much disk space, in MiB.
     package var disk: Double?
-    /// Its id.
     package var id: String
   }
 
-  /// The address of the leading master.
   package var leader: String
-  /// The services by name.
+  /// The services are sorted by name.
   package var services: [Service]
 
-  /// Reads the answer to ``ClusterQuestion/services``; throws category `step` when it is torn, or
-  /// no leader answered.
+  /// Parses the response to ``ClusterQuestion/services``.
+  ///
+  /// Throws a `step` error if the output is truncated or no leader responded.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "listing the services"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -303,13 +296,13 @@ package struct ServicesReport: Hashable, Sendable {
   }
 }
 
-/// What Marathon says of itself, as `dcos marathon about` prints it.
+/// Marathon's `/v2/info` response, as `dcos marathon about` prints it.
 package struct MarathonReport: Hashable, Sendable {
-  /// The whole answer.
   package var content: JSONValue
 
-  /// Reads the answer to ``ClusterQuestion/marathon``; throws category `step` when it is torn or no
-  /// object.
+  /// Parses the response to ``ClusterQuestion/marathon``.
+  ///
+  /// Throws a `step` error if the output is truncated or is not a JSON object.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)

@@ -9,8 +9,10 @@ extension NodeScript {
       PackageResources.ask_sh, isExact: question == .workloads)
   }
 
-  /// A script that sends HTTP requests, each answered by a record of its name; with `isExact`
-  /// its text is base64.
+  /// Returns a script that sends HTTP requests and prints each response as a record named after its
+  /// request.
+  ///
+  /// If `isExact` is true, the bodies are encoded in Base64.
   static func requests(
     _ requests: [(name: String, url: String, body: String)], _ task: [UInt8], isExact: Bool = false
   ) -> NodeScript {

@@ -1,60 +1,59 @@
 import ForgeModel
 
-/// What an operator asks the running cluster, through one of its masters.
+/// A read-only query to the running cluster's HTTP APIs, sent through one of its nodes.
 ///
-/// The internal ports are asked on the node itself, because Admin Router may demand a login.
+/// The node queries the internal ports directly, because Admin Router may require a login.
 package enum ClusterQuestion: String, CaseIterable, Sendable {
-  /// The members, as `dcos node` lists them.
+  /// Lists the masters and agents, as `dcos node` does.
   case nodes
-  /// The services that are registered with Mesos, as `dcos service` lists them.
+  /// Lists the services that are registered with Mesos, as `dcos service` does.
   case services
-  /// Marathon's own description, as `dcos marathon about` prints it.
+  /// Reads Marathon's information about itself, as `dcos marathon about` does.
   case marathon
-  /// What Marathon changes now.
+  /// Lists Marathon's deployments in progress.
   case deployments
-  /// The definitions of Marathon and Metronome; the bodies come in base64.
+  /// Reads the app, pod, group and job definitions from Marathon and Metronome.
+  ///
+  /// The bodies are encoded in Base64.
   case workloads
-  /// The quotas, weights and maintenance schedule in Mesos's registry.
+  /// Reads the quotas, weights and maintenance schedule from Mesos's registry.
   case settings
-  /// The identity and the tasks of an agent, which is asked itself.
+  /// Reads an agent's ID and tasks from the agent itself.
   case agentState = "agent-state"
 
-  /// One HTTP request of a question.
   package struct Request: Hashable {
-    /// What is asked; its name is the kind of the record that the answer becomes.
+    /// Identifies a request, and its raw value is the kind of the record that carries the response.
     package enum Kind: String {
-      /// The leading Mesos master's account of agents and frameworks.
+      /// Requests the Mesos leader's summary of agents and frameworks.
       case summary
-      /// The leading Mesos master's own id and place.
+      /// Requests the Mesos leader's own ID and fault domain.
       case master
-      /// The masters as Mesos-DNS knows them.
+      /// Requests the masters' addresses from Mesos-DNS.
       case hosts
-      /// Marathon's own description.
+      /// Requests Marathon's information about itself.
       case marathon
-      /// Marathon's list of deployments.
       case deployments
-      /// The lists of definitions.
+      /// These request the workload definitions from Marathon and Metronome.
       case apps, pods, groups, jobs
-      /// The parts of ``MesosSettings``.
+      /// These request the parts of ``MesosSettings``.
       case quota, weights, maintenance
-      /// An agent's account of itself.
+      /// Requests the state of a Mesos agent.
       case agent
     }
 
-    /// What is asked.
     package var kind: Kind
-    /// The port at the master's own address.
     package var port: Int
-    /// The path.
     package var path: String
-    /// What is posted; empty asks with GET.
+    /// The body is sent with POST.
+    ///
+    /// If it is empty, the request uses GET.
     var body = ""
   }
 
-  /// The requests, all sent in one round trip.
+  /// These requests are all sent in one SSH round trip.
   ///
-  /// A Mesos master that does not lead sends on to the one that does, posts included (307); a
-  /// Marathon that does not lead asks the one that does.
+  /// A Mesos master that is not the leader redirects to the leader with HTTP 307, even for POST,
+  /// and a Marathon that is not the leader proxies to its leader.
   package var requests: [Request] {
     let summary = Request(kind: .summary, port: 5050, path: "/master/state-summary")
     func call(_ kind: Request.Kind, _ type: String) -> Request {
@@ -84,14 +83,15 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
     }
   }
 
-  /// The output of a script that got these answers.
+  /// Returns the output that the node script would print for these responses.
   package static func text(_ answers: [(Request.Kind, HTTPReading)]) -> String {
     answers.map { NodeReport.line($0.rawValue, $1) }.joined() + NodeReport.end
   }
 }
 
 extension NodeReport {
-  /// The answer to a request; throws category `step` when it did not come.
+  /// Returns the response to a request, and throws a `step` error if the report does not contain
+  /// it.
   func answer(
     to kind: ClusterQuestion.Request.Kind, of action: String, on node: NodeSpec
   ) throws(ForgeError) -> HTTPReading {

@@ -1,7 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What Marathon changes now.
+/// Marathon's deployments in progress.
 package struct DeploymentsReport: Hashable, Sendable {
   private struct Deployment: Decodable {
     var id: String
@@ -9,11 +9,14 @@ package struct DeploymentsReport: Hashable, Sendable {
     var affectedPods: [String]?
   }
 
-  /// The apps and pods that change; the id of the deployment where it names none.
+  /// This names the apps and pods being deployed.
+  ///
+  /// A deployment that names none is listed by its own ID.
   package var apps: [String]
 
-  /// Reads the answer to ``ClusterQuestion/deployments``; throws category `step` when it is torn or
-  /// no such list.
+  /// Parses the response to ``ClusterQuestion/deployments``.
+  ///
+  /// Throws a `step` error if the output is truncated or is not a list of deployments.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -25,7 +28,7 @@ package struct DeploymentsReport: Hashable, Sendable {
   }
 }
 
-/// An agent as it sees itself.
+/// The state that a Mesos agent reports about itself.
 package struct AgentStateReport: Hashable, Sendable {
   private struct Answer: Decodable {
     struct Framework: Decodable {
@@ -72,26 +75,30 @@ package struct AgentStateReport: Hashable, Sendable {
     var ended: [Framework]?
   }
 
-  /// The id that the master gave it; empty until it first registers.
+  /// The master assigns this ID, which is empty until the agent first registers.
   package var id: String
-  /// When its process started, in Unix time.
+  /// The agent process started at this time, in seconds since 1970.
   var startTime: Double?
-  /// The ids of the tasks that run.
+  /// These are the IDs of the running tasks, excluding dcosforge's trial tasks.
   package var running: Set<String> = []
-  /// The name of each of those tasks, or its ID if it has none.
+  /// This has the name of each running task, or its ID if it has no name.
   package var runningNames: [String] = []
-  /// Those of tasks that came to their own good end, or that their framework ended.
+  /// These are the IDs of tasks that finished successfully or that their framework killed.
   package var finished: Set<String> = []
   package var volumes: Set<PersistentVolume> = []
-  /// What dynamic reservations leave of its CPUs, and of its memory in MiB; no entry without any.
+  /// This gives the CPUs, and the MiB of memory, that are not dynamically reserved.
+  ///
+  /// A resource with no dynamic reservations has no entry.
   package var unreserved: [MachinePart: Double] = [:]
-  /// As they were spelled when it started.
+  /// The attributes keep the spelling that the agent was started with.
   package var attributes = AgentAttributes("")
-  /// Whether it may restart with more attributes, as DC/OS configures it.
+  /// This is true if the agent's `reconfiguration_policy` is `additive`, as DC/OS configures it, so
+  /// that it may restart with additional attributes.
   package var isAdditive = false
 
-  /// Reads the answer to ``ClusterQuestion/agentState``; throws category `step` when it is torn or
-  /// no such account.
+  /// Parses the response to ``ClusterQuestion/agentState``.
+  ///
+  /// Throws a `step` error if the output is truncated or cannot be decoded.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying the Mesos agent"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -126,10 +133,11 @@ package struct AgentStateReport: Hashable, Sendable {
     }
   }
 
-  /// Its id and the tasks that run, a line each, for the node to keep.
+  /// This text has the agent's ID and the IDs of its running tasks, one per line, for storing on
+  /// the node.
   package var note: String { ([id] + running.sorted()).joined(separator: "\n") }
 
-  /// Reads what a node kept; nil when that is nothing.
+  /// Parses a ``note`` that was stored on a node, and returns nil if it is empty.
   package init?(note: String) {
     let lines = ReportText.lines(note).map(String.init)
     guard let id = lines.first else { return nil }
@@ -137,8 +145,10 @@ package struct AgentStateReport: Hashable, Sendable {
     running = Set(lines.dropFirst())
   }
 
-  /// How many tasks run later, and which have ended since this state without being lost: Marathon
-  /// ends those whose health checks fail.
+  /// Describes how many tasks are running in `later`, and which tasks have finished or been killed
+  /// since this state.
+  ///
+  /// Killed tasks do not count as lost, because Marathon kills tasks whose health checks fail.
   package func tasks(in later: Self) -> String {
     let ended = running.intersection(later.finished).sorted()
     let names = ended.prefix(3).joined(separator: ", ") + (ended.count > 3 ? ", …" : "")
@@ -146,7 +156,9 @@ package struct AgentStateReport: Hashable, Sendable {
       + (ended.isEmpty ? "" : "; \(ended.count) finished or killed in the meantime: \(names)")
   }
 
-  /// What is gone since this state; nil when the agent is the same and its tasks run on.
+  /// Describes what was lost between this state and `later`.
+  ///
+  /// Returns nil if the agent kept its ID and lost no task.
   package func loss(in later: Self) -> String? {
     guard later.id == id else { return "agent ID changed from \(id) to \(later.id)" }
     let lost = running.subtracting(later.running).subtracting(later.finished).sorted()

@@ -2,19 +2,19 @@ package import ForgeDCOS
 import ForgeModel
 package import ForgeSupport
 
-/// One definition of Marathon or Metronome, in the form that the `dcos` CLI adds.
+/// A Marathon or Metronome definition, in the form that the `dcos` CLI's `add` commands accept.
 package struct Workload: Hashable, Sendable {
   package enum Kind: String, CaseIterable, Sendable {
     case app, pod, group, job
 
-    /// Also the name of its directory in an export.
+    /// The plural also names this kind's directory in an export.
     package var plural: String { rawValue + "s" }
 
-    /// The fields of a GET response that are no part of the definition.
+    /// These fields of a GET response are not part of the definition.
     ///
-    /// From Marathon's `app.raml`, `pod.raml` and `group.raml`, and Metronome's
+    /// The lists come from Marathon's `app.raml`, `pod.raml` and `group.raml`, and Metronome's
     /// `jobspec.schema.json`. Marathon 1.6 and later do not return `ports`, `uris` or `ipAddress`,
-    /// which would conflict with their successors.
+    /// which would conflict with the fields that replace them.
     fileprivate var readOnly: Set<String> {
       switch self {
       case .app:
@@ -24,7 +24,8 @@ package struct Workload: Hashable, Sendable {
           "readinessCheckResults",
         ]
       case .pod: ["version"]
-      // Its members have files of their own, and a version would ask for a rollback.
+      // A group's members are exported to their own files, and Marathon would treat a version as a
+      // rollback request.
       case .group: ["version", "apps", "pods", "groups"]
       case .job: ["activeRuns", "history", "historySummary"]
       }
@@ -35,7 +36,7 @@ package struct Workload: Hashable, Sendable {
   package let id: String
   package let content: JSONValue
 
-  /// Nil for an item without an id.
+  /// Returns nil if the item has no ID.
   init?(_ kind: Kind, response: JSONValue) {
     guard let id = response["id"]?.text else { return nil }
     self.kind = kind
@@ -51,10 +52,10 @@ package struct Workload: Hashable, Sendable {
       schedules.isEmpty ? job : job.adding([JSONValue.Member(name: "schedules", value: kept)])
   }
 
-  /// Its file in an export: `apps/prod_web.json` for `/prod/web`.
+  /// This is the workload's file in an export, such as `apps/prod_web.json` for `/prod/web`.
   ///
-  /// Valid ids have no underscore, so names do not collide. Any other id, and one that is too long
-  /// for a file name, is named by an underscore and its SHA-256.
+  /// Valid IDs contain no underscore, so the names cannot collide. An ID that is invalid or too
+  /// long for a file name is replaced by an underscore and its SHA-256.
   package var path: String {
     let prefix = kind == .job ? "" : "/"
     let rest = id.utf8.dropFirst(prefix.utf8.count)
@@ -74,7 +75,7 @@ package struct Workload: Hashable, Sendable {
     id.hasPrefix(TrialRequest.prefix) && content["labels"]?[TrialRequest.label] != nil
   }
 
-  /// The name and version of the package that Cosmos installed it from.
+  /// This is the name and version of the package that Cosmos installed the workload from, if any.
   package var packageName: String? {
     guard let labels = content["labels"], let name = labels["DCOS_PACKAGE_NAME"]?.text else {
       return nil
@@ -83,9 +84,11 @@ package struct Workload: Hashable, Sendable {
     return "\(name) \(version)"
   }
 
-  /// The vendor's hosts that it names outside its descriptive fields.
+  /// These are the DC/OS vendor's hosts that the definition refers to, ignoring its ID, labels and
+  /// description.
   ///
-  /// Not only in `fetch`: SDK schedulers keep the URIs of their tasks in the environment.
+  /// All other fields are searched, not only `fetch`, because SDK schedulers keep their tasks' URIs
+  /// in environment variables.
   package var vendorHosts: [VendorHost] {
     let texts = content.removing(["id", "labels", "description"]).texts
     let named = Set(texts.flatMap { VendorHost.named(in: $0) })
@@ -104,7 +107,7 @@ extension JSONValue {
     if case .string(let text) = self { text } else { nil }
   }
 
-  /// The strings at any depth.
+  /// This collects the string values at every nesting depth.
   fileprivate var texts: [String] {
     if let text { return [text] }
     let children: [JSONValue] = items ?? members.map(\.value)

@@ -2,19 +2,22 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// The definitions that Marathon and Metronome hold.
+/// The app, pod, group and job definitions stored in Marathon and Metronome.
 package struct Workloads: Hashable, Sendable {
-  /// The most bytes of all definitions: 10,000 apps of 6 kB, thrice Marathon's fullest example.
+  /// All definitions together may have at most this many bytes.
+  ///
+  /// That allows for 10,000 apps of 6 kB, which is three times the size of Marathon's largest
+  /// example app.
   static let byteLimit = 64_000_000
 
-  /// By kind, then by id.
+  /// The definitions are sorted by kind, then by ID.
   package private(set) var definitions: [Workload] = []
-  /// The kinds that are unknown, with the reason.
+  /// This gives the reason for each kind of definition that could not be read.
   package private(set) var failures: [Workload.Kind: String] = [:]
 
-  /// Reads the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
+  /// Parses the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
   ///
-  /// A kind whose body is nil or invalid is unknown.
+  /// A body that is nil or invalid is recorded in ``failures``.
   package init(apps: [UInt8]?, pods: [UInt8]?, groups: [UInt8]?, jobs: [UInt8]?) {
     let bodies: [(Workload.Kind, [UInt8]?)] = [
       (.app, apps), (.pod, pods), (.group, groups), (.job, jobs),
@@ -23,14 +26,15 @@ package struct Workloads: Hashable, Sendable {
       if let body, let list = Self.list(kind, in: body) {
         definitions += list
       } else {
-        // Never an excerpt: the body may hold secrets.
+        // The message never quotes the body, which may contain secrets.
         failures[kind] = body == nil ? "no response" : "the response is not a valid list"
       }
     }
   }
 
-  /// Reads the answer to ``ClusterQuestion/workloads``; throws category `step` when it is torn, or
-  /// every kind is unknown.
+  /// Parses the response to ``ClusterQuestion/workloads``.
+  ///
+  /// Throws a `step` error if the output is truncated or no kind of definition could be read.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon and Metronome"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -54,7 +58,8 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  /// What restoring a backup would do to these apps, pods and jobs, as sorted lines.
+  /// Returns sorted lines that describe how restoring the backup would change these apps, pods and
+  /// jobs.
   package func differences(from backup: Workloads) -> [String] {
     var lines: [String] = []
     for kind in Workload.Kind.allCases where kind != .group {
@@ -66,7 +71,8 @@ package struct Workloads: Hashable, Sendable {
       let live = contents(of: kind)
       let saved = backup.contents(of: kind)
       for id in Set(live.keys).union(saved.keys) where live[id] != saved[id] {
-        let change = saved[id] == nil ? "removed" : live[id] == nil ? "restored" : "reverted"
+        let changeIfSaved = live[id] == nil ? "restored" : "reverted"
+        let change = saved[id] == nil ? "removed" : changeIfSaved
         lines.append("\(kind.rawValue) \(id.printable): \(change)")
       }
     }
@@ -84,14 +90,14 @@ package struct Workloads: Hashable, Sendable {
     return [UInt8](data)
   }
 
-  /// Nil unless every item has an id of its own: no definition is dropped silently.
+  /// Returns nil unless every item has a unique ID, so that no definition is silently dropped.
   private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
     guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }
     let items: [JSONValue]? =
       switch kind {
       case .app: root["apps"]?.items
       case .pod, .job: root.items
-      // The root group always exists, so it cannot be added.
+      // The root group is left out because it always exists and cannot be added.
       case .group: root["id"] == nil ? nil : subgroups(of: root)
       }
     guard let items else { return nil }

@@ -1,23 +1,26 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What ``NodeTask/backUp(_:)`` must know.
 package struct BackupRequest: Hashable, Sendable {
-  /// The address of a master, which is asked for apps, jobs and agents; nil on agents.
+  /// The master at this address is queried for apps, jobs and agents.
+  ///
+  /// It is nil when backing up an agent.
   package var master: IPv4Address?
-  /// Whether ZooKeeper's data, the IAM database and etcd belong to it.
+  /// If true, the backup includes ZooKeeper's data, the IAM database and etcd.
   package var includesData: Bool
-  /// The cluster's name, for the manifest.
+  /// The cluster's name is written to the backup's manifest.
   package var cluster: String
-  /// The other masters, which are asked when a service of this one does not answer.
+  /// These other masters are queried if a service on this master does not respond.
   package var peers: [IPv4Address] = []
-  /// Whether a database that cannot be dumped is left out, instead of failing the backup.
+  /// If true, a database that cannot be dumped is left out instead of failing the backup.
   package var isPartial = false
-  /// Whether the services are stopped: Mesos's logs are saved, and the IAM database cannot be.
+  /// If true, the services are stopped, so Mesos's replicated logs are saved but the IAM database
+  /// cannot be dumped.
   package var isOffline = false
-  /// Whether the snapshots that ZooKeeper falls back on belong to it, with their logs.
+  /// If true, the backup also includes the older snapshots that ZooKeeper can fall back on, with
+  /// their transaction logs.
   package var includesOlderSnapshots = false
-  /// Whether the archive of an earlier request is only removed from the node.
+  /// If true, the task only deletes the archive that an earlier request left on the node.
   package var removes = false
 
   package init(of cluster: String, master: IPv4Address? = nil, includesData: Bool = false) {
@@ -27,23 +30,22 @@ package struct BackupRequest: Hashable, Sendable {
   }
 }
 
-/// The archive that a node has made.
+/// Describes the backup archive that a node created.
 package struct BackupReport: Hashable, Sendable {
-  /// What the script prints (`backup`).
+  /// The script's `backup` record.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "backup"
 
-    /// The exit status; nil when it did not come to its end.
+    /// This is the exit status, or nil if the backup did not finish.
     package var status: Int?
     package var path: String
-    /// The SHA-256 of the archive; empty without one.
+    /// This is the archive's SHA-256, or empty if there is no archive.
     package var sum: String
-    /// In bytes.
+    /// The size is in bytes.
     @InRange<NodeNumbers.Size> package var size: Int64
-    /// The files that a scheduler or database did not provide.
+    /// This names the files that a scheduler or database failed to provide.
     package var missing = ""
     package var hasOlderSnapshots = false
-    /// What went wrong.
     package var log: String
 
     package init(status: Int?, path: String, sum: String, size: Int64, log: String = "") {
@@ -55,19 +57,19 @@ package struct BackupReport: Hashable, Sendable {
     }
   }
 
-  /// The script's status when a database could not be dumped.
+  /// The script exits with this status if a database could not be dumped.
   private static let databaseDown = 69
 
-  /// Where the archive is on the node.
   package var path: String
   package var sum: SHA256Sum
   package var size: ByteCount
-  /// The files that a scheduler or database did not provide; empty if it is complete.
+  /// This names the files that a scheduler or database failed to provide, and is empty if the
+  /// backup is complete.
   package var missing: String
-  /// Whether ZooKeeper has more than one complete snapshot on the node.
+  /// This is true if ZooKeeper has more than one complete snapshot on the node.
   package var hasOlderSnapshots: Bool
 
-  /// Reads the output; throws category `step` when there is no archive.
+  /// Throws a `step` error if the node created no archive.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "creating the backup"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -86,7 +88,7 @@ package struct BackupReport: Hashable, Sendable {
     hasOlderSnapshots = record.hasOlderSnapshots
   }
 
-  /// The output of a script that prints this record.
+  /// Returns the output that the node script would print for this record.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

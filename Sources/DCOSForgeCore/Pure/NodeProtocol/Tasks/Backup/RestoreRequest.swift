@@ -1,25 +1,28 @@
 package import ForgeModel
 import ForgeSupport
 
-/// One part of restoring a backup on a node.
+/// A request for one phase of restoring a backup on a node.
 package struct RestoreRequest: Hashable, Sendable {
-  /// In their order.
+  /// The phases of a restore, in the order in which they run.
   package enum Part: String, CaseIterable, Sendable {
-    /// In a rebuild, stops a survivor's services, also across reboots; notes its last zxid.
+    /// In a rebuild, this stops a surviving master's services, keeps them stopped across reboots,
+    /// and records its last zxid.
     case fenceSource = "fence_source"
-    /// In a rebuild, keeps the databases of a new master from starting once they are installed.
+    /// In a rebuild, this keeps a new master's databases from starting once they are installed.
     case fenceTarget = "fence_target"
-    /// Verifies that there is space for the archive and its content.
+    /// Verifies that there is space for the archive and its unpacked content.
     case space
-    /// Unpacks the archive next to the data in use, with no session and these masters as members.
+    /// Unpacks the archive next to the live data, removing all sessions and making the current
+    /// masters the members.
     case stage
-    /// Stops ZooKeeper, etcd and their clients, also across reboots, and renames the data.
+    /// Stops ZooKeeper, etcd and their clients, keeps them stopped across reboots, and swaps in the
+    /// staged data by renaming.
     case replace
-    /// Starts them again.
+    /// Starts the services that were stopped.
     case resume
-    /// Writes etcd's v2 keys back, on the first master.
+    /// Writes etcd's v2 keys back, on the first master only.
     case keys
-    /// Restores the IAM database, on the first master.
+    /// Restores the IAM database, on the first master only.
     case users
     /// Restarts the services that have cached the replaced data, on every master and agent.
     case clients
@@ -33,15 +36,16 @@ package struct RestoreRequest: Hashable, Sendable {
   package var address: IPv4Address
   package var masters: [IPv4Address]
   package var stores = BackupStore.allCases
-  /// The least epoch that ZooKeeper continues from; the same on all masters.
+  /// ZooKeeper continues from at least this epoch, which must be the same on all masters.
   package var epoch: Int64 = 0
-  /// Whether the IAM database is replaced although it cannot be saved first.
+  /// If true, the IAM database is replaced even if it cannot be saved first.
   package var force = false
-  /// Whether the archive is that of a surviving master; the IAM database is then emptied.
+  /// If true, the archive comes from a surviving master rather than a backup, and the IAM database
+  /// is emptied.
   package var rebuilds = false
-  /// Whether the overlay network's log is restored too.
+  /// If true, the overlay network's replicated log is restored too.
   package var replacesOverlay = false
-  /// The archive's size, and that of its content.
+  /// `size` is the size of the archive, and `unpacked` is the size of its content.
   package var size = ByteCount(bytes: 0)
   package var unpacked = ByteCount(bytes: 0)
 
@@ -52,21 +56,20 @@ package struct RestoreRequest: Hashable, Sendable {
   }
 }
 
-/// What a master records of an unfinished rebuild.
+/// A master's recorded part in an unfinished rebuild of the masters from a survivor's data.
 package enum RebuildState: String, Codable, Sendable {
-  /// It has survived, and is stopped.
+  /// This master is the survivor, and its services are stopped.
   case source
-  /// It is new, and has yet to get the survivor's data.
+  /// This master is new, and has not received the survivor's data yet.
   case target
-  /// All masters have staged those data, and this one has begun to put them in place.
+  /// All masters have staged the survivor's data, and this master has started to swap it in.
   case committed
 }
 
-/// What ``NodeTask/restore(_:)`` did.
 package struct RestoreReport: Codable, Hashable, Sendable {
-  /// Where the data that it replaced are on the node; empty if it replaced none.
+  /// This is where the node keeps the data that the restore replaced, or empty if it replaced none.
   package var kept: String
-  /// What else there is to say; may be empty.
+  /// The note is an additional message for the operator, and may be empty.
   package var note = ""
 
   package init(kept: String) { self.kept = kept }
@@ -79,7 +82,7 @@ package struct RestoreReport: Codable, Hashable, Sendable {
     note = note.shortened(to: 200)
   }
 
-  /// The output of a script that did this.
+  /// This is the output that the node script would print for this report.
   package var text: String { NodeReport.line("restore", self) + NodeReport.end }
 }
 

@@ -1,8 +1,9 @@
 /// The tasks and persistent volumes that Mesos listed when a backup was taken.
 package struct SavedState: Hashable, Sendable {
-  /// The IDs of the tasks; nil if the backup does not say.
+  /// These are the task IDs, or nil if the backup does not record them.
   package var tasks: Set<String>?
-  /// Nil if the backup does not say, as none of 52b4c04 or f3c29dd does.
+  /// This is nil if the backup does not record volumes, as with backups written by dcosforge
+  /// commits 52b4c04 and f3c29dd.
   package var volumes: Set<PersistentVolume>?
 
   package var agentIDs: Set<String>
@@ -17,7 +18,7 @@ package struct SavedState: Hashable, Sendable {
     var frameworks: [Framework]
   }
 
-  /// Reads the responses of the master's `/state` and `/slaves`.
+  /// Parses the responses from the Mesos master's `/state` and `/slaves` endpoints.
   package init(state: [UInt8]?, slaves: [UInt8]?) {
     tasks = ReportText.decodeLarge(State.self, from: state).map { state in
       Set(state.frameworks.flatMap { ($0.tasks ?? []) + ($0.unreachable ?? []) }.map(\.id))

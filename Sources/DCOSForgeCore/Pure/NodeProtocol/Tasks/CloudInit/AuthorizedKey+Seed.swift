@@ -1,11 +1,14 @@
 package import ForgeModel
 
-/// Keys as cloud-init 19.4 on Python 2.7, CentOS 7's, takes them.
+/// Adapts keys to CentOS 7's cloud-init, which is version 19.4 on Python 2.7.
 ///
-/// One character outside ASCII makes it install no key at all, and it skips lines that it cannot
-/// parse. Source: `setup_user_keys` and `VALID_KEY_TYPES` in cloudinit/ssh_util.py.
+/// A single non-ASCII character makes that version install no key at all, and it skips lines that
+/// it cannot parse. See `setup_user_keys` and `VALID_KEY_TYPES` in cloudinit/ssh_util.py.
 extension AuthorizedKey {
-  /// The line with `<U+FC>` for an `ü` in its comment; nil if the key must be added over SSH.
+  /// This is the line for the seed image, with non-ASCII comment characters escaped, so that `ü`
+  /// becomes `<U+FC>`.
+  ///
+  /// It is nil if cloud-init cannot install the key, which must then be added over SSH.
   package var seedLine: String? {
     guard options != nil, !type.hasPrefix("sk-"),
       line.utf8.dropLast(comment.utf8.count).allSatisfy({ $0 < 0x80 })
@@ -15,7 +18,7 @@ extension AuthorizedKey {
     }.joined()
   }
 
-  /// The inverse of ``seedLine``.
+  /// Reverses the escaping that ``seedLine`` applies.
   package static func listedLine(ofSeedLine line: String) -> String {
     guard line.utf8.contains(UInt8(ascii: "<")) else { return line }
     return line.replacing(/<U\+([0-9A-F]{2,6})>/) { match -> String in

@@ -1,30 +1,33 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// The files of a NoCloud seed, from which cloud-init sets a node up at its first boot.
+/// Generates the files of a NoCloud seed image, from which cloud-init configures a node at its
+/// first boot.
 ///
-/// All are written as JSON, which is YAML too: nothing is quoted by hand. Modules and keys are
-/// those that cloud-init has had since 0.7.9, CentOS 7's, and still has in 22.4, Debian 12's.
-/// Source: `https://cloudinit.readthedocs.io/en/latest/reference/datasources/nocloud.html`.
+/// All files are written as JSON, which is valid YAML, so nothing is quoted by hand. They use only
+/// modules and keys that exist in every cloud-init from 0.7.9 (CentOS 7) to 22.4 (Debian 12). See
+/// `https://cloudinit.readthedocs.io/en/latest/reference/datasources/nocloud.html`.
 package struct CloudInit: Sendable {
   private let spec: ClusterSpec
   private let keys: ClusterKeys
-  /// What `/etc/hosts` has on every node.
+  /// This is the part of `/etc/hosts` that all nodes share.
   private let names: String
-  /// Whether that names the agents; where it does not, each has its own name only.
+  /// If true, the shared `/etc/hosts` lists the agents.
+  ///
+  /// Otherwise each agent adds only its own name.
   private let namesAgents: Bool
-  /// The authorized keys, the cluster's first.
+  /// These are the authorized keys, starting with the cluster's own key.
   private let logins: [String]
 
-  /// The most nodes that all know each other by name: the seeds grow with the square of their
-  /// number, and DC/OS needs addresses only.
+  /// Clusters with more nodes than this leave the agents out of the shared `/etc/hosts`.
+  ///
+  /// The total size of the seed images would grow quadratically, and DC/OS needs only addresses.
   private static let nameLimit = 254
 
-  /// Makes the seeds of a cluster with its keys.
   package init(_ spec: ClusterSpec, keys: ClusterKeys) {
     self.spec = spec
     self.keys = keys
-    // A second line for the cluster's key could restrict it.
+    // A duplicate of the cluster's key is dropped, because its options could restrict that key.
     let own = AuthorizedKey(keys.userPublicLine)?.blob
     let listed = spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init).filter { $0.blob != own }
     logins = [keys.userPublicLine] + listed.compactMap(\.seedLine)
@@ -35,15 +38,16 @@ package struct CloudInit: Sendable {
       + named.map { Self.hostsLine($0, domain: spec.domain) }.joined()
   }
 
-  /// A node's files by name, for the root of an image with the volume label `cidata`.
+  /// Returns a node's seed files by name, which belong in the root of an image labeled `cidata`.
   ///
-  /// Throws an internal fault for a node without a host key of its own.
+  /// Throws an internal error if the node has no host key.
   package func files(for node: NodeSpec) throws(ForgeError) -> [String: String] {
     guard let host = keys.hosts[node.name] else {
       throw ForgeError(
         .internalFault, "host key is missing", on: node.name.description, disposition: .final)
     }
-    let own = namesAgents || !node.role.isAgent ? "" : Self.hostsLine(node, domain: spec.domain)
+    let isInSharedHosts = namesAgents || !node.role.isAgent
+    let own = isInSharedHosts ? "" : Self.hostsLine(node, domain: spec.domain)
     return [
       "meta-data": try Self.json(MetaData(spec: spec, node: node, generation: host.generation)),
       "user-data": "#cloud-config\n"
@@ -66,14 +70,15 @@ package struct CloudInit: Sendable {
     }
   }
 
-  /// The line that `/etc/hosts` has for a node: its full name first, which is what `hostname -f`
-  /// prints.
+  /// Returns a node's `/etc/hosts` line.
+  ///
+  /// The fully qualified name comes first, so that `hostname -f` prints it.
   private static func hostsLine(_ node: NodeSpec, domain: String) -> String {
     "\(node.address) \(node.name).\(domain) \(node.name)\n"
   }
 
   private struct MetaData: Encodable {
-    /// A new value makes cloud-init run its once-per-instance modules again.
+    /// A new instance ID makes cloud-init run its once-per-instance modules again.
     let instanceID: String
     let localHostname: String
 
@@ -92,7 +97,8 @@ package struct CloudInit: Sendable {
     let hostname: String
     let fqdn: String
     let preserveHostname = false
-    // cloud-init's own template maps the name to 127.0.1.1, where ZooKeeper and Mesos would listen.
+    // cloud-init's own template would map the host name to 127.0.1.1, and ZooKeeper and Mesos would
+    // listen there.
     let manageHosts = false
     var files: [File]
     let hostKeys: [String: String]
@@ -100,12 +106,13 @@ package struct CloudInit: Sendable {
     let hostKeyTypes = ["ed25519"]
     let disablesRoot: Bool
     let allowsPasswords = false
-    // Naming one keeps cloud-init from adding the image's default account.
+    // Listing a user keeps cloud-init from adding the image's default account.
     let users: [User]
     let partition = Partition()
     let growsFileSystem = true
-    // el7's sshd looks each client up, so a silent resolver would lock us out. It takes the first
-    // value, and starts after these commands.
+    // On EL7, sshd looks up each client in DNS, so an unresponsive resolver would block logins. The
+    // setting is inserted as the first line because sshd uses the first value it finds. sshd starts
+    // after these commands.
     let bootCommands = [
       "head -n 1 /etc/ssh/sshd_config | grep -qx 'UseDNS no' || "
         + "sed -i '1i UseDNS no' /etc/ssh/sshd_config"
@@ -133,7 +140,8 @@ package struct CloudInit: Sendable {
       fqdn = "\(node.name).\(spec.domain)"
       files = [File(path: "/etc/hosts", permissions: "0644", content: names)]
       if spec.ssh.user != "root" {
-        // Commands have no terminal, which the sudoers of early el7 and hardened images require.
+        // dcosforge runs commands without a terminal, but the sudoers of early EL7 and of hardened
+        // images require one.
         let rule = "Defaults:\(spec.ssh.user) !requiretty\n"
         files.append(File(path: "/etc/sudoers.d/dcosforge", permissions: "0440", content: rule))
       }
@@ -162,7 +170,7 @@ package struct CloudInit: Sendable {
       case authorizedKeys = "ssh_authorized_keys"
     }
 
-    // Root is there already and keeps its password, if it has one, for the console.
+    // The root user already exists, and keeps any password it has for logins on the console.
     init(name: String, authorizedKeys: [String]) {
       let isRoot = name == "root"
       self.name = name
@@ -178,7 +186,7 @@ package struct CloudInit: Sendable {
     let devices = ["/"]
   }
 
-  /// Network configuration of version 1, the one that every cloud-init of interest reads.
+  /// cloud-init's network configuration in version 1, which every supported cloud-init reads.
   private struct NetworkConfig: Encodable {
     let version = 1
     let config: [Interface]

@@ -3,7 +3,7 @@ import ForgeSupport
 import FoundationEssentials
 
 extension NodeScript {
-  /// Waits an hour at most; the caller's own limit is shorter.
+  /// This script waits at most an hour, which is longer than the caller's own timeout.
   static var awaitCloudInit: NodeScript {
     NodeScript(
       [("cloud_init_limit", .text("3600"))],
@@ -14,33 +14,40 @@ extension NodeScript {
   }
 }
 
-/// What ``NodeTask/awaitCloudInit`` printed once cloud-init has ended.
+/// The result of ``NodeTask/awaitCloudInit``.
 ///
-/// A node needs its address, host key, login, name and disk size from cloud-init. The SSH
-/// connection that brought this report proves the first three.
+/// A node needs cloud-init to set its address, host key, login, host name and disk size. The SSH
+/// connection that delivered this report already verifies the first three.
 package struct CloudInitReport: Sendable {
-  /// What failed without harm to the node.
+  /// These describe cloud-init failures that did not harm the node.
   package private(set) var warnings: [String] = []
 
-  /// How cloud-init ended (`cloudInit`): `done`, or `absent` or `disabled` where it does not run.
+  /// The script's `cloudInit` record.
+  ///
+  /// Its state is `done`, or `absent` or `disabled` on a node where cloud-init does not run.
   private struct Record: Codable, Hashable {
     static let kind = "cloudInit"
 
     var state: String
-    /// The texts of `result.json` and `status.json`.
+    /// `result` and `status` are the contents of `result.json` and `status.json`.
     var result: String?
     var status: String?
     var hostname: String?
     var rootBytes: InRange<NodeNumbers.Size>?
   }
 
-  /// The envelope of both files: cloudinit/cmd/main.py, `status_wrapper`.
+  /// The envelope of `result.json` and `status.json`, as written by `status_wrapper` in
+  /// cloudinit/cmd/main.py.
   private struct File<Content: Decodable>: Decodable { var v1: Content }
 
-  /// `result.json`, or a stage of `status.json`, whose other values are no objects.
+  /// The errors in `result.json` or in one stage of `status.json`.
+  ///
+  /// Decoding never fails, because the other values in `status.json` are not objects.
   private struct Problems: Decodable {
     var errors: [String] = []
-    /// By log level; from 23.4 on they make `cloud-init status` exit with 2.
+    /// These errors are keyed by log level.
+    ///
+    /// Since cloud-init 23.4, they make `cloud-init status` exit with 2.
     var recoverable: [String: [String]] = [:]
 
     enum CodingKeys: String, CodingKey {
@@ -57,13 +64,10 @@ package struct CloudInitReport: Sendable {
 
   private static let nameModules = ["set_hostname", "update_hostname"]
   private static let diskModules = ["growpart", "resizefs"]
-  /// The most warnings of one node.
   private static let warningLimit = 5
 
-  /// Reads the output.
-  ///
-  /// Throws category `step` when the output is torn, or a module failed and left the node without
-  /// its name or its disk size.
+  /// Throws a `step` error if the output is truncated, or if a failed module left the node with the
+  /// wrong host name or disk size.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let record: Record
     do throws(ForgeError) {
@@ -77,7 +81,8 @@ package struct CloudInitReport: Sendable {
       throw error
     }
     let errors = Self.read(Problems.self, record.result)?.errors ?? []
-    // An existing machine's cloud-init does not work for us.
+    // An existing machine's cloud-init was not configured by dcosforge, so nothing is required of
+    // it.
     if node.existing == nil { try checkNeeds(of: node, record, errors) }
     warnings += errors.map { error in
       Self.module(of: error).map { "cloud-init module \($0) failed: \(Self.reason(of: error))" }
@@ -111,7 +116,8 @@ package struct CloudInitReport: Sendable {
     if let name = record.hostname, name.prefix(while: { $0 != "." }) != node.name.description {
       try require(Self.nameModules, else: "the hostname is \(Self.line(name))")
     }
-    // Other partitions and the file system's own tables take far less than half.
+    // Less than half means that the file system was not grown, because other partitions and file
+    // system overhead take far less.
     if let bytes = record.rootBytes?.wrappedValue, bytes > 0, bytes < node.size.disk.bytes / 2 {
       let problem =
         "the root file system spans only \(ByteCount(bytes: bytes).rounded) of the disk's "
@@ -125,8 +131,10 @@ package struct CloudInitReport: Sendable {
     try? ForeignJSON.decode(File<Content>.self, from: Data((text ?? "").utf8)).v1
   }
 
-  /// A module's error is a Python tuple: `('set-hostname', ProcessExecutionError(…))`, with `u'` in
-  /// Python 2.
+  /// Extracts the module name from an error, which is a Python tuple such as `('set-hostname',
+  /// ProcessExecutionError(…))`.
+  ///
+  /// Python 2 prefixes the string with `u`.
   private static func module(of error: String) -> String? {
     error.prefixMatch(of: /\(u?'([\w-]{1,40})',/).map { String($0.1).replacing("-", with: "_") }
   }
@@ -140,7 +148,7 @@ package struct CloudInitReport: Sendable {
       .shortened(to: 200)
   }
 
-  /// The output of a script that saw cloud-init end well.
+  /// This is the output that the node script would print after cloud-init succeeded.
   package static var text: String {
     NodeReport.line(Record.kind, Record(state: "done")) + NodeReport.end
   }

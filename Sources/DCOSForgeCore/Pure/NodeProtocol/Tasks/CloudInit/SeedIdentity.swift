@@ -4,11 +4,14 @@ package import ForgeModel
 package struct SeedIdentity: Hashable, Sendable {
   package let address: IPv4Address
   package let mac: String
-  /// The 32 bytes of the public key.
+  /// The raw public host key has 32 bytes.
   package let hostKey: [UInt8]
   package let userPublicLine: String
 
-  /// Nil unless ``CloudInit`` wrote the image; ISO 9660 stores each file whole and uncompressed.
+  /// Returns nil unless ``CloudInit`` generated the image's files.
+  ///
+  /// The image can be searched as plain bytes, because ISO 9660 stores each file contiguously and
+  /// uncompressed.
   package init?(image: [UInt8]) {
     let tokens = image.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
     func string(after key: String) -> String? {

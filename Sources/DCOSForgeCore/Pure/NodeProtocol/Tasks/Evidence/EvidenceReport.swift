@@ -1,6 +1,7 @@
 import ForgeSupport
 
-/// What ``NodeTask/collectEvidence(_:)`` printed: its parts, and what could not be read.
+/// The diagnostic information that ``NodeTask/collectEvidence(_:)`` collected, with one part per
+/// command.
 package struct EvidenceReport: Sendable {
   private struct Record: Codable, Hashable {
     static let kind = "part"
@@ -10,25 +11,24 @@ package struct EvidenceReport: Sendable {
     var fault: String?
   }
 
-  /// One part.
   package struct Part: Hashable, Sendable {
-    /// Its name: lower-case letters, digits and hyphens.
+    /// The name consists of lowercase letters, digits and hyphens.
     package var name: String
-    /// What the command said; empty when it could not be asked.
+    /// This is the command's output, which is empty if the command could not be run.
     package var text: String
-    /// Why it is not whole; nil when it is.
+    /// This explains why the part is incomplete, and is nil if it is complete.
     package var fault: String?
   }
 
-  /// The most parts that a node may have; our script prints about 35.
+  /// At most this many parts are accepted from a node, whose script prints about 35.
   private static let partLimit = 100
 
-  /// The parts in the order in which they were read.
+  /// The parts are in the order in which they were collected.
   package let parts: [Part]
-  /// Whether the script came to its end.
+  /// This is true if the script ran to completion.
   package let isWhole: Bool
 
-  /// Reads an output that may be torn.
+  /// Parses the output, even if it is truncated.
   package init(_ output: String) {
     let report = NodeReport(reading: output)
     parts = report.records(Record.kind, as: Record.self)
@@ -36,7 +36,7 @@ package struct EvidenceReport: Sendable {
     isWhole = output.hasSuffix(NodeReport.end)
   }
 
-  /// The output of a script that read these parts.
+  /// Returns the output that the node script would print for these parts.
   package static func text(_ parts: [(name: String, text: String, status: Int)]) -> String {
     parts.map { part in
       NodeReport.line(
@@ -51,7 +51,8 @@ package struct EvidenceReport: Sendable {
       }
   }
 
-  /// Takes the exit status off the text: it stands behind the last record separator.
+  /// Splits a record's text into the command's output and its exit status, which follows the last
+  /// ASCII record separator.
   private static func part(_ record: Record) -> Part {
     guard record.fault == nil else {
       return Part(name: record.name, text: record.text, fault: record.fault)

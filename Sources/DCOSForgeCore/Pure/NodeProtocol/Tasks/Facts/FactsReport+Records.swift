@@ -1,12 +1,11 @@
 package import ForgeModel
 
-/// What ``NodeTask/facts(_:)`` printed.
 extension FactsReport {
   private struct NodeRecord: Codable, Hashable {
     static let kind = "node"
 
     var hostname: String
-    /// The inputs of what DC/OS was installed from.
+    /// This lists the configuration inputs that DC/OS was installed from.
     var installed: String
   }
 
@@ -35,16 +34,18 @@ extension FactsReport {
     var served: String
   }
 
-  /// A master's part in elections.
+  /// A master's active DC/OS version, and the time since which it can take part in leader
+  /// elections.
   package struct MasterRecord: Codable, Hashable, Sendable {
     static let kind = "master"
 
-    /// The release that is active.
+    /// This is the active DC/OS version.
     package var release: String
-    /// Since when it is, in seconds since 1970.
+    /// This is when that DC/OS version became active, in seconds since 1970.
     @InRange<NodeNumbers.EpochSeconds> package var activated: Int64
-    /// Since when all services run that elect a leader, in seconds since 1970; 0 while one does
-    /// not.
+    /// All services that elect a leader have been running since this time, in seconds since 1970.
+    ///
+    /// It is 0 while any of them is not running.
     @InRange<NodeNumbers.EpochSeconds> package var electing: Int64
 
     package init(release: String, activated: Int64, electing: Int64) {
@@ -54,19 +55,20 @@ extension FactsReport {
     }
   }
 
-  /// Who an existing machine is, and what it runs before it has DC/OS.
+  /// The identity of an existing machine, and what runs on it before DC/OS is installed.
   package struct MachineRecord: Codable, Hashable, Sendable {
     static let kind = "machine"
 
-    /// `/etc/machine-id`.
+    /// This is the content of `/etc/machine-id`.
     package var id: String
-    /// The cluster and node that `adopt` made it; empty before.
+    /// This names the cluster and node that `adopt` assigned the machine to, and is empty before
+    /// adoption.
     package var claim: String
-    /// The names of the containers that run, a line each.
+    /// This lists the names of the running containers, one per line.
     package var containers = ""
-    /// The output of `ss -lntup`.
+    /// This is the output of `ss -lntup`.
     package var sockets = ""
-    /// As in ``NodeDescription/Record``.
+    /// `isEnterprise` and `provider` mean the same as in ``NodeDescription/Record``.
     package var isEnterprise: Bool?
     package var provider: String?
 
@@ -76,12 +78,13 @@ extension FactsReport {
     }
   }
 
-  /// The kind of the ``InstallationRecord``.
+  /// The script prints the ``InstallationRecord`` under this record kind.
   private static let installation = "dcos"
 
-  /// Reads the output.
+  /// Parses the output of ``NodeTask/facts(_:)``.
   ///
-  /// Throws category `step` when the script failed, was torn, or left out what every node can say.
+  /// Throws a `step` error if the script failed, or if its output is truncated or lacks a required
+  /// record.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the node's facts"
     let name = node.description
@@ -110,7 +113,7 @@ extension FactsReport {
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
-  /// The output of a script that reports these facts.
+  /// Returns the output that the node script would print for these facts.
   package static func text(_ facts: Self) -> String {
     var installation: InstallationRecord =
       switch facts.dcos {
@@ -147,7 +150,8 @@ extension FactsReport {
 }
 
 extension InstallationRecord {
-  /// How far DC/OS is installed; an installation without exactly one role is broken.
+  /// Converts the record to a state, treating a finished installation without exactly one role as
+  /// broken.
   func state(on node: String) throws(ForgeError) -> DCOSState {
     switch state {
     case "absent": return .absent

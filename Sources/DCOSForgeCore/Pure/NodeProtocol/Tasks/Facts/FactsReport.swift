@@ -1,41 +1,39 @@
 package import ForgeModel
 
-/// What a node says of itself, taken in one exchange.
+/// The facts that a node reports about itself in one SSH exchange.
 package struct FactsReport: Hashable, Sendable {
-  /// The node's own host name.
   package var hostname: String
-  /// The prerequisites, each with its state.
   package var prerequisites: [PrerequisiteRecord]
-  /// The clock; nil when it could not be read.
+  /// This is nil if the clock could not be read.
   package var clock: ClockRecord?
-  /// Whether the clock's service has what the ``TimeSettings`` of the request say.
+  /// This is true if the node's time service is configured with the request's ``TimeSettings``.
   package var isTimeSet: Bool
-  /// How far DC/OS is installed.
   package var dcos: DCOSState
-  /// The inputs of what DC/OS was installed from, as in ``GenerateRequest/inputs``; nil where it
-  /// never was.
+  /// These are the ``GenerateRequest/inputs`` that DC/OS was installed from, or nil if it was never
+  /// installed.
   package var installedFrom: String?
-  /// The release that is active; nil where none is.
+  /// This is the active DC/OS version, or nil if none is active.
   package var release: DCOSVersion?
-  /// What is active, where that may not be what ``installedFrom`` says.
+  /// The node reports its active configuration only if that may differ from ``installedFrom``.
   package var active: ActiveConfiguration?
-  /// What an existing machine says besides; nil on others.
+  /// Only an existing machine reports this record.
   package var machine: MachineRecord?
-  /// Both are nil on an existing machine.
+  /// `keys` and `resolvers` are nil for an existing machine.
   package var keys: KeysReport?
   package var resolvers: ResolversReport?
-  /// What a master says of its part in elections; nil on other nodes.
+  /// Only a master reports this record.
   package var master: MasterRecord?
-  /// Nil except on an installed agent.
+  /// Only an installed agent reports its attributes.
   package var attributes: AttributeRecord?
-  /// Nil unless a rebuild of the masters is unfinished.
+  /// This is nil unless a rebuild of the masters is unfinished.
   package var rebuild: RebuildState?
-  /// On the bootstrap node: as in ``GenerateRequest/inputs``, those of the last good generation.
+  /// On the bootstrap node, these are the ``GenerateRequest/inputs`` of the last successful run of
+  /// the generator.
   package var generated: String?
-  /// On the bootstrap node: the SHA-256 of `dcos_install.sh` when the container serves that
-  /// generation now.
+  /// On the bootstrap node, this is the SHA-256 of `dcos_install.sh`, provided that the container
+  /// is serving the last generated files.
   package var served: SHA256Sum?
-  /// The digests of the operator's scripts that have succeeded there.
+  /// These are the digests of the operator's scripts that have succeeded on the node.
   package var scripts: Set<String> = []
 
   package init(
@@ -54,23 +52,25 @@ package struct FactsReport: Hashable, Sendable {
   }
 }
 
-/// How far DC/OS is installed on a node.
+/// The state of the DC/OS installation on a node.
 ///
-/// Set-up has finished when `/opt/mesosphere/active/dcos-config` exists and the marker
-/// `/opt/mesosphere/bootstrap` does not (DC/OS `pkgpanda/actions.py` removes the marker last).
+/// Setup has finished when `/opt/mesosphere/active/dcos-config` exists and the marker
+/// `/opt/mesosphere/bootstrap` does not, because DC/OS's `pkgpanda/actions.py` removes the marker
+/// last.
 package enum DCOSState: Hashable, Sendable {
-  /// No trace of DC/OS.
+  /// The node has no trace of DC/OS.
   case absent
-  /// `dcos_install.sh` or dcos-setup still runs.
+  /// `dcos_install.sh` or dcos-setup is still running.
   case installing
-  /// Set-up has finished for the role.
+  /// Setup has finished for the given role.
   case installed(NodeRole)
-  /// Traces of an installation that neither runs nor has finished; only a wipe helps.
+  /// The node has leftovers of an installation that is neither running nor finished, which only a
+  /// wipe can fix.
   case broken(String)
 }
 
 extension DCOSState {
-  /// Whether set-up has finished on the node, for whatever role.
+  /// This is true if setup has finished, regardless of the role.
   package var isFinished: Bool {
     if case .installed = self { true } else { false }
   }

@@ -1,18 +1,21 @@
 package import ForgeModel
 
-/// What ``NodeTask/facts(_:)`` must know to evaluate a node.
+/// The desired settings that ``NodeTask/facts(_:)`` compares a node with.
 package struct FactsRequest: Hashable, Sendable {
-  /// The node's role.
   package var role: NodeRole
-  /// What would be prepared: the same checks, without fixing.
+  /// The task checks these prerequisites without fixing them.
   package var preparation: Preparation
-  /// How its clock would be set.
+  /// The task compares the node's time service with these settings.
   package var time: TimeSettings
-  /// What would be served; bootstrap only.
+  /// The task compares the nginx container with these settings, which are set only for the
+  /// bootstrap node.
   package var serving: Serving?
-  /// Whether it is an existing machine, which also says who it is and what else it runs.
+  /// If true, the node is an existing machine, and also reports its identity and what else runs on
+  /// it.
   package var isExisting: Bool
-  /// The login account of a VM, which also reports its keys and resolvers.
+  /// This is the login account of a VM.
+  ///
+  /// If it is set, the node also reports its authorized keys and resolvers.
   package var account: String?
 
   package init(

@@ -1,43 +1,39 @@
 package import ForgeModel
 
-/// What a node got from the bootstrap URL.
+/// The result of a node's test download from the bootstrap URL.
 package struct FetchReport: Hashable, Sendable {
-  /// The size of `dcos_install.sh` in bytes.
   package var installerBytes: Int64
-  /// The bootstrap id in `bootstrap.latest`.
+  /// The bootstrap ID is the content of `bootstrap.latest`.
   package var bootstrapID: String
-  /// The size of the bootstrap archive in bytes, nil when the server did not say.
+  /// This is the size of the bootstrap archive, or nil if the server did not report it.
   package var archiveBytes: Int64?
-  /// How fast the beginning of the archive came, in bytes per second.
+  /// The speed is measured by downloading the start of the bootstrap archive.
   package var bytesPerSecond: Double
 
-  /// dcos-download gives up on a transfer that is slower than this, in bytes per second.
+  /// dcos-download aborts a transfer that is slower than this many bytes per second.
   package static let leastSpeed = 100_000.0
 
-  /// What the script prints for each file (`served`).
+  /// The `served` record, which the script prints for each file that it requests.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "served"
 
-    /// `script`, `latest`, `archive` (its head only) or `sample` (its beginning).
+    /// The name is `script`, `latest`, `archive` (only the archive's HTTP headers) or `sample` (the
+    /// start of the archive).
     package var name: String
-    /// The path behind the URL.
+    /// The path is relative to the bootstrap URL.
     package var path: String
-    /// How many bytes came.
     @InRange<NodeNumbers.Size> package var bytes: Int64
-    /// `curl`'s exit status.
+    /// This is the exit status of `curl`.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// The answer's status code.
     @InRange<NodeNumbers.HTTPStatus> package var http: Int
-    /// How long it took in seconds.
     @InRange<NodeNumbers.Seconds> package var seconds: Double
-    /// The body of `latest`, the header of `archive`.
+    /// This is the body for `latest`, and the HTTP headers for `archive`.
     package var text: String
-    /// What `curl` complained of.
+    /// This is the error message from `curl`.
     package var error: String
-    /// The URL that answered.
     package var url: String
 
-    /// Makes a record; a good answer by default.
+    /// Creates a record that defaults to a successful response.
     package init(
       name: String, path: String, bytes: Int64, status: Int = 0, http: Int = 200,
       seconds: Double = 0.01, text: String = "", error: String = "", url: String = ""
@@ -58,20 +54,20 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// The URLs that are burnt into `dcos_install.sh` (`burnt`).
+  /// The `burnt` record, which lists the bootstrap URLs that are hardcoded in `dcos_install.sh`.
   package struct URLsRecord: Codable, Hashable, Sendable {
     static let kind = "burnt"
 
-    /// One a line, up to the archive's own name.
+    /// Each line is one URL, including the archive's file name.
     package var text: String
 
     package init(text: String) { self.text = text }
   }
 
-  /// Reads the output of ``NodeTask/fetchServed(url:)``.
+  /// Parses the output of ``NodeTask/fetchServed(url:)``.
   ///
-  /// Throws category `step` when one of the files does not come, is not what DC/OS expects, or
-  /// comes too slowly; disposition `retry` when the server did not answer at all.
+  /// Throws a `step` error if a file is missing, is not what DC/OS expects, or downloads too
+  /// slowly. The error is retryable if the server did not respond or was too slow.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let action = "fetching from the bootstrap node"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -107,7 +103,7 @@ package struct FetchReport: Hashable, Sendable {
     bootstrapID = ReportText.trimmed(latest.text)
     archiveBytes = Self.contentLength(archive.text)
     bytesPerSecond = Double(sample.bytes) / max(sample.seconds, 0.001)
-    // A small file says nothing about speed.
+    // A small sample is too short to measure speed.
     if sample.bytes >= 1 << 19, bytesPerSecond < Self.leastSpeed {
       throw ForgeError(
         .step, "the bootstrap node is too slow", on: node.description,
@@ -117,13 +113,13 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// The output of a script that prints these records.
+  /// Returns the output that the node script would print for these records.
   package static func text(_ files: [Record], _ urls: URLsRecord) -> String {
     files.map { NodeReport.line(Record.kind, $0) }.joined()
       + NodeReport.line(URLsRecord.kind, urls) + NodeReport.end
   }
 
-  /// One line for the journal.
+  /// This one-line summary is written to the journal.
   package var summary: String {
     "dcos_install.sh \(installerBytes) bytes, bootstrap \(bootstrapID)"
       + (archiveBytes.map { " \($0) bytes" } ?? "") + ", \(Int(bytesPerSecond / 1000)) kB/s"

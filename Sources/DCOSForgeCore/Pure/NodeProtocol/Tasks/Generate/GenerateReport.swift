@@ -1,13 +1,14 @@
 package import ForgeModel
 import ForgeSupport
 
-/// One thing that `dcos_generate_config.sh` refused or stumbled over.
+/// One error that `dcos_generate_config.sh` reported or ran into.
 package struct GenerationFinding: Hashable, Sendable {
-  /// The parameter of the DC/OS configuration; empty when the fault is not one parameter's.
+  /// This names the DC/OS parameter in error, and is empty if the error is not about a single
+  /// parameter.
   package var parameter: String
-  /// What DC/OS says about it, or what happened.
+  /// This is DC/OS's own message, or a description of what happened.
   package var message: String
-  /// What to do; empty when the message says it.
+  /// The advice is empty if the message already says what to do.
   package var advice: String
 
   package init(parameter: String = "", _ message: String, advice: String = "") {
@@ -17,28 +18,29 @@ package struct GenerationFinding: Hashable, Sendable {
   }
 }
 
-/// How a run of `dcos_generate_config.sh` ended.
+/// The result of running `dcos_generate_config.sh`.
 package struct GenerateReport: Hashable, Sendable {
-  /// Whether anything was generated; false when `genconf/serve` came from these inputs already.
+  /// This is false if `genconf/serve` had already been generated from the same inputs.
   package var changed: Bool
-  /// The faults, in the order they were printed; empty when it went well.
+  /// These are the errors in the order they were printed, and the list is empty on success.
   package var findings: [GenerationFinding]
-  /// A script for each release of ``GenerateRequest/releases``.
+  /// There is one upgrade script for each version in ``GenerateRequest/releases``.
   package var scripts: [UpgradeScript] = []
-  /// What the installer printed last, if it has failed ``GenerateRequest/proof``.
+  /// This is the end of the installer's output if it failed to reproduce ``GenerateRequest/proof``,
+  /// and nil otherwise.
   package var failedProof: String?
 
-  /// What the script prints (`generation`).
+  /// The script's `generation` record.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "generation"
 
-    /// `current`, `generated`, `joined`, `failed`, `unproved`, `torn` or `corrupt`.
+    /// The state is `current`, `generated`, `joined`, `failed`, `unproved`, `torn` or `corrupt`.
     package var state: String
-    /// The installer's exit status; nil when it did not run to an end.
+    /// This is the installer's exit status, or nil if it did not finish.
     package var status: Int?
-    /// Whether `genconf/serve/dcos_install.sh` is there now.
+    /// This is true if `genconf/serve/dcos_install.sh` exists after the run.
     package var installer: Bool
-    /// The end of its output.
+    /// This is the end of the installer's output.
     package var log: String
 
     package init(state: String, status: Int? = nil, installer: Bool, log: String = "") {
@@ -54,11 +56,11 @@ package struct GenerateReport: Hashable, Sendable {
     self.findings = findings
   }
 
-  /// Reads the output of ``NodeTask/generate(_:)``.
+  /// Parses the output of ``NodeTask/generate(_:)``.
   ///
-  /// Throws category `step` when the script failed, was torn, or the installer on the node is not
-  /// the one that was planned. What DC/OS refused is in ``findings``, not thrown; ``failure(on:)``
-  /// makes an error of it.
+  /// Throws a `step` error if the script failed or was interrupted, or if the installer on the node
+  /// has the wrong checksum. Errors that DC/OS reports are not thrown but stored in ``findings``,
+  /// and ``failure(on:)`` turns them into an error.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "generating DC/OS"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -87,13 +89,13 @@ package struct GenerateReport: Hashable, Sendable {
     scripts = report.records(UpgradeScript.kind, as: UpgradeScript.self)
   }
 
-  /// The output of a script that prints this record.
+  /// Returns the output that the node script would print for this record.
   package static func text(_ record: Record, scripts: [UpgradeScript] = []) -> String {
     scripts.map { NodeReport.line(UpgradeScript.kind, $0) }.joined()
       + NodeReport.line(Record.kind, record) + NodeReport.end
   }
 
-  /// The faults as one error of category `step`; nil when there are none.
+  /// Combines the findings into one `step` error, or returns nil if there are none.
   package func failure(on node: NodeName) -> ForgeError? {
     guard !findings.isEmpty else { return nil }
     let lines = findings.map { finding in
@@ -112,7 +114,8 @@ package struct GenerateReport: Hashable, Sendable {
       code: .generationRejected)
   }
 
-  /// Never empty: an exit status that the output does not explain is a fault as well.
+  /// Returns at least one finding for a failed run, falling back to the exit status if the output
+  /// explains nothing.
   static func findings(_ record: Record) -> [GenerationFinding] {
     let found = parse(log: record.log)
     guard found.isEmpty else { return found }
@@ -132,14 +135,14 @@ package struct GenerateReport: Hashable, Sendable {
   }
 }
 
-/// Reading the installer's output.
 extension GenerateReport {
-  /// Programs whose own complaints look like `<parameter>: <message>`.
+  /// These programs print errors that look like DC/OS's `<parameter>: <message>` lines, but are not
+  /// about a parameter.
   private static let programs: Set<String> = [
     "awk", "bash", "cat", "cp", "docker", "mkdir", "mv", "rm", "sed", "tail", "tar", "warning",
   ]
 
-  /// Takes the output apart: refused parameters, crashes of the generator, Docker's faults.
+  /// Extracts rejected parameters, generator crashes and Docker errors from the installer's output.
   static func parse(log: String) -> [GenerationFinding] {
     var findings: [GenerationFinding] = []
     var seen: Set<GenerationFinding> = []
@@ -152,7 +155,7 @@ extension GenerateReport {
       } else if traceback, raw.first?.isWhitespace != true {
         lastOfTraceback = line
       }
-      // Indented lines are parts of something longer, such as the code in a traceback.
+      // Indented lines continue something longer, such as the code in a traceback.
       let isWhole = raw.first?.isWhitespace == false
       guard let finding = known(line) ?? (isWhole ? parameter(line) : nil),
         seen.insert(finding).inserted
@@ -165,7 +168,8 @@ extension GenerateReport {
     return findings
   }
 
-  /// `master_list: Must be …`; Docker's and bash's own complaints have the same shape.
+  /// Parses a parameter error such as `master_list: Must be …`, ignoring Docker and bash errors of
+  /// the same shape.
   private static func parameter(_ line: String) -> GenerationFinding? {
     guard let colon = line.firstIndex(of: ":") else { return nil }
     let name = line[..<colon]
@@ -190,7 +194,8 @@ extension GenerateReport {
     return ""
   }
 
-  /// The last line of a Python traceback: the generator crashes on values it does not expect.
+  /// Explains the last line of a Python traceback, which the generator prints when it crashes on an
+  /// unexpected value.
   private static func crash(_ line: String) -> GenerationFinding {
     let value = "a value that is null, a floating-point number, or a date"
     if line.contains("Invalid type for value of ") {
@@ -213,7 +218,7 @@ extension GenerateReport {
       "the generator crashed: \(line)", advice: "look for \(value) in the DC/OS configuration")
   }
 
-  /// Lines whose cause is known.
+  /// Returns a finding with advice if the line matches a known cause, and nil otherwise.
   private static func known(_ line: String) -> GenerationFinding? {
     if line.hasPrefix("Must set "), let end = line.firstIndex(of: ",") {
       let name = String(line[..<end].dropFirst("Must set ".count))

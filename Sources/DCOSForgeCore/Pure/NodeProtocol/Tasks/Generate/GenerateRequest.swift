@@ -1,30 +1,34 @@
 package import ForgeModel
 
-/// A run of `dcos_generate_config.sh`.
+/// A request to run `dcos_generate_config.sh`.
 package struct GenerateRequest: Hashable, Sendable {
-  /// The folder on the bootstrap node that holds the installer and `genconf/`.
+  /// This directory on the bootstrap node contains the installer and `genconf/`.
   package var directory: String
-  /// The checksum of the installer as it was uploaded; checked again before the run.
+  /// The uploaded installer must have this checksum, which is verified again before the run.
   package var installer: SHA256Sum
-  /// All inputs (version, installer, parameters, ip-detect, …), a line each: a name, a blank, a
-  /// value.
+  /// This lists every input, such as the version, installer, parameters and ip-detect, as one `NAME
+  /// VALUE` line each.
   ///
-  /// Recorded with the result, so that a later run knows whether it is stale, and what changed.
+  /// It is stored with the result, so that a later run can tell whether the result is stale and
+  /// what changed.
   package var inputs: String
-  /// The releases of nodes that will be upgraded to what is generated; empty for a new cluster.
+  /// These are the current DC/OS versions of the nodes that will be upgraded, and the list is empty
+  /// for a new cluster.
   ///
-  /// What they run now stays served.
+  /// The files of those versions continue to be served.
   package var releases: [DCOSVersion] = []
-  /// The installer's name in ``directory``.
+  /// This is the installer's file name in ``directory``.
   package var fileName = "dcos_generate_config.sh"
-  /// What the installer must generate first, unless it has passed a proof on this node.
+  /// If this is set, the installer must first reproduce a running node's configuration, unless it
+  /// has already passed such a verification on this bootstrap node.
   package var proof: Proof?
 
-  /// A running node's `genconf/`, which has been uploaded below ``root``.
+  /// A running node's `genconf/`, uploaded below ``root``, from which an unverified installer must
+  /// reproduce that node's configuration ID.
   package struct Proof: Hashable, Sendable {
-    /// The node's package `dcos-config`.
+    /// This is the ID of the running node's `dcos-config` package.
     package let id: PackageID
-    /// A directory below ``root`` that must exist, even if it is empty.
+    /// This directory below ``root`` must exist, even if it is empty.
     package let directory: String
 
     package init(id: PackageID, directory: String) {
@@ -32,7 +36,8 @@ package struct GenerateRequest: Hashable, Sendable {
       self.directory = directory
     }
 
-    /// A directory in ``directory`` for each configuration, so that none finds files of another.
+    /// Each configuration gets its own subdirectory of the installer's directory, so that it cannot
+    /// pick up another configuration's files.
     package var root: String { "proof/\(id)" }
   }
 

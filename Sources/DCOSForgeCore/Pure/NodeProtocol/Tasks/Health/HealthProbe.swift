@@ -1,43 +1,46 @@
 package import ForgeDCOS
 import ForgeModel
 
-/// A URL that a node asks itself to learn how a component is.
+/// An HTTP request that a node sends to itself to check the health of a component.
 package struct HealthProbe: Hashable, Sendable {
-  /// What is asked, in this order: Marathon, Metronome and Exhibitor come last, as they wait for
-  /// other masters before they answer.
+  /// The probes, in the order in which they run.
+  ///
+  /// Marathon, Metronome and Exhibitor come after the other local services, because they wait for
+  /// other masters before they respond.
   package enum Kind: String, CaseIterable, Codable, Sendable {
-    /// The numbers of the Mesos master.
+    /// Reads the Mesos master's metrics.
     case mesosMaster = "mesos-master"
-    /// Whether Mesos-DNS answers.
+    /// Checks that Mesos-DNS responds.
     case mesosDNS = "mesos-dns"
-    /// Whether Mesos-DNS knows the leader.
+    /// Checks that Mesos-DNS resolves `leader.mesos`.
     case leaderName = "leader-name"
-    /// Whether Admin Router answers.
+    /// Checks that Admin Router responds.
     case adminRouter = "admin-router"
-    /// Whether Cosmos answers; asked directly, as Admin Router may demand a login.
+    /// Checks that Cosmos responds, querying it directly because Admin Router may require a login.
     case cosmos
-    /// Whether etcd can read through its quorum; it answers 503 if not.
+    /// Checks that etcd can perform a quorum read.
+    ///
+    /// etcd responds with 503 if it cannot.
     case etcd
-    /// Whether Marathon has a leader.
+    /// Checks that Marathon has a leader.
     case marathon
-    /// Whether Metronome lists jobs.
+    /// Checks that Metronome lists its jobs.
     case jobs
-    /// The ensemble as Exhibitor sees it.
+    /// Reads Exhibitor's view of the ZooKeeper ensemble.
     case exhibitor
-    /// The numbers of the Mesos agent.
+    /// Reads the Mesos agent's metrics.
     case mesosAgent = "mesos-agent"
-    /// Whether Admin Router on an agent answers.
+    /// Checks that Admin Router responds on an agent.
     case agentRouter = "agent-router"
-    /// The frameworks and agents that the Mesos leader knows.
+    /// Reads the frameworks and agents that the Mesos leader knows.
     case mesosSummary = "mesos-summary"
-    /// Its newest tasks.
+    /// Reads the Mesos leader's newest tasks.
     case mesosTasks = "mesos-tasks"
-    /// Marathon's framework ID.
+    /// Reads Marathon's framework ID.
     case marathonInfo = "marathon-info"
-    /// Whether the bootstrap node serves the installation script.
+    /// Checks that the bootstrap node serves `dcos_install.sh`.
     case installer
 
-    /// The component that it speaks of.
     package var component: HealthComponent {
       switch self {
       case .exhibitor: .exhibitor
@@ -54,7 +57,6 @@ package struct HealthProbe: Hashable, Sendable {
       }
     }
 
-    /// The port it listens on, and the path.
     package var target: (port: Int, path: String) {
       switch self {
       case .exhibitor: (8181, "/exhibitor/v1/cluster/status")
@@ -75,14 +77,14 @@ package struct HealthProbe: Hashable, Sendable {
       }
     }
 
-    /// The media type to ask for; nil for any.
+    /// This is the value of the Accept header, or nil to accept any type.
     ///
-    /// Cosmos answers 400 to a wildcard: `RequestValidators.scala` of dcos/cosmos.
+    /// Cosmos responds to a wildcard with 400 (`RequestValidators.scala` of dcos/cosmos).
     package var accept: String? {
       self == .cosmos ? "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1" : nil
     }
 
-    /// What the node sends of the body, as `read-health.sh` takes it.
+    /// This selector tells `read-health.sh` which parts of the response body to report.
     var fields: String {
       switch self {
       case .mesosMaster, .mesosAgent: MesosMetrics.pattern
@@ -93,12 +95,11 @@ package struct HealthProbe: Hashable, Sendable {
     }
   }
 
-  /// What is asked.
   package var kind: Kind
-  /// The URL, at the node's own address; Cosmos listens on the loopback only.
+  /// The URL uses the node's own address, except for Cosmos, which listens only on the loopback
+  /// interface.
   package var url: String
 
-  /// The probes for a node of the role.
   package static func list(for request: HealthRequest) -> [HealthProbe] {
     let components = HealthComponent.list(for: request.role)
     return Kind.allCases.compactMap { kind in
@@ -113,14 +114,14 @@ package struct HealthProbe: Hashable, Sendable {
     }
   }
 
-  /// How long a busy service may take to respond; DC/OS gives its own checks of Mesos as much
-  /// (`gen/calc.py`).
+  /// A busy service may take this long to respond, which is also the timeout of DC/OS's own Mesos
+  /// checks (`gen/calc.py`).
   package static let hangSeconds: Int64 = 30
 
-  /// The units to look at beside those that the node's `dcos.target` wants.
+  /// These units are checked in addition to those that the node's `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 
-  /// What DC/OS writes to, one path for each file system that may be of its own.
+  /// DC/OS writes below these paths, each of which may be on a separate file system.
   static let paths = [
     "/", "/var/lib", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt", "/tmp",
   ]

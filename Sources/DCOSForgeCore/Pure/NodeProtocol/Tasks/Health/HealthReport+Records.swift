@@ -1,52 +1,57 @@
 import ForgeModel
 import FoundationEssentials
 
-/// What ``NodeTask/readHealth(_:)`` prints.
 extension HealthReport {
-  /// The kind of the ``InstallationRecord``.
+  /// The script prints the ``InstallationRecord`` under this record kind.
   static let installation = "installation"
 
-  /// What a command of the node is asked, by the kind of its ``OutcomeRecord``.
+  /// A command that the health script runs.
+  ///
+  /// The raw value is the kind of the ``OutcomeRecord`` that carries its result.
   package enum Question: String, Sendable {
-    /// The units' states, as `systemctl show` prints them.
+    /// Reads the unit states with `systemctl show`.
     case units
-    /// The room of file systems.
+    /// Reads the free space of the file systems.
     case disk
-    /// The node's own addresses.
+    /// Lists the node's own addresses.
     case addresses
-    /// The ARP table.
+    /// Lists the ARP table.
     case neighbours
-    /// A ping of the Docker daemon.
+    /// Pings the Docker daemon.
     case docker
-    /// The rules of the packet filter.
+    /// Lists the packet filter's rules.
     case filter
-    /// DC/OS's `detect_ip`.
+    /// Runs DC/OS's `detect_ip`.
     case detect
-    /// The query for `ready.spartan`.
+    /// Looks up `ready.spartan` in DNS.
     case dns
-    /// DC/OS's own checks.
+    /// Runs DC/OS's own checks.
     case checks
-    /// The exit status of their previous run by timer; only while the next one is running.
+    /// Reads the exit status of the previous timer run of DC/OS's checks.
+    ///
+    /// It is reported only while the next run is in progress.
     case previousChecks = "previous-checks"
-    /// The TCP probes of other nodes, whose results are ``PortProbeRecord``s.
+    /// Probes TCP ports on other nodes, and reports failures as ``PortProbeRecord`` values.
     case paths
-    /// `ss -lnt`.
+    /// Lists the listening TCP sockets with `ss -lnt`.
     case listeners
-    /// For how many seconds each component's units have been running.
+    /// Reads how many seconds each component's units have been running.
     case ages
-    /// `ping`, once for each other master.
+    /// Runs `ping` once for each other master.
     case echoes
-    /// The last means of reading the clock; printed only if that failed too.
+    /// Reads the clock with `timedatectl` as a last resort.
+    ///
+    /// It is reported only if that fails too.
     case timedatectl
   }
 
-  /// How a command ended, and what it printed: the records of ``Question``.
+  /// The exit status and output of one ``Question``.
   package struct OutcomeRecord: Codable, Hashable, Sendable {
-    /// The exit status; 124 when it took too long.
+    /// The exit status is 124 if the command timed out.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// What it printed.
+    /// This is the command's standard output.
     package var text: String
-    /// What it complained of.
+    /// This is the command's standard error.
     package var error: String
 
     package init(status: Int = 0, text: String = "", error: String = "") {
@@ -56,14 +61,12 @@ extension HealthReport {
     }
   }
 
-  /// The node's calendar time in milliseconds since 1970 (`time`).
+  /// The `time` record, which has the node's wall-clock time at the start and end of the script, in
+  /// milliseconds since 1970.
   package struct TimeRecord: Codable, Hashable, Sendable {
-    /// The kind under which it is printed.
     package static let kind = "time"
 
-    /// When the script began.
     @InRange<NodeNumbers.EpochMilliseconds> package var began: Int64
-    /// When it ended.
     @InRange<NodeNumbers.EpochMilliseconds> package var ended: Int64
 
     package init(began: Int64, ended: Int64) {
@@ -71,22 +74,21 @@ extension HealthReport {
       self.ended = ended
     }
 
-    /// The line that the script prints last but one.
+    /// The script prints this line just before its `end` record.
     var line: String { #"{"record":"\#(Self.kind)","began":\#(began),"ended":\#(ended)}"# + "\n" }
   }
 
-  /// A port of another node that was not reached (`knock`).
+  /// The `knock` record, which describes a port on another node that could not be reached.
   package struct PortProbeRecord: Codable, Hashable, Sendable {
     static let kind = "knock"
 
-    /// The other node's address.
+    /// This is the other node's address.
     package var server: String
-    /// The port.
     @InRange<NodeNumbers.Port> package var port: Int
-    /// 1 on an error, 124 when nothing came back, 125 when the time was too short to tell, and
-    /// 90 (EMSGSIZE) when only large packets are lost.
+    /// The status is 1 for an error, 124 for no response, 125 if there was too little time to tell,
+    /// and 90 (EMSGSIZE) if only large packets are lost.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// What the shell complained of.
+    /// This is the shell's error message.
     package var error: String
 
     package init(server: String, port: Int, status: Int, error: String = "") {
@@ -96,7 +98,8 @@ extension HealthReport {
       self.error = error
     }
 
-    /// The node's MTU, if the port answers small requests and packets of that size are lost.
+    /// This is the node's MTU if the port responds to small requests but packets of MTU size are
+    /// lost, and nil otherwise.
     package var lostPacketSize: Int? {
       status == 90 ? NodeNumbers.Port.read(error.trimmingPrefix("MTU ")) : nil
     }
@@ -104,13 +107,13 @@ extension HealthReport {
     package var isRefused: Bool { error.hasSuffix("Connection refused") }
   }
 
-  /// Whether a name server answered (`name-server`).
+  /// The `name-server` record, which tells whether a name server responded.
   package struct NameServerRecord: Codable, Hashable, Sendable {
     static let kind = "name-server"
 
-    /// Its address, as the node writes it.
     package var server: String
-    /// 0 when anything came back, 142 when nothing did, else the shell's status.
+    /// The status is 0 for any response, 142 for no response, and otherwise the shell's exit
+    /// status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
 
     package init(server: String, status: Int = 0) {
@@ -119,13 +122,11 @@ extension HealthReport {
     }
   }
 
-  /// The answer of a probe (`probe`); besides this it holds an ``HTTPReading``.
+  /// The `probe` record, which has the name of a health probe and its HTTP result.
   package struct ProbeRecord: Codable, Hashable, Sendable {
     static let kind = "probe"
 
-    /// What was asked.
     package var name: HealthProbe.Kind
-    /// The answer.
     package var reading: HTTPReading
 
     package init(name: HealthProbe.Kind, reading: HTTPReading) {
@@ -135,13 +136,13 @@ extension HealthReport {
 
     private enum Key: CodingKey { case name }
 
-    /// Reads both from one object.
+    /// Decodes the name and the fields of the result from one flat JSON object.
     package init(from decoder: any Decoder) throws {
       name = try decoder.container(keyedBy: Key.self).decode(HealthProbe.Kind.self, forKey: .name)
       reading = try HTTPReading(from: decoder)
     }
 
-    /// Writes both into one object.
+    /// Encodes the name and the fields of the result as one flat JSON object.
     package func encode(to encoder: any Encoder) throws {
       var container = encoder.container(keyedBy: Key.self)
       try container.encode(name, forKey: .name)
@@ -149,26 +150,18 @@ extension HealthReport {
     }
   }
 
-  /// A record of the script, the time aside.
+  /// Any record that the health script prints, except the `time` record.
   package enum Record {
-    /// How far DC/OS is installed.
     case installation(InstallationRecord)
-    /// The clock.
     case clock(ClockRecord)
-    /// The outcome of a command.
     case outcome(Question, OutcomeRecord)
-    /// The master's own ZooKeeper.
     case zooKeeper(ZooKeeperAnswer.Record)
-    /// Another node's port.
     case knock(PortProbeRecord)
-    /// A name server.
     case nameServer(NameServerRecord)
-    /// A probe's answer.
     case probe(ProbeRecord)
-    /// The master's replica of Mesos's log holds no record.
+    /// The master's replica of Mesos's replicated log has no entries.
     case emptyReplica
 
-    /// The kind under which it is printed.
     package var kind: String {
       switch self {
       case .installation: HealthReport.installation
@@ -182,7 +175,6 @@ extension HealthReport {
       }
     }
 
-    /// The line that the script prints.
     package var line: String {
       switch self {
       case .installation(let record): NodeReport.line(kind, record)
@@ -197,8 +189,10 @@ extension HealthReport {
     }
   }
 
-  /// The output of a script that printed these lines, and then the time (nil: it stands among
-  /// them).
+  /// Returns the output that the node script would print for these lines, followed by the time
+  /// record.
+  ///
+  /// Pass nil for `time` if `lines` already contains it.
   package static func text(_ lines: String, _ time: TimeRecord?) -> String {
     lines + (time?.line ?? "") + NodeReport.end
   }

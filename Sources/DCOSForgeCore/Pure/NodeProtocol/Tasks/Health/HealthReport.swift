@@ -3,13 +3,13 @@ package import ForgeSupport
 
 /// A systemd unit's state, as `systemctl show` prints it.
 package struct UnitState: Hashable, Sendable {
-  /// `loaded`, `not-found`, `masked`, `error`.
+  /// The load state is `loaded`, `not-found`, `masked` or `error`.
   package var load: String
-  /// `active`, `inactive`, `activating`, `deactivating`, `failed`.
+  /// The active state is `active`, `inactive`, `activating`, `deactivating` or `failed`.
   package var active: String
-  /// The finer state, such as `running`, `auto-restart` or `start-pre`.
+  /// The sub-state is more specific, such as `running`, `auto-restart` or `start-pre`.
   package var sub: String
-  /// The exit status of the last main process; nil for units without one.
+  /// This is the exit status of the last main process, or nil for a unit without one.
   package var mainStatus: Int?
 
   package init(load: String, active: String, sub: String, mainStatus: Int? = nil) {
@@ -19,7 +19,8 @@ package struct UnitState: Hashable, Sendable {
     self.mainStatus = mainStatus
   }
 
-  /// Reads the output of `systemctl show` for several units: blocks of `Key=value` lines.
+  /// Parses the output of `systemctl show` for several units, which has one block of `Key=value`
+  /// lines per unit.
   package static func parse(_ output: String) -> [String: UnitState] {
     var states: [String: UnitState] = [:]
     var values: [Substring: String] = [:]
@@ -43,78 +44,84 @@ package struct UnitState: Hashable, Sendable {
   }
 }
 
-/// Everything that one exchange reads of a node and its components.
+/// The health data that one SSH exchange reads from a node and its components.
 ///
-/// What had not ended when the node's time was up is nil or empty.
+/// A value is nil or empty if its command had not finished when the node ran out of time.
 package struct HealthReport: Hashable, Sendable {
-  /// Whether the script came to its end; false when its caller's time was up before.
+  /// This is false if the caller's timeout expired before the script finished.
   package var isWhole = true
-  /// How far DC/OS is installed.
   package var installation: InstallationRecord
-  /// What is active, where that may not be what dcosforge has recorded; gates do not ask.
+  /// The node reports its active configuration only if that may differ from what dcosforge
+  /// recorded.
+  ///
+  /// Gates do not request it.
   package var active: ActiveConfiguration?
-  /// The node's time at the beginning and the end.
+  /// This is the node's time at the start and end of the script.
   package var time: TimeRecord?
-  /// The clock as the kernel sees it.
   package var clock: ClockRecord?
-  /// The file systems under what DC/OS writes to.
+  /// These file systems contain the paths that DC/OS writes to.
   package var disks: [FileSystem]
-  /// Those of the paths that DC/OS writes to that cannot be written to.
+  /// DC/OS needs to write to these paths, but they are read-only.
   package var readOnly: [String]
-  /// The paths whose file system returns an I/O error.
+  /// The file systems of these paths return an I/O error.
   package var unreadable: [String]
-  /// The mount points of data disks that are not mounted.
+  /// These are the mount points of data disks that are not mounted.
   package var unmounted: [String]
-  /// The guest's own addresses.
   package var addresses: [IPv4Address]?
-  /// Who has which address in the node's own ARP table; masters and the bootstrap node report it.
+  /// These are the entries of the node's ARP table, which only masters and the bootstrap node
+  /// report.
   package var neighbours: [Neighbour]
-  /// What the Docker daemon says to a ping.
+  /// This is the result of pinging the Docker daemon.
   package var docker: OutcomeRecord?
-  /// The rules of the packet filter.
+  /// This is the listing of the packet filter's rules.
   package var filter: OutcomeRecord?
-  /// What DC/OS's `detect_ip` printed; nil where it is not installed.
+  /// This is the result of DC/OS's `detect_ip`, or nil if that is not installed.
   package var detected: OutcomeRecord?
-  /// The ports of other nodes that were not reached.
+  /// These ports on other nodes could not be reached.
   package var knocks: [PortProbeRecord]
   package var listeners: [Listener]
-  /// By unit: seconds since its oldest process started.
+  /// This maps each unit to the number of seconds since its oldest process started.
   package var ages: [String: Int64] = [:]
-  /// The other masters' replies to pings; empty unless they were asked for.
+  /// These are the other masters' ping replies, and the list is empty unless pings were requested.
   package var echoes: [Echo]
-  /// By name: ``HealthProbe/hostUnits``, and the units that the node's `dcos.target` wants.
+  /// This has the state, by name, of ``HealthProbe/hostUnits`` and of the units that the node's
+  /// `dcos.target` wants.
   package var units: [String: UnitState]
-  /// The master's own ZooKeeper; nil on agents.
+  /// This is the response of the master's own ZooKeeper, and is nil on agents.
   package var zooKeeper: ZooKeeperAnswer?
-  /// Why the node could not ask its ZooKeeper.
+  /// This explains why the node could not query its ZooKeeper.
   package var zooKeeperFailure: String?
-  /// Whether the master's replica of Mesos's log holds no record on disk.
+  /// This is true if the master's replica of Mesos's replicated log has no entries on disk.
   package var hasEmptyReplica = false
-  /// The query for `ready.spartan`.
+  /// This is the result of looking up `ready.spartan` in DNS.
   package var dns: OutcomeRecord?
-  /// The name servers that the node and DC/OS use.
+  /// These are the results of querying the name servers that the node and DC/OS use.
   package var nameServers: [NameServerRecord]
-  /// DC/OS's own checks; nil unless they were run.
+  /// This is the result of DC/OS's own checks, or nil if they were not run.
   package var checks: OutcomeRecord?
-  /// The exit status of their previous run, if the timer is running them now.
+  /// This is the exit status of the previous run of DC/OS's checks, and is set only while the timer
+  /// is running them again.
   package var previousChecks: Int?
-  /// The answers of the probes.
   package var probes: [HealthProbe.Kind: HTTPReading]
-  /// The commands that failed, of those whose outcome is not kept above.
+  /// This has the failed commands whose results are not stored in another property.
   package var failures: [Question: OutcomeRecord] = [:]
-  /// What was found in this report at other times; nil for a real node's.
+  /// The simulation caches its evaluations of this report here.
+  ///
+  /// The cache is nil for a real node's report.
   @Uncompared package var cache: OutputCache? = nil
 
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
-  /// confirmed: an older one may report where a machine once was.
+  /// confirmed.
+  ///
+  /// Older entries are left out because they may be stale.
   package struct Neighbour: Hashable, Sendable {
-    /// The address.
     package var address: IPv4Address
-    /// Whose it is.
     package var mac: MACAddress
 
-    /// Reads a line of `ip neighbour`, `10.1.1.49 dev eth0 lladdr 02:dc:0a:01:01:31 REACHABLE`; nil
-    /// for anything else.
+    /// Parses a line of `ip neighbour`, such as `10.1.1.49 dev eth0 lladdr 02:dc:0a:01:01:31
+    /// REACHABLE`.
+    ///
+    /// Returns nil for any other line.
     package init?(_ line: some StringProtocol) {
       let words = line.split(separator: " ")
       guard let label = words.firstIndex(of: "lladdr"), label + 1 < words.count,
@@ -125,14 +132,15 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// A listening TCP socket.
   package struct Listener: Hashable, Sendable {
     package var host: String
     package var port: Int
-    /// Whether its accept queue is full, so that the kernel drops new connections.
+    /// This is true if the accept queue is full, so that the kernel drops new connections.
     package var isFull: Bool
 
-    /// Reads a line of `ss -lnt`, `LISTEN 0 50 *:3888 *:*`; nil for anything else.
+    /// Parses a line of `ss -lnt`, such as `LISTEN 0 50 *:3888 *:*`.
+    ///
+    /// Returns nil for any other line.
     package init?(_ line: Substring) {
       let words = line.split(separator: " ")
       guard words.count >= 4, let queued = UInt32(words[1]), let backlog = UInt32(words[2]),
@@ -151,13 +159,13 @@ package struct HealthReport: Hashable, Sendable {
 
   /// A reply to a ping.
   package struct Echo: Hashable, Sendable {
-    /// Who replied.
     package var peer: IPv4Address
-    /// The sequence number of the request.
+    /// This is the ICMP sequence number of the request.
     package var number: UInt16
 
-    /// Reads a line of `ping`, `64 bytes from 10.1.1.50: icmp_seq=3 ttl=64 time=0.4 ms`; nil for
-    /// anything else.
+    /// Parses a line of `ping`, such as `64 bytes from 10.1.1.50: icmp_seq=3 ttl=64 time=0.4 ms`.
+    ///
+    /// Returns nil for any other line.
     package init?(_ line: Substring) {
       let words = line.split { " :=".contains($0) }
       guard words.count > 5, words[4] == "icmp_seq", let peer = IPv4Address(words[3]),
@@ -168,20 +176,22 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// A file system's room, as `stat -f` prints it.
+  /// A file system's capacity and free space, as `stat -f` reports them.
   package struct FileSystem: Hashable, Sendable {
-    /// The path that was asked about.
+    /// This is the path that was queried, which need not be the mount point.
     package var path: String
-    /// Its blocks, and those free for everybody; nil where it gives no such numbers.
+    /// The free blocks are those available to unprivileged users.
+    ///
+    /// This is nil if the numbers are invalid.
     package var blocks: Share?
-    /// Its inodes: none where there are none to count; nil where it gives no such numbers.
+    /// The total is zero for a file system that does not count inodes.
+    ///
+    /// This is nil if the numbers are invalid.
     package var inodes: Share?
 
-    /// How many there are of something, and how many of them are free.
+    /// The total and free counts of blocks or inodes.
     package struct Share: Hashable, Sendable {
-      /// All of them.
       package var all: Int64
-      /// The free ones.
       package var free: Int64
 
       fileprivate init?(all: Substring, free: Substring) {
@@ -193,7 +203,8 @@ package struct HealthReport: Hashable, Sendable {
       }
     }
 
-    /// Reads a line `path blocks free inodes freeInodes type`; nil for anything else.
+    /// Parses a line of the form `path blocks free inodes freeInodes type`, and returns nil for any
+    /// other line.
     package init?(_ line: some StringProtocol) {
       let words = line.split(separator: " ")
       guard words.count >= 5 else { return nil }
@@ -203,9 +214,12 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// Reads the output of ``NodeTask/readHealth(_:)``; throws category `step` when it is torn.
+  /// Parses the output of ``NodeTask/readHealth(_:)``.
+  ///
+  /// Throws a `step` error if the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    // Of two readings in the simulation, most differ in the time alone, which stands at the end.
+    // In the simulation, most outputs differ only in the time record at the end, so the rest is
+    // cached without it.
     guard let cache = result.cache, result.succeeded,
       let (lines, time) = Self.parted(result.standardOutput)
     else {
@@ -220,7 +234,9 @@ package struct HealthReport: Hashable, Sendable {
     self.time = time
   }
 
-  /// Takes apart what ``text(_:_:)`` made for a script that took no time; nil for other text.
+  /// Splits the output of ``text(_:_:)`` into its lines and its time record.
+  ///
+  /// Returns nil unless the output ends in a time record whose start and end are equal.
   private static func parted(_ output: String) -> (lines: String, time: TimeRecord)? {
     let head = output.utf8.dropLast(NodeReport.end.utf8.count + "}\n".utf8.count)
     guard let colon = head.lastIndex(of: UInt8(ascii: ":")),
@@ -236,8 +252,9 @@ package struct HealthReport: Hashable, Sendable {
     try self.init(NodeReport(result, of: Self.action, on: node.description), on: node)
   }
 
-  /// Reads what ``NodeTask/readHealth(_:)`` had printed when its caller's time was up; nil when not
-  /// even the installation is among it.
+  /// Parses the partial output of a ``NodeTask/readHealth(_:)`` that timed out.
+  ///
+  /// Returns nil if the output lacks even the installation record.
   package init?(cutOff output: String, on node: NodeName) {
     guard let report = try? Self(NodeReport(reading: output), on: node) else { return nil }
     self = report
@@ -260,7 +277,8 @@ package struct HealthReport: Hashable, Sendable {
     readOnly = disk.compactMap { Self.path(in: $0, that: "read-only") }
     unreadable = disk.compactMap { Self.path(in: $0, that: "io-error") }
     unmounted = disk.compactMap { Self.path(in: $0, that: "not-mounted") }
-    // Part of a list would pass for all of it.
+    // The output of a failed command is ignored, because a partial list would be mistaken for a
+    // complete one.
     func complete(_ question: Question) -> OutcomeRecord? {
       outcome(question).flatMap { $0.status == 0 ? $0 : nil }
     }
@@ -299,13 +317,15 @@ package struct HealthReport: Hashable, Sendable {
     ReportText.lines(outcome?.text ?? "")
   }
 
-  /// The path of a line such as `read-only /var/log`; nil for anything else.
+  /// Returns the path from a line such as `read-only /var/log`, or nil if the line does not report
+  /// the given state.
   private static func path(in line: Substring, that state: String) -> String? {
     let words = line.split(separator: " ")
     return words.count == 2 && words[0] == state ? String(words[1]) : nil
   }
 
-  /// The address of a line of `ip -o -4 address show`: `2: eth0    inet 10.1.1.49/24 brd …`.
+  /// Extracts the address from a line of `ip -o -4 address show`, such as `2: eth0 inet
+  /// 10.1.1.49/24 brd …`.
   private static func address(_ line: Substring) -> IPv4Address? {
     let words = line.split(separator: " ")
     guard let inet = words.firstIndex(of: "inet"), inet + 1 < words.count else { return nil }

@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// What is asked of a node and its DC/OS components.
+/// The parameters of a health check of one node and its DC/OS components.
 package struct HealthRequest: Hashable, Sendable {
   /// Another node, and the TCP ports to probe there.
   package struct Target: Hashable, Sendable {
@@ -13,23 +13,25 @@ package struct HealthRequest: Hashable, Sendable {
     }
   }
 
-  /// The node's role.
   package var role: NodeRole
-  /// The node's own address: Mesos and ZooKeeper listen there, not on the loopback.
+  /// Mesos and ZooKeeper listen on this address of the node, and not on the loopback interface.
   package var address: IPv4Address
-  /// On a master, the addresses of the others.
+  /// On a master, these are the addresses of the other masters.
   package var peers: [IPv4Address]
   package var targets: [Target] = []
-  /// The port of the bootstrap node's web server.
+  /// The bootstrap node's web server listens on this port.
   package var installerPort = 80
-  /// The name servers that the node was given, to which DC/OS hands other names on.
+  /// These are the node's configured name servers, to which DC/OS forwards queries for external
+  /// names.
   package var resolvers: [IPv4Address]
-  /// Whether DC/OS's own checks are run; otherwise the outcome of their last run by timer counts,
-  /// unless that was bad.
+  /// If true, DC/OS's own checks are run.
+  ///
+  /// Otherwise the result of their last timer run is used, and they are run only if that run
+  /// failed.
   package var runsChecks: Bool
-  /// Whether each peer is pinged until 50 replies have come, for two seconds at most.
+  /// If true, each peer is pinged until 50 replies have arrived, for at most two seconds.
   package var pingsPeers: Bool
-  /// How long the node may take for everything, in seconds; what takes longer is left out.
+  /// The node has this many seconds for the whole check, and omits any result that takes longer.
   package var seconds: Int
 
   package init(

@@ -1,13 +1,18 @@
-/// What ``NodeTask/claim(_:)`` writes on a node of an imported cluster.
+/// The data that ``NodeTask/claim(_:)`` writes on a node of an imported cluster.
 package struct Adoption: Hashable, Sendable {
   package var claim: String
-  /// What its DC/OS was installed from; empty leaves the record as it is.
+  /// These are the configuration inputs that the node's DC/OS was installed from.
+  ///
+  /// If empty, the node's record is left unchanged.
   package var inputs = ""
-  /// The ID of that configuration.
+  /// This is the ID of the DC/OS configuration that ``inputs`` describes.
   package var id = ""
-  /// An agent's attributes in the cluster file, which are written with its first record.
+  /// These are an agent's attributes from the cluster file, which are written together with the
+  /// node's first record.
   package var attributes: String?
-  /// What the node had when it was inspected: nothing else is replaced.
+  /// The node had this claim and these inputs when it was inspected.
+  ///
+  /// The script replaces only these values, and no others that it may find.
   package var oldClaim = ""
   package var oldInputs = ""
 

@@ -1,7 +1,9 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What ``NodeTask/lease(_:)`` does; another run's lease is neither replaced nor removed.
+/// An operation on the lease that an imported cluster stores on a master.
+///
+/// Another run's lease is never replaced or removed.
 package enum LeaseRequest: Hashable, Sendable {
   case read
   case write(Lease)
@@ -23,7 +25,9 @@ package enum LeaseRequest: Hashable, Sendable {
 }
 
 extension Lease {
-  /// The lease as a master stores it; the origin comes last because it may contain spaces.
+  /// This is the lease in the one-line format that a master stores.
+  ///
+  /// The origin comes last because it may contain spaces.
   package var line: String {
     let names = [holder.user, holder.host, holder.command].map { name in
       name.isEmpty ? "-" : String(name.prefix(64).map { $0.isWhitespace ? "_" : $0 })
@@ -32,7 +36,9 @@ extension Lease {
     return ([uuid] + numbers + names + [origin]).joined(separator: " ")
   }
 
-  /// Reads a ``line``; nil if it is empty, and a lease that nobody renews if it is damaged.
+  /// Parses a ``line``, and returns nil if it is empty.
+  ///
+  /// A damaged line yields a lease that is never renewed.
   package init?(line: String, of cluster: String) {
     let words = line.split(separator: " ", maxSplits: 8).map(String.init)
     guard let uuid = words.first else { return nil }

@@ -11,29 +11,31 @@ extension NodeScript {
   }
 }
 
-/// What a node knows of its cluster: the output of ``NodeTask/describe``.
+/// The information that a node has about its cluster, as printed by ``NodeTask/describe``.
 package struct NodeDescription: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "description"
     package var hostname: String
-    /// What `detect_ip` prints.
+    /// This is the output of `detect_ip`.
     package var address: String
-    /// `getent ahostsv4 master.mesos`, where the configuration has no list of masters.
+    /// This is the output of `getent ahostsv4 master.mesos`, and is set only if the configuration
+    /// has no list of masters.
     package var masters = ""
-    /// Empty before the first quorum, and on some agents.
+    /// The cluster ID is empty before the first quorum, and on some agents.
     package var clusterID = ""
-    /// ``ClusterSpec/claim(of:)`` of an adopted node.
+    /// On an adopted node, this is its ``ClusterSpec/claim(of:)``.
     package var claim = ""
-    /// The targets of the links in `/opt/mesosphere/active`, a line each.
+    /// This lists the targets of the links in `/opt/mesosphere/active`, one per line.
     package var packages = ""
-    /// The version of the package docker-ce.
+    /// This is the version of the docker-ce package.
     package var docker = ""
     package var isEnterprise = false
-    /// The cloud whose template made the node; empty on premises.
+    /// This names the cloud provider whose template created the node, and is empty on premises.
     package var provider = ""
-    /// Whether dcosforge has recorded what DC/OS was installed or generated from.
+    /// This is true if dcosforge has recorded the inputs that DC/OS was installed or generated
+    /// from.
     package var hasRecord = false
-    /// Whether its replica of the overlay network's log is empty.
+    /// This is true if the node's replica of the overlay network's log is empty.
     package var lacksOverlay: Bool?
 
     package init(hostname: String, address: String) {
@@ -58,7 +60,7 @@ package struct NodeDescription: Hashable, Sendable {
     active = ActiveConfiguration(report) ?? ActiveConfiguration()
   }
 
-  /// The output of a script that found this.
+  /// Returns the output that the node script would print for this description.
   package static func text(
     _ about: Record, _ installation: InstallationRecord, _ active: ActiveConfiguration
   ) -> String {

@@ -11,7 +11,8 @@ extension NodeScript {
   }
 }
 
-/// What the original bootstrap node of an imported cluster serves, as a master sees it.
+/// The installation that an imported cluster's original bootstrap node serves, as seen from a
+/// master.
 package struct ServedInstallation: Hashable, Sendable {
   private struct Configuration: Codable {
     static let kind = "configuration"
@@ -19,10 +20,11 @@ package struct ServedInstallation: Hashable, Sendable {
     var active: String
   }
 
-  /// The SHA-256 of `dcos_install.sh`.
+  /// This is the SHA-256 of `dcos_install.sh`.
   package let installer: SHA256Sum
 
-  /// Throws category `step` unless it installs exactly what the master runs.
+  /// Throws a `step` error unless the served files would install exactly the configuration that the
+  /// master runs.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let action = "inspecting the bootstrap URL"
     let name = node.description
@@ -49,7 +51,7 @@ package struct ServedInstallation: Hashable, Sendable {
     installer = sum
   }
 
-  /// The output of a script that found this.
+  /// Returns the output that the node script would print for these values.
   package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
   {
     NodeReport.line(FetchedInstaller.kind, installer)

@@ -1,22 +1,21 @@
 import ForgeModel
 
-/// What came when a node asked for `dcos_install.sh`: a record of ``NodeTask/preflight(_:)`` and
-/// ``NodeTask/install(_:)`` (`installer`).
+/// The result of a node's download of `dcos_install.sh`.
+///
+/// ``NodeTask/preflight(_:)`` and ``NodeTask/install(_:)`` print it as the record `installer`.
 package struct FetchedInstaller: Codable, Hashable, Sendable {
   static let kind = "installer"
 
-  /// `curl`'s exit status.
+  /// This is the exit status of `curl`.
   @InRange<NodeNumbers.ExitStatus> package var status: Int
-  /// The answer's status code.
   @InRange<NodeNumbers.HTTPStatus> package var http: Int
-  /// The URL that answered.
   package var url: String
-  /// What `curl` complained of.
+  /// This is the error message from `curl`.
   package var error: String
-  /// The SHA-256 of what came; empty when nothing came.
+  /// This is the SHA-256 of the downloaded file, or empty if nothing was downloaded.
   package var sum: String
 
-  /// Makes a record; a good answer by default.
+  /// Creates a record that defaults to a successful response.
   package init(url: String, sum: String, status: Int = 0, http: Int = 200, error: String = "") {
     self.status = status
     self.http = http
@@ -25,9 +24,10 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
     self.sum = sum
   }
 
-  /// Throws category `step` unless the bootstrap node's own installer came.
+  /// Throws a `step` error unless the download matches the bootstrap node's `dcos_install.sh`.
   ///
-  /// The scripts run no other. Disposition `retry` when none came.
+  /// The node scripts never run an installer that does not match. The error is retryable if the
+  /// download failed.
   func check(_ installation: Installation, on node: NodeName) throws(ForgeError) {
     let reading = HTTPReading(status: status, http: http, url: url, error: error)
     guard reading.isGood else {

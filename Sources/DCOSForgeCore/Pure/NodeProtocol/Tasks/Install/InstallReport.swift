@@ -1,29 +1,32 @@
 package import ForgeModel
 
-/// How an installation of DC/OS on a node ended.
+/// The result of installing DC/OS on a node.
 package struct InstallReport: Hashable, Sendable {
-  /// Whether anything was installed; false when it was there already.
+  /// This is false if DC/OS was already installed.
   package var changed: Bool
-  /// What was done, for the journal.
+  /// The summary is written to the journal.
   package var summary: String
 
-  /// What the script prints (`install-result`).
+  /// The script's `install-result` record.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "install-result"
 
-    /// `unchanged`, `installed`, `joined`, `failed`, `torn`, `broken` or `other-role`.
+    /// The state is `unchanged`, `installed`, `joined`, `failed`, `torn`, `broken`, `outdated` or
+    /// `other-role`.
     package var state: String
-    /// The installer's exit status; nil when it did not run to an end.
+    /// This is the installer's exit status, or nil if it did not finish.
     package var status: Int?
-    /// How far DC/OS is now: `absent`, `installing`, `installed` or `broken`.
+    /// This is the state of DC/OS after the run, which is `absent`, `installing`, `installed` or
+    /// `broken`.
     package var dcos: String
-    /// The role files, separated by blanks.
+    /// This lists the node's role files, separated by spaces.
     package var roles: String
-    /// What speaks for `dcos`.
+    /// This describes the evidence for the state in `dcos`.
     package var detail: String
-    /// The end of the installer's output.
+    /// This is the end of the installer's output.
     package var log: String
-    /// The end of what dcos-download and dcos-setup wrote; only after a failure.
+    /// This is the end of the journal of dcos-download and dcos-setup, and is set only after a
+    /// failure.
     package var journal: String
 
     package init(
@@ -40,11 +43,11 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Reads the output of ``NodeTask/install(_:)``.
+  /// Parses the output of ``NodeTask/install(_:)``.
   ///
-  /// Throws category `step` when the bootstrap node's own installer did not come, and unless set-up
-  /// has finished for the role: disposition `retry` when it can go on where it stopped, `final`
-  /// when only a wipe helps.
+  /// Throws a `step` error if the correct installer could not be downloaded, or if setup has not
+  /// finished for the role. The disposition is `retry` if the installation can be resumed, and
+  /// `final` if the node must be reimaged.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -66,7 +69,9 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// The output of a script that prints these records; without the right installer nothing runs.
+  /// Returns the output that the node script would print for these records.
+  ///
+  /// `record` is nil if the installer download failed, because nothing runs then.
   package static func text(
     _ record: Record? = nil, installer: FetchedInstaller? = nil
   ) -> String {
@@ -112,8 +117,8 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// The end of the journal when it says something, for that is where set-up reports; else of the
-  /// log.
+  /// Returns the end of the installer's output and of the journal, where DC/OS's setup reports its
+  /// errors.
   private static func evidence(_ record: Record) -> String {
     [ReportText.tail(record.log, lines: 4), ReportText.tail(record.journal, lines: 8)]
       .filter { !$0.isEmpty }.joined(separator: "\n")

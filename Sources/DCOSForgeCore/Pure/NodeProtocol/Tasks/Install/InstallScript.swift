@@ -13,7 +13,7 @@ extension NodeScript {
 }
 
 extension Installation {
-  /// The values that `preflight.sh` and `install.sh` read.
+  /// `preflight.sh` and `install.sh` read these variables.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("role", .text(role.installerArgument ?? "")), ("url", .text(bootstrapURL)),
@@ -23,9 +23,9 @@ extension Installation {
     ]
   }
 
-  /// The value of `MESOS_ATTRIBUTES`; empty for DC/OS's own.
+  /// This is the value of `MESOS_ATTRIBUTES`, or empty to keep DC/OS's default.
   ///
-  /// It takes the place of the one that DC/OS gives public agents.
+  /// It replaces the value that DC/OS gives public agents, so it has to repeat `public_ip:true`.
   package var mesosAttributes: String {
     guard !attributes.isEmpty else { return "" }
     return (attributes + (role == .publicAgent ? ["public_ip:true"] : [])).joined(separator: ";")

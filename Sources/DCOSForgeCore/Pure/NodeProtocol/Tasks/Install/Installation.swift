@@ -1,23 +1,23 @@
 package import ForgeModel
 
-/// An installation of DC/OS on one node.
+/// The parameters for installing DC/OS on one node.
 package struct Installation: Hashable, Sendable {
-  /// The node's role; never bootstrap.
+  /// The role is never `bootstrap`.
   package var role: NodeRole
-  /// The release.
   package var version: DCOSVersion
-  /// The URL that serves the installation.
   package var bootstrapURL: String
-  /// The SHA-256 of the `dcos_install.sh` that the bootstrap node serves, as that node itself said.
+  /// This is the SHA-256 of the served `dcos_install.sh`, as reported by the bootstrap node itself.
   package var installer: SHA256Sum
-  /// What is served was generated from these (``GenerateRequest/inputs``); the node keeps them.
+  /// The served files were generated from these ``GenerateRequest/inputs``, which the node records.
   package var inputs: String
-  /// The Mesos attributes of an agent, such as `rack:r1`.
+  /// These are an agent's Mesos attributes, such as `rack:r1`.
   package var attributes: [String]
-  /// Its fault domain; both are empty without one, else letters, digits and hyphens.
+  /// `region` and `zone` name the node's fault domain in letters, digits and hyphens.
+  ///
+  /// Both are empty if it has none.
   package var region = ""
   package var zone = ""
-  /// False discards a stage that the node has.
+  /// If false, any packages that were staged on the node are discarded.
   package var usesStage = true
 
   package init(

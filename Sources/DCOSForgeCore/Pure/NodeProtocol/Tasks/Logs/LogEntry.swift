@@ -1,22 +1,20 @@
 package import ForgeModel
 
-/// One message of a journal or a container's log.
+/// One message from a systemd journal or a container's log.
 package struct LogEntry: Hashable, Sendable {
-  /// The node that wrote it.
   package var node: NodeName
-  /// When, by the node's clock: microseconds since 1970-01-01 00:00 UTC.
+  /// This is the timestamp by the node's clock, in microseconds since 1970-01-01 00:00 UTC.
   package var microseconds: Int64
-  /// The systemd unit with its suffix, or the container.
+  /// This names the systemd unit, including its suffix, or the container.
   package var unit: String
-  /// The process.
   package var pid: Int?
-  /// syslog's priority: 0 is an emergency, 7 is for debugging.
+  /// The syslog priority ranges from 0 for an emergency to 7 for debugging.
   package var priority: Int?
-  /// What the program calls itself.
+  /// This is the program's syslog identifier.
   package var identifier: String?
-  /// The text, which may have several lines.
+  /// The message may have several lines.
   package var message: String
-  /// The place of the entry, where reading can go on.
+  /// A later request can resume reading after this cursor.
   package var cursor: String
 
   package init(
@@ -33,7 +31,7 @@ package struct LogEntry: Hashable, Sendable {
     self.cursor = cursor
   }
 
-  /// All entries by time; what came at the same microsecond stays in the order given.
+  /// Merges logs by time, preserving the given order of entries with the same timestamp.
   package static func merged(_ logs: [[LogEntry]]) -> [LogEntry] {
     logs.joined().enumerated().sorted { one, other in
       (one.element.microseconds, one.offset) < (other.element.microseconds, other.offset)
@@ -41,11 +39,11 @@ package struct LogEntry: Hashable, Sendable {
   }
 }
 
-/// What stands for a message that `journalctl` does not print, because it is longer than 4 KiB.
+/// This text replaces a message that `journalctl` omits because it is longer than 4 KiB.
 private let tooLong = "(message too long for journalctl to print)"
 
-/// A field in `journalctl -o json`: text, bytes that are no UTF-8, nothing when it is too long, or
-/// several.
+/// A field in `journalctl -o json`, which is a string, a byte array if it is not UTF-8, null if it
+/// is too long, or an array of values.
 private struct JournalField: Decodable {
   var text: String
 
@@ -63,7 +61,7 @@ private struct JournalField: Decodable {
   }
 }
 
-/// The fields of an entry that are shown (systemd.journal-fields(7)).
+/// The fields of a journal entry that dcosforge displays (see systemd.journal-fields(7)).
 struct JournalLine: Decodable {
   fileprivate enum CodingKeys: String, CodingKey {
     case cursor = "__CURSOR"
@@ -86,7 +84,7 @@ struct JournalLine: Decodable {
     let fields = try decoder.container(keyedBy: CodingKeys.self)
     cursor = try fields.decode(JournalField.self, forKey: .cursor)
     time = try fields.decode(JournalField.self, forKey: .time)
-    // A null message is there and too long; any other field that is null says nothing.
+    // A null message exists but is too long to print. Any other null field is treated as absent.
     message =
       fields.contains(.message) ? try fields.decode(JournalField.self, forKey: .message) : nil
     func optional(_ key: CodingKeys) throws -> JournalField? {
@@ -100,7 +98,7 @@ struct JournalLine: Decodable {
     identifier = try optional(.identifier)
   }
 
-  /// The entry; nil without a time.
+  /// Returns the log entry, or nil if its timestamp is invalid.
   func entry(on node: NodeName) -> LogEntry? {
     guard let microseconds = NodeNumbers.EpochMicroseconds.read(time.text) else { return nil }
     return LogEntry(
@@ -112,7 +110,7 @@ struct JournalLine: Decodable {
   }
 }
 
-/// An entry as `journalctl -o json` prints it: every field is text.
+/// Encodes a log entry as `journalctl -o json` would, with every field as a string.
 struct PrintedEntry: Encodable {
   private let entry: LogEntry
 

@@ -2,13 +2,12 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// Takes the output of ``NodeTask/readLogs(_:)`` apart as it arrives, in chunks that may end
-/// anywhere.
+/// Incrementally parses the output of ``NodeTask/readLogs(_:)``, in chunks that may end anywhere.
 ///
-/// Lines that are no whole entry (torn at a limit, or by a lost connection) are passed over; those
-/// that no limit explains are counted.
+/// Lines that were truncated by a size limit or a lost connection are skipped. Those that no size
+/// limit explains are counted in ``unreadable``.
 package struct LogReport: Sendable {
-  /// How reading one source ended (`source`).
+  /// The `source` record, which has the exit status of reading the journal or the container's log.
   private struct SourceRecord: Codable, Hashable {
     static let kind = "source"
 
@@ -16,14 +15,13 @@ package struct LogReport: Sendable {
     @InRange<NodeNumbers.ExitStatus> var status: Int
   }
 
-  /// The node's clock at the beginning (`journal`).
+  /// The `journal` record, which has the node's time at the start of the script.
   private struct HeadRecord: Codable, Hashable {
     static let kind = "journal"
 
     @InRange<NodeNumbers.EpochSeconds> var now: Int64
   }
 
-  /// The names of the two sources.
   private static let journalSource = "journal"
   private static let containerSource = "container"
 
@@ -32,40 +30,42 @@ package struct LogReport: Sendable {
   private var rest: [UInt8] = []
   private var isSkipping = false
   private var received = 0
-  /// Of any kind; none is parsed beyond ``ReportText/lineLimit``.
+  /// This counts lines of every kind, and none are parsed beyond ``ReportText/lineLimit``.
   private var lines = 0
-  /// The beginning of the last line that is no entry.
+  /// This is the start of the last line that was not a log entry.
   private var lastWords: [UInt8] = []
   private var hasComplained = false
-  /// The node's clock when it began, in seconds since 1970-01-01 00:00 UTC; nil before it has
-  /// reported.
+  /// This is the node's time when the script started, in seconds since 1970-01-01 00:00 UTC.
+  ///
+  /// It is nil until the node has reported it.
   package private(set) var now: Int64?
-  /// What could not be read, in words.
+  /// Each message describes a log source that could not be read.
   package private(set) var faults: [String] = []
-  /// How many lines of the journal could not be read.
+  /// This counts the journal lines that could not be parsed.
   package private(set) var unreadable = 0
-  /// Whether the last line was one of them.
+  /// This is true if the most recent line could not be parsed.
   private var isTorn = false
-  /// Whether the node had more than the byte limit, so that the oldest lines are missing.
+  /// This is true if the log exceeded the byte limit, so that the oldest lines are missing.
   package private(set) var isCut = false
-  /// Whether the script came to its end.
+  /// This is true if the script ran to completion.
   package private(set) var isWhole = false
 
-  /// A line longer than this is no entry, in bytes.
+  /// Lines longer than this many bytes are skipped.
   static let lengthLimit = 1 << 20
 
-  /// The last line that is no entry: what a program complained of; empty when nothing.
+  /// This is the last line that was not a log entry, which is usually a program's error message.
+  ///
+  /// It is empty if there was none.
   package var complaint: String {
     ReportText.tail(String(decoding: lastWords, as: UTF8.self))
   }
 
-  /// Begins to read what a node prints.
   package init(_ node: NodeName, container: String? = nil) {
     self.node = node
     self.container = container ?? ""
   }
 
-  /// Reads the whole output of a node, oldest entry first.
+  /// Parses a node's complete output, and returns the entries oldest first.
   package static func entries(
     in output: String, of node: NodeName, container: String? = nil
   ) -> (entries: [LogEntry], reading: LogReport) {
@@ -74,15 +74,18 @@ package struct LogReport: Sendable {
     return (sorted(found, container: container), reading)
   }
 
-  /// All entries of an output, oldest first: the journal comes newest first, a container's log
-  /// oldest first.
+  /// Sorts entries oldest first.
+  ///
+  /// The journal's entries arrive newest first, and a container's entries arrive oldest first.
   package static func sorted(_ found: [LogEntry], container: String?) -> [LogEntry] {
     let journal = found.filter { $0.unit != container }.reversed()
     return LogEntry.merged([Array(journal), found.filter { $0.unit == container }])
   }
 
-  /// The output of a script that read these entries of the journal, and a container's log that
-  /// ended with that status without a line; nil for what was not asked for.
+  /// Returns the output that the node script would print for these journal entries and an empty
+  /// container log.
+  ///
+  /// Pass nil for `journal` or `containerStatus` if that source was not requested.
   package static func text(now: Int64, journal: [LogEntry]?, containerStatus: Int?) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
@@ -100,7 +103,7 @@ package struct LogReport: Sendable {
     return text + NodeReport.end
   }
 
-  /// Takes the next bytes; returns the entries that are whole now, in the order in which they came.
+  /// Consumes the next bytes, and returns the entries that they complete, in order of arrival.
   package mutating func feed(_ bytes: [UInt8]) -> [LogEntry] {
     var entries: [LogEntry] = []
     var from = bytes.startIndex
@@ -121,7 +124,7 @@ package struct LogReport: Sendable {
     return entries
   }
 
-  /// Throws category `step` once lines have come that were not parsed.
+  /// Throws a `step` error if lines beyond the line limit were left unparsed.
   package func checkLineLimit(advice: String = "") throws(ForgeError) {
     guard lines > ReportText.lineLimit else { return }
     throw ForgeError(
@@ -162,8 +165,8 @@ package struct LogReport: Sendable {
     } else if let source = report.records(SourceRecord.kind, as: SourceRecord.self)
       .first
     {
-      // The reader had enough: the program ended by SIGPIPE (128 + 13), or saw the broken pipe
-      // itself.
+      // When the byte limit is reached, the program dies of SIGPIPE (128 + 13) or handles the
+      // broken pipe itself.
       let isFull = source.status == 141 || received > LogRequest.byteLimit - Self.lengthLimit / 16
       if isFull {
         isCut = true
@@ -191,7 +194,7 @@ package struct LogReport: Sendable {
     }
   }
 
-  /// `2024-05-01T12:30:00.123456789Z text`, as `docker logs --timestamps` prints it.
+  /// Parses a line of `docker logs --timestamps`, such as `2024-05-01T12:30:00.123456789Z text`.
   private func containerEntry(_ line: ArraySlice<UInt8>) -> LogEntry? {
     let blank = line.firstIndex(of: UInt8(ascii: " ")) ?? line.endIndex
     let stamp = String(decoding: line[..<blank], as: UTF8.self)

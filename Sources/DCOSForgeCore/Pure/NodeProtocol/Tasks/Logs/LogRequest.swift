@@ -1,38 +1,40 @@
-/// What is read of a node's journals, or of one container's log.
+/// A request to read a node's systemd journals, one container's log, or both.
 package struct LogRequest: Hashable, Sendable {
-  /// Where reading begins.
   package enum Start: Hashable, Sendable {
-    /// So many seconds before the node's own clock.
+    /// Reading starts this many seconds before the node's current time.
     case secondsAgo(Int64)
-    /// Seconds since 1970-01-01 00:00 UTC.
+    /// Reading starts at this time, in seconds since 1970-01-01 00:00 UTC.
     case epoch(Int64)
   }
 
-  /// The systemd units, with their suffixes; none when only a container is read.
+  /// The unit names include their suffixes.
+  ///
+  /// The list is empty if only a container's log is read.
   package var units: [String]
-  /// The name of a Docker container whose log is read too.
+  /// The log of this Docker container is read too.
   package var container: String?
-  /// The most lines, the newest; nil for as many as the byte limit allows.
+  /// At most this many of the newest lines are read.
+  ///
+  /// If nil, only the byte limit applies.
   package var lines: Int?
-  /// Where to begin; nil for the oldest.
+  /// If nil, reading starts at the oldest entry.
   package var start: Start?
-  /// Whether lines of earlier boots are left out.
   package var isThisBootOnly = false
-  /// Whether systemd's own messages about the units are left out.
+  /// If true, systemd's own messages about the units are left out.
   package var omitsSystemd = false
-  /// The place after which to go on: a cursor of the journal, or a container's time stamp.
+  /// Reading resumes after this position, which is a journal cursor or a container log's timestamp.
   package var cursor: String?
-  /// Whether to wait for what comes, for as long as ``followSeconds``.
+  /// If true, the node keeps sending new entries for ``followSeconds``.
   package var follows = false
 
-  /// The most bytes that a node hands over in one exchange, for each of journal and container.
+  /// A node sends at most this many bytes per SSH exchange from the journal, and as many again from
+  /// the container.
   package static let byteLimit = 4 << 20
-  /// How long a node may read what is there already.
+  /// A node may spend this long reading existing entries.
   package static let readSeconds = 45
-  /// How long one exchange follows; the next one goes on where it ended.
+  /// One SSH exchange follows the log for this long, and the next one resumes where it ended.
   package static let followSeconds = 600
 
-  /// Makes a request for everything that is there.
   package init(units: [String], container: String? = nil, lines: Int? = nil, start: Start? = nil) {
     self.units = units
     self.container = container

@@ -1,8 +1,7 @@
 extension NodeScript {
   static func readLogs(_ request: LogRequest) -> NodeScript {
-    let containerStart =
-      request.units.isEmpty
-      ? request.cursor ?? request.start?.dockerWord : request.start?.dockerWord
+    let containerCursor: String? = request.units.isEmpty ? request.cursor : nil
+    let containerStart: String? = containerCursor ?? request.start?.dockerWord
     let seconds = request.follows ? LogRequest.followSeconds : LogRequest.readSeconds
     return NodeScript(
       [

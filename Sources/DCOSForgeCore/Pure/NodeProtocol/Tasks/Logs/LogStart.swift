@@ -1,12 +1,13 @@
 import FoundationEssentials
 
 extension LogRequest.Start {
-  /// Reads what `journalctl --since` reads: a duration (`10m`, `2h30m`, `1 day ago`) before now, or
-  /// a point in time, in UTC: a date, a date with a time, ISO 8601, a time of today, `@` with
-  /// seconds, `today`, `yesterday`.
+  /// Parses a time in the formats of `journalctl --since`, and returns nil for any other text.
   ///
-  /// Nothing of the text itself goes on to a node. Nil when it is none of these.
-  /// - Parameter now: Seconds since 1970-01-01 00:00 UTC.
+  /// The text itself is never sent to a node.
+  ///
+  /// A duration such as `10m`, `2h30m` or `1 day ago` counts back from the present. A point in time
+  /// is in UTC, and may be a date, a date with a time, ISO 8601, a time of day, `@` followed by
+  /// seconds, `today` or `yesterday`. `now` is in seconds since 1970-01-01 00:00 UTC.
   package init?(_ text: String, now: Int64) {
     let text = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let midnight = now - now % 86400
@@ -28,7 +29,7 @@ extension LogRequest.Start {
     }
   }
 
-  /// The word for `journalctl --since`.
+  /// This is the argument for `journalctl --since`.
   var journalWord: String {
     switch self {
     case .secondsAgo(let seconds): "-\(seconds)s"
@@ -36,7 +37,7 @@ extension LogRequest.Start {
     }
   }
 
-  /// The word for `docker logs --since`.
+  /// This is the argument for `docker logs --since`.
   var dockerWord: String {
     switch self {
     case .secondsAgo(let seconds): "\(seconds)s"
@@ -50,7 +51,7 @@ extension LogRequest.Start {
     return isNumber ? Int64(text) : nil
   }
 
-  /// The units of systemd.time(7) that make sense here, in seconds.
+  /// This maps the supported units of systemd.time(7) to their length in seconds.
   private static let units: [String: Int64] = [
     "s": 1, "sec": 1, "second": 1, "seconds": 1, "m": 60, "min": 60, "minute": 60, "minutes": 60,
     "h": 3600, "hr": 3600, "hour": 3600, "hours": 3600, "d": 86400, "day": 86400, "days": 86400,
@@ -78,7 +79,7 @@ extension LogRequest.Start {
     return seconds
   }
 
-  /// A date with or without a time, or a time of today.
+  /// Parses a date with an optional time, or a time of day that refers to today.
   private static func point(_ text: String, midnight: Int64) -> Int64? {
     var words = text.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
     if words.last == "UTC" { words.removeLast() }
@@ -107,7 +108,7 @@ extension LogRequest.Start {
     guard (2...3).contains(parts.count) else { return nil }
     var seconds: Int64 = 0
     for (index, limit) in [24, 60, 60].enumerated() {
-      // A fraction of a second changes nothing for an operator.
+      // Fractions of a second are ignored.
       let part = index < parts.count ? parts[index].prefix { index < 2 || $0 != "." } : "0"
       guard part.utf8.count <= 2, let value = number(part), value < limit else { return nil }
       seconds = seconds * 60 + value

@@ -1,12 +1,12 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// The Mesos attributes of an agent, in no order.
+/// The unordered Mesos attributes of an agent.
 package struct AgentAttributes: Hashable, Sendable {
-  /// Mesos accepts a name more than once.
+  /// Each name maps to a set of values, because Mesos accepts a name more than once.
   package var values: [String: Set<String>] = [:]
 
-  /// Reads a value of `MESOS_ATTRIBUTES`.
+  /// Parses a value of `MESOS_ATTRIBUTES`.
   package init(_ text: String) {
     for pair in text.split(separator: ";") {
       let name = pair.prefix { $0 != ":" }
@@ -26,30 +26,32 @@ package struct AgentAttributes: Hashable, Sendable {
   }
 }
 
-/// What an agent's files say about its attributes.
+/// An agent's attributes, as recorded in the files on its node.
 package struct AttributeRecord: Codable, Hashable, Sendable {
   static let kind = "attributes"
 
-  /// `MESOS_ATTRIBUTES` at the agent's next start.
+  /// The agent gets this `MESOS_ATTRIBUTES` value at its next start.
   package var configured = ""
-  /// What the cluster file said when it was last applied; nil up to release 0.1.0.
+  /// These attributes were in the cluster file when it was last applied.
+  ///
+  /// dcosforge 0.1.0 and earlier did not record them.
   package var applied: String?
-  /// The names in an unfinished change, separated by semicolons.
+  /// This lists the attribute names in an unfinished change, separated by semicolons.
   package var pending: String?
-  /// The zone of the fault domain that dcosforge has set; empty for none.
+  /// This is the fault domain zone that dcosforge set, or empty if it set none.
   package var zone = ""
 
   package init() {}
 }
 
-/// One part of changing an agent's attributes.
+/// A request for one phase of changing an agent's attributes.
 package struct AttributeRequest: Hashable, Sendable {
   package enum Part: String, Sendable {
     /// Records `text` as pending, and starts an agent that an interrupted change left stopped.
     case begin
     /// Restarts the agent with the attributes `text`.
     case extend
-    /// Ends the agent's tasks, and starts it without its ID, with the attributes `text`.
+    /// Kills the agent's tasks, and restarts it under a new ID with the attributes `text`.
     case replace
     /// Records `text` as applied.
     case end
@@ -58,7 +60,7 @@ package struct AttributeRequest: Hashable, Sendable {
   package var part: Part
   package var role: NodeRole
   package var text: String
-  /// The new zone for `replace`; empty to keep it.
+  /// The `replace` phase sets this zone, or keeps the current zone if this is empty.
   package var zone = ""
 
   package init(_ part: Part, _ text: String, role: NodeRole) {

@@ -3,7 +3,8 @@ import ForgeSupport
 
 extension NodeScript {
   static func listAgents(_ address: IPv4Address, only id: String?) -> NodeScript {
-    // A node names the id. One that Mesos would not give stays out of the URL.
+    // The ID comes from a node and is untrusted, so it goes into the URL only if it has the form of
+    // a Mesos agent ID.
     let id = id ?? ""
     let isPlain = VMMetadata.isAgentID(id)
     return NodeScript(
@@ -14,34 +15,32 @@ extension NodeScript {
   }
 }
 
-/// The agents that the leading Mesos master lists.
+/// The agents that the Mesos leader lists.
 package struct AgentsReport: Hashable, Sendable {
-  /// One agent.
   package struct Agent: Hashable, Sendable {
-    /// Its address: DC/OS switches the lookup of host names off.
+    /// The host name is the agent's IP address, because DC/OS disables Mesos's host name lookup.
     package var hostname: String
-    /// The id that the master gave it.
     package var id: String
-    /// Whether it is connected and gets offers.
+    /// An active agent is connected, and its resources are offered to frameworks.
     package var isActive: Bool
-    /// Whether it gets no tasks because somebody said so, until it is reactivated.
+    /// A deactivated agent gets no new tasks until an operator reactivates it.
     package var isDeactivated = false
-    /// How far it is drained; nil without a drain.
+    /// This is nil unless the agent is draining or drained.
     package var drain: DrainState?
-    /// Whether it has the capability `AGENT_DRAINING`: from Mesos 1.9 (DC/OS 2.0) on.
+    /// This is true if the agent has the `AGENT_DRAINING` capability, which Mesos 1.9 (DC/OS 2.0)
+    /// introduced.
     package var canDrain = false
-    /// As `NAME:VALUE`, sorted.
+    /// The attributes are sorted, and each has the form `NAME:VALUE`.
     package var attributes: [String] = []
     package var volumes: Set<PersistentVolume> = []
-    /// `MESOS_HOSTNAME`, unless that is its address.
+    /// This is the agent's `MESOS_HOSTNAME`, or nil if that equals its address.
     package var customHostname: String?
-    /// Whether its tasks leave too little for a trial task.
+    /// This is true if the agent has too little free CPU or memory for a trial task.
     package var isFull = false
-    /// How many CPUs it offers.
     package var cpus: Double
-    /// How much memory it offers, in MiB.
+    /// The agent offers this much memory, in MiB.
     package var memory: Double
-    /// When it last registered, in Unix time.
+    /// The agent last registered at this time, in seconds since 1970.
     var registrationTime: Double?
 
     package init(hostname: String, id: String, isActive: Bool, cpus: Double, memory: Double) {
@@ -52,10 +51,11 @@ package struct AgentsReport: Hashable, Sendable {
       self.memory = memory
     }
 
-    /// Whether that process has registered, not only an earlier one with the same ID.
+    /// Returns whether this entry was registered by the given agent process, rather than by an
+    /// earlier process with the same ID.
     ///
     /// Mesos has no field for this: a deactivated agent is inactive even while connected, and the
-    /// agent's `slave/registered` only means that it has detected a leader.
+    /// agent's `slave/registered` metric only means that it has detected a leader.
     package func isRegistration(of process: AgentStateReport) -> Bool {
       guard id == process.id, let registrationTime, let start = process.startTime else {
         return false
@@ -67,29 +67,34 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// The state of a drain, as Mesos names it.
   package enum DrainState: String, Sendable {
-    /// Its tasks have not ended, or their schedulers have not acknowledged that.
+    /// The agent's tasks have not finished, or their schedulers have not acknowledged that they
+    /// did.
     case draining = "DRAINING"
     case drained = "DRAINED"
   }
 
-  /// How one agent stands.
+  /// Describes whether an agent has joined the cluster.
   package enum Standing: Hashable, Sendable {
-    /// The leader lists it active with resources; the evidence.
+    /// The leader lists the agent as active and with resources, as the text describes.
     case joined(String)
-    /// Not yet; what was seen.
+    /// The agent has not joined yet, and the text describes what was observed.
     case notYet(String)
   }
 
-  /// The agents, by host name; nil unless a leader that has recovered its registry answered.
+  /// The agents are sorted by host name.
+  ///
+  /// This is nil unless a leader that has recovered its registry returned a fully readable list.
   package let agents: [Agent]?
-  /// The agents whose entries could be read, also if ``agents`` is nil because another could not.
+  /// These agents' entries could be parsed, even if ``agents`` is nil because another entry was
+  /// malformed.
   package private(set) var readable: [Agent] = []
   private let byHost: [String: [Agent]]
-  /// The host names of agents that an earlier leader listed, and that this one has not heard from.
+  /// These are the host names of agents that were registered with an earlier leader, and have not
+  /// yet reregistered with this one.
   package var awaited: [String] = []
-  /// The address of the master that answered, or what was seen instead.
+  /// This is the address of the leader that responded, or a description of the failure.
   package var source: String
-  /// Whether a Mesos master answered at all, with a list or with why it has none.
+  /// This is true if a Mesos master responded at all, even with an error.
   package private(set) var isFromMaster = false
 
   struct Answer: Decodable {
@@ -104,14 +109,14 @@ package struct AgentsReport: Hashable, Sendable {
         case reserved = "reserved_resources_full"
       }
       var id: String
-      /// `slave(1)@10.1.1.13:5051`.
+      /// The libprocess PID looks like `slave(1)@10.1.1.13:5051`.
       var pid: String?
       var hostname: String
       var attributes: [String: JSONValue]?
       var active: Bool
       var registered: Double?
       var reregistered: Double?
-      /// Mesos 1.9 and later has both.
+      /// Only Mesos 1.9 and later report `deactivated` and `drain`.
       var deactivated: Bool?
       var drain: Drain?
       var resources: MesosResources?
@@ -119,7 +124,8 @@ package struct AgentsReport: Hashable, Sendable {
       var capabilities: [String]?
       var reserved: [String: [ReservedResource]]?
 
-      /// An operator may have set `MESOS_HOSTNAME`.
+      /// The address is taken from the PID, because an operator may have changed the host name with
+      /// `MESOS_HOSTNAME`.
       var address: String {
         let host = pid?.split(separator: "@").last?.prefix { $0 != ":" }
         return host.flatMap { IPv4Address($0) }?.description ?? hostname
@@ -138,11 +144,11 @@ package struct AgentsReport: Hashable, Sendable {
     }
     var entries: [Entry]
     var slaves: [Slave] { entries.compactMap(\.slave) }
-    /// Mesos 1.2 and later has them.
+    /// Only Mesos 1.2 and later report these agents.
     var awaited: [Awaited]?
   }
 
-  /// The kinds of the answers: the leader's to `GET_MASTER`, and its list of agents.
+  /// These two record kinds carry the leader's response to `GET_MASTER` and its list of agents.
   private static let master = "master"
   private static let slaves = "slaves"
 
@@ -153,7 +159,9 @@ package struct AgentsReport: Hashable, Sendable {
     self.source = source
   }
 
-  /// Reads the output of ``NodeTask/listAgents(at:only:)``; throws category `step` when it is torn.
+  /// Parses the output of ``NodeTask/listAgents(at:only:)``.
+  ///
+  /// Throws a `step` error if the output is truncated.
   package init(
     _ result: CommandResult, at address: IPv4Address, on node: NodeName
   ) throws(ForgeError) {
@@ -196,7 +204,8 @@ package struct AgentsReport: Hashable, Sendable {
       return agent
     }.sorted { ($0.hostname, $0.id) < ($1.hostname, $1.id) }
     let malformed = answer.entries.count - agents.count
-    // An agent that is not listed counts as one without tasks.
+    // One malformed entry invalidates the whole list, because callers assume that an unlisted agent
+    // has no tasks.
     self.init(
       agents: malformed == 0 ? agents : nil,
       source: malformed == 0
@@ -206,31 +215,34 @@ package struct AgentsReport: Hashable, Sendable {
     awaited = answer.awaited?.compactMap(\.hostname) ?? []
   }
 
-  /// The output of a script that got these answers.
+  /// Returns the output that the node script would print for these responses.
   package static func text(master proof: HTTPReading, slaves list: HTTPReading) -> String {
     NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }
 
-  /// The agents with that address: a node that was wiped may be listed under its old id as well.
+  /// Returns the agents at an address.
+  ///
+  /// There can be several, because a wiped node may still be listed under its old ID.
   package func agents(at address: IPv4Address) -> [Agent] {
     byHost[address.description, default: []]
   }
 
-  /// The ID of the agent with that address; nil if it is malformed, or one of several candidates.
+  /// Returns the ID of the agent at an address, or nil if the ID is missing, malformed or
+  /// ambiguous.
   package func id(at address: IPv4Address) -> String? {
     let listed = agents(at: address)
     let ids = listed.filter { $0.isActive || listed.count == 1 }.map(\.id)
     return ids.count == 1 ? ids.first(where: VMMetadata.isAgentID) : nil
   }
 
-  /// The addresses of the active agents that the cluster file lacks, without those in `leaving`.
+  /// Returns the addresses of active agents that are neither in the cluster file nor in `leaving`.
   package func unlisted(in spec: ClusterSpec, leaving: Set<IPv4Address> = []) -> [String] {
     let known = Set((spec.nodes.map(\.address) + leaving).map(\.description))
     return Set(readable.filter(\.isActive).map(\.hostname)).subtracting(known).sorted()
       .map { $0.shortened(to: 80).escaped }
   }
 
-  /// How the agent with that address stands.
+  /// Returns whether the agent at an address has joined the cluster, with the evidence.
   package func standing(of address: IPv4Address) -> Standing {
     guard agents != nil else { return .notYet(source) }
     let mine = self.agents(at: address)
@@ -250,7 +262,9 @@ package struct AgentsReport: Hashable, Sendable {
   }
 }
 
-/// What Mesos says an agent offers or a service uses; nil where it is no such number.
+/// The resources that an agent offers or a service uses.
+///
+/// An amount is nil if Mesos reports an invalid number.
 struct MesosResources: Decodable {
   private enum CodingKeys: String, CodingKey { case cpus, mem, disk }
 

@@ -1,15 +1,15 @@
 extension HTTPReading {
-  /// The host that answered in the end.
+  /// This is the host that finally responded, after redirects.
   var host: String? {
     guard let start = url.firstRange(of: "//")?.upperBound else { return nil }
     let host = url[start...].prefix { $0 != ":" && $0 != "/" }
     return host.isEmpty ? nil : String(host)
   }
 
-  /// Why this list of a Mesos master does not count; nil when it does.
+  /// Returns why this list from a Mesos master cannot be trusted, or nil if it can.
   ///
-  /// An elected master without a quorum lists nothing, with status 200. `proof` is the answer to
-  /// `GET_MASTER`, which only a leader that has recovered its registry gives
+  /// An elected master without a quorum returns an empty list with status 200. `proof` is the
+  /// response to `GET_MASTER`, which succeeds only on a leader that has recovered its registry
   /// (`Master::Http::api` in `src/master/http.cpp`).
   func leaderFault(proof: HTTPReading) -> String? {
     if proof.http == 503, proof.text.contains("has not finished recovery") {

@@ -1,6 +1,8 @@
-/// The numbers that are used of a Mesos master's or agent's `/metrics/snapshot`.
+/// The metrics that dcosforge uses from a Mesos master's or agent's `/metrics/snapshot`.
 package struct MesosMetrics {
-  /// The node sends only these: a leader has about 60 more for each framework.
+  /// The metric names that a node reports.
+  ///
+  /// The rest are filtered out because a leader has about 60 more metrics for each framework.
   private enum Name: String, CaseIterable {
     case elected = "master/elected"
     case activeAgents = "master/slaves_active"
@@ -18,13 +20,13 @@ package struct MesosMetrics {
     init(from decoder: any Decoder) { value = try? Double(from: decoder) }
   }
 
-  /// An extended regular expression for the names; Mesos 1.5 escapes their slashes.
+  /// This extended regular expression matches the metric names, whose slashes Mesos 1.5 escapes.
   static let pattern = Name.allCases.map(\.rawValue).joined(separator: "|")
     .replacing("/", with: #"\\?/"#)
 
   private let values: [String: Metric]
 
-  /// Reads an answer; nil when it is no such one.
+  /// Returns nil if the request failed or the body is not a metrics snapshot.
   package init?(_ reading: HTTPReading) {
     guard reading.isGood, let values = ReportText.decode([String: Metric].self, from: reading.text)
     else { return nil }
@@ -33,33 +35,38 @@ package struct MesosMetrics {
 
   private subscript(name: Name) -> Double? { values[name.rawValue]?.value }
 
-  /// Whether ZooKeeper has elected the master; nil when it does not say.
+  /// This tells whether the master was elected through ZooKeeper, and is nil if the metric is
+  /// missing.
   package var isElected: Bool? { self[.elected].map { $0 == 1 } }
 
-  /// Whether the master is elected and has read its registry, which takes a quorum of masters.
+  /// This is true if the master is elected and has read its registry, which requires a quorum of
+  /// masters.
   ///
-  /// The timer has no value before that: `src/master/registrar.cpp` of Apache Mesos.
+  /// The timer `registrar/state_fetch_ms` has no value until then (`src/master/registrar.cpp` of
+  /// Apache Mesos).
   package var isLeading: Bool { isElected == true && self[.registryFetch] != nil }
 
-  /// Whether the master's own replica of the log has caught up.
+  /// This is true if the master's own replica of the replicated log has caught up.
   package var isLogRecovered: Bool { self[.logRecovered] == 1 }
 
-  /// How many agents the leader lists as deactivated or disconnected.
+  /// This counts the agents that the leader lists as deactivated or disconnected.
   package var inactiveAgents: Int { self[.inactiveAgents].flatMap(Int.init(exactly:)) ?? 0 }
 
-  /// How many agents the leader lists; nil when it does not say.
+  /// This counts the active and inactive agents that the leader lists, and is nil if the metric is
+  /// missing.
   package var agents: Int? {
     self[.activeAgents].flatMap { Int(exactly: $0 + (self[.inactiveAgents] ?? 0)) }
   }
 
-  /// How many containers the agent could not launch, as with a wrong image or URI.
+  /// This counts the containers that the agent failed to launch, for example because of a wrong
+  /// image or URI.
   package var launchErrors: Double { self[.launchErrors] ?? 0 }
 
-  /// How many tasks have failed under this leader because their executor exited.
+  /// This counts the tasks that failed under this leader because their executor exited.
   package var executorExits: Double { self[.executorExits] ?? 0 }
 
-  /// Whether the agent has detected a leader (`Slave::_registered` of Apache Mesos).
+  /// This is true if the agent has detected a leader (`Slave::_registered` of Apache Mesos).
   ///
-  /// Only the leader's list shows that it was admitted.
+  /// Only the leader's list of agents shows whether the agent was admitted.
   package var isRegistered: Bool { self[.registered] == 1 }
 }

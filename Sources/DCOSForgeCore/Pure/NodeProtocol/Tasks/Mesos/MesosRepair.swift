@@ -1,25 +1,29 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// What ``NodeTask/repairMesos(_:)`` does; it prints a ``MaintenanceReport``.
+/// An operation that ``NodeTask/repairMesos(_:)`` performs, which prints a ``MaintenanceReport``
+/// unless noted otherwise.
 package enum MesosRepair: Hashable, Sendable {
-  /// Prints the words `tasks` and `reservations` if the agent has any; changes nothing.
+  /// Prints the words `tasks` and `reservations` if the agent has any, without changing anything.
   case inspectAgent
   /// Lets an agent without tasks register with a new ID.
   case resetAgent(NodeRole)
-  /// Archives a master's replica of the log in ``archivePath``, while its Mesos is stopped.
+  /// Archives a master's replica of the replicated log at ``archivePath``, while its Mesos master
+  /// is stopped.
   case packLog
-  /// Puts that archive in the place of a replica that is empty.
+  /// Replaces an empty replica of the replicated log with the archive at ``archivePath``.
   case installLog
-  /// Removes the archive.
+  /// Deletes the archive at ``archivePath``.
   case discardLog
-  /// Prints ``SystemVolumes``, given the data disks' mount points; changes nothing.
+  /// Prints ``SystemVolumes``, given the data disks' mount points, without changing anything.
   case listVolumes(mounts: [String])
-  /// Stops an agent, also for later boots, and archives its checkpoint in ``checkpointPath``.
+  /// Stops an agent, keeps it stopped across reboots, and archives its checkpoint at
+  /// ``checkpointPath``.
   case saveAgent(NodeRole)
-  /// Lets an agent that was saved run again on the same system disk.
+  /// Undoes `saveAgent`, so that the agent runs again on the same system disk.
   case resumeAgent(NodeRole)
-  /// Prepares a new system disk for kept data disks, with that archive if there is one.
+  /// Prepares a new system disk for use with kept data disks, restoring the archive at
+  /// ``checkpointPath`` if it exists.
   case restoreAgent(mounts: [String])
 
   package static let checkpointPath = "/var/lib/dcosforge/checkpoint.tar"

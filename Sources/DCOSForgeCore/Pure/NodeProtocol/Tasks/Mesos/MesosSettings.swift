@@ -1,24 +1,26 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What operators store in Mesos's registry: quotas, weights and the maintenance schedule.
+/// The quotas, weights and maintenance schedule that operators store in Mesos's registry.
 ///
-/// Source: Apache Mesos `docs/operator-http-api.md`; `UPDATE_QUOTA` since 1.9.
+/// See `docs/operator-http-api.md` of Apache Mesos; `UPDATE_QUOTA` exists since Mesos 1.9.
 package struct MesosSettings: Hashable, Sendable {
-  /// By role: a `QuotaConfig` from Mesos 1.9 on, which has limits too; before that a `QuotaInfo`.
+  /// This maps each role to a `QuotaConfig`, which includes limits, on Mesos 1.9 and later, and to
+  /// a `QuotaInfo` on earlier versions.
   private var quotas: [String: JSONValue] = [:]
   private var hasQuotaConfigs = false
   private var weights: [String: JSONValue] = [:]
   private var windows: [JSONValue] = []
 
-  /// One difference between a backup and the cluster, with the calls that undo it.
+  /// One difference between a backup and the cluster, with the API calls that restore the backup's
+  /// value.
   package struct Change: Hashable, Sendable {
     package var description: String
     package var calls: [OperatorCall]
   }
 
-  /// Reads the responses to `GET_QUOTA`, `GET_WEIGHTS` and `GET_MAINTENANCE_SCHEDULE`; nil if there
-  /// is none.
+  /// Parses the responses to `GET_QUOTA`, `GET_WEIGHTS` and `GET_MAINTENANCE_SCHEDULE`, and returns
+  /// nil if none of them is valid.
   package init?(quota: [UInt8]?, weights: [UInt8]?, maintenance: [UInt8]?) {
     let status = Self.result(of: "get_quota", in: quota)?["status"]
     let weights = Self.result(of: "get_weights", in: weights)
@@ -30,7 +32,9 @@ package struct MesosSettings: Hashable, Sendable {
     windows = schedule?["windows"]?.items ?? []
   }
 
-  /// Reads the answer to ``ClusterQuestion/settings``; throws category `step` unless it is whole.
+  /// Parses the response to ``ClusterQuestion/settings``.
+  ///
+  /// Throws a `step` error if it is incomplete.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Mesos"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -46,9 +50,10 @@ package struct MesosSettings: Hashable, Sendable {
     self = settings
   }
 
-  /// What puts these settings back into `live`.
+  /// Returns the changes that restore these settings on a cluster that currently has `live`.
   ///
-  /// Roles that only `live` has are left alone, and so are the machines that it has scheduled.
+  /// Roles that only `live` has are left unchanged, as are machines that it already schedules for
+  /// maintenance.
   package func changes(to live: MesosSettings) -> [Change] {
     var changes: [Change] = []
     for (role, quota) in quotas.sorted(by: { $0.key < $1.key }) where live.quotas[role] != quota {
@@ -81,7 +86,9 @@ package struct MesosSettings: Hashable, Sendable {
     ]
   }
 
-  /// With `force`, as the agents that the quota was made for may not have registered yet.
+  /// Returns the calls that set a role's quota.
+  ///
+  /// They use `force`, because the agents that the quota relies on may not have registered yet.
   private func calls(setting quota: JSONValue, of role: String, replacing: Bool) -> [OperatorCall] {
     guard !hasQuotaConfigs else {
       return [

@@ -1,26 +1,28 @@
 package import ForgeModel
 internal import FoundationEssentials
 
-/// A call of the Mesos master's operator API that changes something.
+/// A call to the Mesos master's operator API that changes the cluster.
 ///
-/// Source: Apache Mesos `docs/operator-http-api.md` (`MARK_AGENT_GONE` since 1.5, DC/OS 1.11;
-/// `DRAIN_AGENT` and `REACTIVATE_AGENT` since 1.9, DC/OS 2.0).
+/// See `docs/operator-http-api.md` of Apache Mesos. `MARK_AGENT_GONE` requires Mesos 1.5 (DC/OS
+/// 1.11), and `DRAIN_AGENT` and `REACTIVATE_AGENT` require Mesos 1.9 (DC/OS 2.0).
 package enum OperatorCall: Hashable, Sendable {
-  /// Ends the agent's tasks, each with its grace period.
+  /// Kills the agent's tasks, honoring their grace periods.
   ///
-  /// The master then gives it no tasks until it is reactivated.
+  /// The agent then gets no new tasks until it is reactivated.
   case drain(agent: String)
-  /// Forgets the agent for good; one that is connected ends its tasks at once.
+  /// Removes the agent from the cluster permanently.
+  ///
+  /// A connected agent kills its tasks immediately.
   case markGone(agent: String)
-  /// Lets an agent that was drained have tasks again.
+  /// Lets a drained agent run tasks again.
   case reactivate(agent: String)
-  /// Changes a quota, a weight or the maintenance schedule; ``MesosSettings`` makes the body.
+  /// Changes a quota, a weight or the maintenance schedule, with a body built by ``MesosSettings``.
   case update(body: String)
 
-  /// The kind of the record that the answer becomes.
+  /// The script prints the response under this record kind.
   private static let record = "operator"
 
-  /// The agent's id; empty if the call is about none.
+  /// This is the agent's ID, or empty if the call does not concern an agent.
   package var agent: String {
     switch self {
     case .drain(let agent), .markGone(let agent), .reactivate(let agent): agent
@@ -37,7 +39,6 @@ package enum OperatorCall: Hashable, Sendable {
     var reactivateAgent: Target?
   }
 
-  /// What is posted.
   var body: String {
     let identity = Body.Identity(value: agent)
     let body: Body
@@ -54,26 +55,27 @@ package enum OperatorCall: Hashable, Sendable {
     return (try? encoder.encode(body)).map { String(decoding: $0, as: UTF8.self) } ?? ""
   }
 
-  /// The script that posts the call to a master, which sends on to the one that leads.
+  /// Returns the script that posts the call to a master, which redirects it to the leader.
   func script(at address: IPv4Address) -> NodeScript {
     .requests(
       [(Self.record, "http://\(address):5050/master/api/v1", body)], PackageResources.call_mesos_sh)
   }
 
-  /// The output of a script that got this answer.
+  /// Returns the output that the node script would print for this response.
   package static func text(_ answer: HTTPReading) -> String {
     NodeReport.line(record, answer) + NodeReport.end
   }
 
-  /// What Mesos rejects a call with when the agent's state has changed since it was listed.
+  /// Mesos rejects a call with one of these messages if the agent's state has changed since it was
+  /// listed.
   private static let outdated = [
     "Unknown agent", "Agent is not deactivated", "Agent is still in the DRAINING state",
   ]
 
-  /// Throws unless the master accepted the call: category `refused` when it never will, else
-  /// `step`.
+  /// Throws unless the master accepted the call.
   ///
-  /// Returns false if the agent to mark gone is not in the registry.
+  /// The error's category is `refused` if a retry cannot succeed, and `step` otherwise. Returns
+  /// false if the agent to be marked gone is not in the registry.
   @discardableResult
   package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
     let action = "calling the Mesos master"
@@ -82,7 +84,8 @@ package enum OperatorCall: Hashable, Sendable {
     guard !answer.isGood else { return true }
     if case .markGone = self, answer.text.hasPrefix("Agent '") {
       if answer.http == 404 { return false }
-      // Of an unreachable agent that is gone, old leaders say this until they restart (MESOS-9545).
+      // For an unreachable agent that is already marked gone, old Mesos leaders return this error
+      // until they restart (MESOS-9545).
       if answer.text.contains("is already being transitioned to gone") { return true }
     }
     let isFinal = answer.http == 400 && !Self.outdated.contains(where: answer.text.hasPrefix)

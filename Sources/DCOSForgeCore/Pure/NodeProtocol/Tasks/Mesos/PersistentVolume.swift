@@ -1,15 +1,14 @@
-/// A persistent volume of Mesos.
 package struct PersistentVolume: Hashable, Sendable {
-  /// The address of its agent.
+  /// This is the address of the volume's agent.
   package var agent: String
-  /// Its persistence ID, which is unique on that agent.
+  /// The persistence ID is unique only on that agent.
   package var id: String
 
-  /// The role for which it is reserved.
+  /// The volume is reserved for this Mesos role.
   package var role = ""
-  /// In MiB, as Mesos counts disk space.
+  /// The size is in MiB, as Mesos counts disk space.
   package var size: Double?
-  /// Whether it is in the agent's work directory, and not on a MOUNT or PATH disk.
+  /// This is false if the volume is on a MOUNT or PATH disk.
   package var isInWorkDirectory = true
 
   package init(agent: String, id: String) {
@@ -17,16 +16,17 @@ package struct PersistentVolume: Hashable, Sendable {
     self.id = id
   }
 
-  /// The Marathon app that owns it; nil for the volume of another framework.
+  /// This is the Marathon app that owns the volume, or nil if another framework owns it.
   ///
-  /// Marathon's IDs are `APP#CONTAINER-PATH#UUID`, with `_` for each `/` of the app's path, which
-  /// may itself contain no `_` (`LocalVolumeId.scala`, `PathId.scala`).
+  /// Marathon's volume IDs are `APP#CONTAINER-PATH#UUID`, with `_` for each `/` of the app's path,
+  /// which itself cannot contain `_` (`LocalVolumeId.scala`, `PathId.scala`).
   package var app: String? {
     let parts = id.split(separator: "#")
     return parts.count == 3 ? "/" + parts[0].replacing("_", with: "/") : nil
   }
 
-  /// A volume is the same whichever server has described it.
+  /// Compares only the agent and the ID, so that a volume is equal no matter which server described
+  /// it.
   package static func == (one: Self, other: Self) -> Bool {
     one.agent == other.agent && one.id == other.id
   }
@@ -39,7 +39,8 @@ package struct PersistentVolume: Hashable, Sendable {
 
 /// An entry of `reserved_resources_full`.
 ///
-/// The master has that in `/slaves` and an agent in `/state`; the master's `/state` does not.
+/// The master reports that field in `/slaves` and an agent in `/state`, but the master's `/state`
+/// lacks it.
 struct ReservedResource: Decodable {
   struct Scalar: Decodable { var value: Double }
   struct Reservation: Decodable { var type: String? }

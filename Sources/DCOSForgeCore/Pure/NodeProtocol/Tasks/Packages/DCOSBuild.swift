@@ -2,29 +2,32 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// What the installer of a node's DC/OS knew besides the cluster's own parameters.
+/// The DC/OS build that a node runs: the version, commit, bootstrap ID and packages that its
+/// installer contained.
 package struct DCOSBuild: Hashable, Sendable {
   private struct Record: Codable {
     static let kind = "build"
     var isExchanging: Bool
-    /// `dcos-version.json`.
+    /// This is the content of `dcos-version.json`.
     var about: String
-    /// The line of `expanded.config.json` that has `package_ids`.
+    /// This is the line of `expanded.config.json` that contains `package_ids`.
     var packages: String
   }
 
-  /// The generator makes these for each cluster; they hold its secrets and check programs.
+  /// These packages are excluded because the generator creates them for each cluster, and they
+  /// contain its secrets and check programs.
   private static let generated = ["dcos-config", "dcos-metadata", "custom-check-bins"]
-  /// DC/OS has some 90.
+  /// This limit leaves ample room, because DC/OS has about 90 packages.
   private static let packageLimit = 200
 
   package let version: DCOSVersion
   package let commit: String
   package let bootstrapID: String
-  /// In the installer's order.
+  /// The packages are in the installer's order.
   package let packages: [PackageID]
 
-  /// Throws category `refused` for a node that is between two sets of packages, else `step`.
+  /// Throws a `refused` error if the node is in the middle of an upgrade, and a `step` error for
+  /// any other failure.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the DC/OS build"
     let name = node.description
@@ -58,7 +61,7 @@ package struct DCOSBuild: Hashable, Sendable {
     packages = ids.filter { !Self.generated.contains($0.name) }
   }
 
-  /// The output of a node that has these packages.
+  /// Returns the output that the node script would print for these packages.
   package static func text(release: String, packages: [String]) -> String {
     let about = #"{"version": "\#(release)", "dcos-image-commit": "c0", "bootstrap-id": "b0"}"#
     let list = packages.map { #"\"\#($0)\""# }.joined(separator: ", ")
@@ -69,7 +72,8 @@ package struct DCOSBuild: Hashable, Sendable {
 }
 
 extension ForgeError {
-  /// An installer from such a cluster might be that of either version.
+  /// Returns the refusal to recover an installer during an unfinished upgrade, when the result
+  /// could be of either version.
   package static func unfinishedUpgrade(_ observed: String, on subject: String) -> ForgeError {
     ForgeError(
       .refused, "an upgrade is unfinished", on: subject, observed: observed,

@@ -7,15 +7,17 @@ package struct PackageListing: Sendable {
   private struct Record: Decodable {
     static let kind = "package"
     var info: Data
-    /// For each entry `WRITTEN TYPE MODE SIZE`, its path and its link target, each before a NUL.
+    /// Each entry has three NUL-terminated fields: `WRITTEN TYPE MODE SIZE`, the path, and the link
+    /// target.
     var entries: Data
-    /// The output of sha256sum.
+    /// This is the output of sha256sum.
     var sums: Data
   }
 
-  /// `pkginfo.json`.
+  /// The content of `pkginfo.json`.
   struct Info: Decodable {
-    /// A name or ID, or an object with a name and a variant (`expand_require` in pkgpanda).
+    /// A package dependency, written as a name, an ID, or an object with a name and a variant
+    /// (`expand_require` in pkgpanda).
     struct Requirement: Decodable {
       let name: String
 
@@ -34,22 +36,26 @@ package struct PackageListing: Sendable {
   }
 
   struct Entry: Sendable {
-    /// Its type, mode and checksum or link target; nil for a file that cannot be read.
+    /// This combines the entry's type, mode, and checksum or link target.
+    ///
+    /// It is nil for a file that cannot be read.
     var content: String?
     var isDirectory: Bool
     var size: Int64
-    /// Whether it was written after the package was unpacked.
+    /// This is true if the file was modified after the package was unpacked.
     var isWritten: Bool
   }
 
-  /// More than any file of DC/OS, and so little that no sum of sizes overflows.
+  /// This limit exceeds the size of any DC/OS file, yet is small enough that summing sizes cannot
+  /// overflow.
   private static let sizeLimit: Int64 = 1 << 36
 
   let info: Info
-  /// By path in the package.
+  /// The entries are keyed by their path within the package.
   private(set) var entries: [String: Entry] = [:]
 
-  /// Throws category `refused` if the node lacks the package, else `step`.
+  /// Throws a `refused` error if the node lacks the package, and a `step` error for any other
+  /// failure.
   package init(_ result: CommandResult, of id: PackageID, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "listing \(id)", on: node.description)
     guard let record = report.records(Record.kind, as: Record.self).last,
@@ -81,7 +87,9 @@ package struct PackageListing: Sendable {
     }
   }
 
-  /// A line is `SUM  ./PATH`; after a leading backslash the path has escapes.
+  /// Parses sha256sum's lines of the form `SUM ./PATH` into checksums by path.
+  ///
+  /// A leading backslash means that the path contains escapes.
   private static func sums(in output: [UInt8]) -> [String: String] {
     var sums: [String: String] = [:]
     for line in output.split(separator: 0x0A) {

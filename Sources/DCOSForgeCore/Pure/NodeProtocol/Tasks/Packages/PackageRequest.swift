@@ -1,9 +1,10 @@
-/// A package of DC/OS, such as `mesos--8f3a…`.
+/// The ID of a DC/OS package, such as `mesos--8f3a…`.
 package struct PackageID: Hashable, Sendable, CustomStringConvertible {
   package let description: String
   package let name: String
 
-  /// By the rules of pkgpanda/__init__.py, which also keep it one component of a path.
+  /// Validates the ID by the rules of pkgpanda/__init__.py, which also ensure that it is a single
+  /// path component.
   package init?(_ text: String) {
     let parts = text.split(separator: "--", omittingEmptySubsequences: false)
     func holds(_ part: Substring, _ punctuation: String) -> Bool {
@@ -19,11 +20,11 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
     name = String(parts[0])
   }
 
-  /// Its place in an installer, and on the bootstrap node's web server.
+  /// This is the archive's path both inside an installer and on the bootstrap node's web server.
   package var archivePath: String { "packages/\(name)/\(self).tar.xz" }
 }
 
-/// What is read of a node's packages.
+/// A request to read a node's DC/OS packages.
 package enum PackageRequest: Hashable, Sendable {
   /// Prints ``DCOSBuild``.
   case build
@@ -44,7 +45,7 @@ package enum PackageRequest: Hashable, Sendable {
       files: [PackageResources.read_packages_sh])
   }
 
-  /// In bytes; a listing of 64 MiB has some 200,000 files.
+  /// The limit is in bytes, and a listing of 64 MiB covers about 200,000 files.
   var outputLimit: Int {
     switch self {
     case .build: 1 << 20

@@ -1,19 +1,21 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The script at the start of a `dcos_generate_config.sh` that is made of a node's packages.
+/// Generates the shell script at the start of a `dcos_generate_config.sh` that was rebuilt from a
+/// node's packages.
 package struct RecoveredInstaller: Sendable {
-  /// What such a file starts with; see docs/formats.md.
+  /// Every recovered installer starts with this text (see docs/formats.md).
   private static let marker = "#!/bin/bash\n# Recovered installer, format 1, of DC/OS "
 
-  /// The package that has the generator and pkgpanda.
+  /// This package contains the generator and pkgpanda.
   private static let generator = "dcos-image"
 
   package let build: DCOSBuild
-  /// The packages of the bootstrap archive: the generator and all that it requires.
+  /// The bootstrap archive contains these packages, which are the generator and all its
+  /// dependencies.
   private var core: [ComparedPackage] = []
 
-  /// Throws category `refused` if a package is missing.
+  /// Throws a `refused` error if a required package is missing.
   package init(
     _ build: DCOSBuild, _ packages: [ComparedPackage], on node: NodeName
   ) throws(ForgeError) {
@@ -33,16 +35,19 @@ package struct RecoveredInstaller: Sendable {
     }
   }
 
-  /// Nil for the start of any other file.
+  /// Returns the DC/OS version from the start of a recovered installer, or nil for any other file.
   package static func version(ofFile head: [UInt8]) -> DCOSVersion? {
     guard head.starts(with: marker.utf8) else { return nil }
     let text = head.dropFirst(marker.utf8.count).prefix { $0 != 0x0A }
     return DCOSVersion(String(decoding: text, as: UTF8.self))
   }
 
-  /// Up to the line `#EOF#`; `payload` is the checksum of the archive's `SHA256SUMS`.
+  /// Returns the script up to and including the line `#EOF#`.
+  ///
+  /// `payload` is the checksum of the archive's `SHA256SUMS`.
   package func script(origin: String, payload: SHA256Sum) -> String {
-    // As env_header in pkgpanda/__init__.py. The node's own file may have the operator's additions.
+    // The environment is rebuilt like env_header in pkgpanda/__init__.py, because the node's own
+    // file may have the operator's additions.
     let environment =
       ["LD_LIBRARY_PATH=/opt/mesosphere/lib", "PATH=/opt/mesosphere/bin:/usr/bin:/bin:/sbin"]
       + core.flatMap { ($0.info.environment ?? [:]).map { "\($0)=\($1)" } }.sorted()

@@ -1,7 +1,6 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Reading the lines of `dcos_install.sh --preflight-only`.
 extension PreflightReport {
   private static let runItself =
     "run `bash /var/lib/dcosforge/installer/dcos_install.sh --preflight-only` on the node"
@@ -10,8 +9,10 @@ extension PreflightReport {
     ("PASS", .passed), ("FAIL", .failed), ("WARNING", .warning),
   ]
 
-  /// Takes the output apart: both forms of line, checks that were begun and not ended, and an exit
-  /// status that the lines do not explain.
+  /// Parses the output of `dcos_install.sh --preflight-only`.
+  ///
+  /// It handles both line formats, checks that started but did not finish, and an exit status that
+  /// the lines do not explain.
   static func parse(_ run: RunRecord, for installation: Installation) -> [PreflightFinding] {
     var findings: [PreflightFinding] = []
     for line in ReportText.lines(ReportText.plain(run.text)) {
@@ -22,7 +23,8 @@ extension PreflightReport {
     return findings.map { $0.withFix(for: installation) }
   }
 
-  /// What the end of the run says that its lines do not.
+  /// Returns a finding if the run timed out, exited early, or failed without reporting a failed
+  /// check.
   private static func ending(
     _ run: RunRecord, _ findings: [PreflightFinding]
   ) -> [PreflightFinding] {
@@ -34,7 +36,8 @@ extension PreflightReport {
     if run.status == 124 || run.status == 137 {
       detail = "timed out"
     } else if !isFatal, !findings.contains(where: { $0.check.contains("storage driver") }) {
-      // The last check of every release; without it the script died on the way.
+      // The storage driver is the last check in every DC/OS version, so without it the script
+      // exited early.
       detail = "exited early with status \(run.status), later checks did not run: \(words)"
     } else if run.status != 0, !findings.contains(where: { $0.state == .failed }) {
       detail = "exited with status \(run.status) but reported no failed check: \(words)"
@@ -50,24 +53,27 @@ extension PreflightReport {
 
   private static func parse(line: String, of run: RunRecord) -> PreflightFinding? {
     for (word, state) in verdicts where line == word || line.hasPrefix(word + " ") {
-      // "PASS Is SELinux disabled?", "FAIL Invalid role x"
+      // Some lines start with the verdict, as in "PASS Is SELinux disabled?" or "FAIL Invalid role
+      // x".
       return PreflightFinding(ReportText.trimmed(line.dropFirst(word.count)), state)
     }
     guard line.hasPrefix("Checking ") else { return nil }
     let body = line.dropFirst("Checking ".count)
     for (word, state) in verdicts {
-      // "Checking if port 80 (required by adminrouter) is in use: PASS"
+      // Other lines put the verdict after the check, as in "Checking if port 80 (required by
+      // adminrouter) is in use: PASS".
       guard let range = lastRange(of: ": \(word)", in: body) else { continue }
       return PreflightFinding(
         name(body[..<range.lowerBound]), state, detail: detail(body[range.upperBound...]))
     }
-    // The check was begun and the script died before it could say what came out.
+    // The script died during this check, before it printed a verdict.
     return PreflightFinding(
       name(body), .failed, detail: "preflight aborted during this check",
       fix: diedOnDocker(run) ? PreflightFinding.startDocker : "")
   }
 
-  /// Later releases leave the variable with Docker's version unset when the daemon does not run.
+  /// Returns whether the preflight died because Docker is not running, which leaves
+  /// `docker_version` unset in later DC/OS versions.
   private static func diedOnDocker(_ run: RunRecord) -> Bool {
     run.error.contains("docker_version: unbound variable")
   }
@@ -83,7 +89,8 @@ extension PreflightReport {
     return nil
   }
 
-  /// The check's name: without "if", without the colon, ports in our own form.
+  /// Normalizes a check's name by removing the leading "if" and trailing colons, and by spelling
+  /// ports as dcosforge's own checks do.
   private static func name(_ text: Substring) -> String {
     var name = ReportText.trimmed(text)
     while name.hasSuffix(":") { name.removeLast() }
@@ -95,7 +102,7 @@ extension PreflightReport {
     return name
   }
 
-  /// The value behind the verdict, without its parentheses.
+  /// Returns the value that follows the verdict, without its parentheses.
   private static func detail(_ text: Substring) -> String {
     let detail = ReportText.trimmed(text)
     guard detail.hasPrefix("("), detail.hasSuffix(")") else { return detail }
@@ -103,7 +110,7 @@ extension PreflightReport {
   }
 }
 
-/// What is known about the installer's lines and what to do about each.
+/// Creates findings for dcosforge's own checks, and adds fixes to the installer's findings.
 extension PreflightFinding {
   static let installedAlready = "DC/OS is already installed"
   static let wipe =
@@ -114,14 +121,14 @@ extension PreflightFinding {
   static let startDocker =
     "start Docker (`systemctl start docker`) and see `journalctl -u docker` if it does not stay up"
 
-  /// The packages of CentOS 7 that bring the commands that the preflight looks for.
+  /// This maps each command that the preflight requires to the CentOS 7 package that provides it.
   private static let packages = [
     "bash": "bash", "curl": "curl", "docker": "docker-ce", "ifconfig": "net-tools",
     "ipset": "ipset", "ping": "iputils", "systemd": "systemd", "systemd-notify": "systemd",
     "tar": "tar", "unzip": "unzip", "xz": "xz",
   ]
 
-  /// Makes the finding about a busy port.
+  /// Creates the finding for a required port that is already in use.
   init(port: RequiredPort, holders: [ListeningSocket]) {
     let names = holders.map(\.program).filter { !$0.isEmpty }
     let sockets = holders.map { "\($0.transport.rawValue) \($0.address):\($0.port)" }
@@ -136,7 +143,7 @@ extension PreflightFinding {
       code: port.number == 53 ? .port53Taken : nil)
   }
 
-  /// Makes the finding about a path.
+  /// Creates the finding for a path that would break the installation.
   init(path: PreflightReport.PathRecord) {
     switch path.fault {
     case "noexec":
@@ -155,7 +162,7 @@ extension PreflightFinding {
     }
   }
 
-  /// The same finding with what to do about it.
+  /// Returns a copy with a suggested fix, unless the check passed or already has one.
   func withFix(for installation: Installation) -> PreflightFinding {
     guard state != .passed, fix.isEmpty else { return self }
     var finding = self
@@ -204,7 +211,8 @@ extension PreflightFinding {
 
   private static func dockerFix(seen: String, _ version: DCOSVersion) -> String {
     if seen == "0" || seen.isEmpty { return startDocker }
-    // docker-init counts from 0.13 on, so that is what was read; no Docker is below 1.6 today.
+    // No current Docker is older than 1.6, so a version of 0.x must be that of docker-init, whose
+    // versions start at 0.13.
     if seen.hasPrefix("0."), version.misreadsDockerVersion {
       return "pin Docker to 18.09: the preflight of \(version) mistakes docker-init's version "
         + "for Docker's and rejects Docker 19.03 and later"

@@ -1,27 +1,25 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// One thing that a preflight looked at.
+/// The result of one preflight check.
 package struct PreflightFinding: Hashable, Sendable {
-  /// What came out.
   package enum State: String, Sendable {
-    /// As DC/OS needs it.
     case passed
-    /// Worth knowing; the installation goes on.
+    /// The result is worth knowing, but the installation continues.
     case warning
-    /// The installation would fail or break.
+    /// The installation would fail or be broken.
     case failed
   }
 
-  /// What was looked at, such as `port 53 (dcos-net)` or `docker is installed and in PATH`.
+  /// This names the check, such as `port 53 (dcos-net)` or `docker is installed and in PATH`.
   package var check: String
-  /// What came out.
   package var state: State
-  /// The value seen.
+  /// This is the value that was observed.
   package var detail: String
-  /// What to do about it; empty when nothing needs doing or is known.
+  /// The fix is empty if none is needed or known.
   package var fix: String
-  /// Which fault it is, for a check of our own; the installer's are known by its words.
+  /// The code is normally set only for dcosforge's own checks, because the installer's failures are
+  /// recognized by their text.
   package var code: FaultCode?
 
   package init(
@@ -35,26 +33,23 @@ package struct PreflightFinding: Hashable, Sendable {
   }
 }
 
-/// What DC/OS's own preflight and ours found on one node.
+/// The results of DC/OS's preflight and of dcosforge's own checks on one node.
 package struct PreflightReport: Hashable, Sendable {
-  /// The findings: the installer's in its order, then ours.
+  /// The installer's findings come first, in its order, followed by dcosforge's own.
   package var findings: [PreflightFinding]
-  /// Whether DC/OS is installed for the role already, or its installation is under way, so that the
-  /// checks of a bare node do not apply.
+  /// This is true if DC/OS is already installed or being installed for the role, so that the checks
+  /// for a fresh node do not apply.
   package var isInstalled: Bool
 
-  /// The findings that stand in the way.
   package var failures: [PreflightFinding] { findings.filter { $0.state == .failed } }
 
-  /// The run of `dcos_install.sh --preflight-only` (`preflight`).
+  /// The `preflight` record, which has the result of `dcos_install.sh --preflight-only`.
   package struct RunRecord: Codable, Hashable, Sendable {
     static let kind = "preflight"
 
-    /// Its exit status: the number of failed checks, or 1 for one that is fatal at once.
+    /// The exit status is the number of failed checks, or 1 for a check that aborts the preflight.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// Its standard output.
     package var text: String
-    /// Its standard error.
     package var error: String
 
     package init(status: Int, text: String, error: String = "") {
@@ -64,24 +59,22 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The output of `ss -lntup` (`sockets`).
+  /// The `sockets` record, which has the output of `ss -lntup`.
   package struct SocketsRecord: Codable, Hashable, Sendable {
     static let kind = "sockets"
 
-    /// The output.
     package var text: String
 
     package init(text: String) { self.text = text }
   }
 
-  /// A path that spoils an installation (`path`).
+  /// The `path` record, which names a path that would break the installation.
   package struct PathRecord: Codable, Hashable, Sendable {
     static let kind = "path"
 
-    /// The path.
     package var path: String
-    /// `leftover` of an earlier installation, `noexec` for a mount that forbids execution, or
-    /// `network-manager` for its unit.
+    /// The value is `leftover` for files of an earlier installation, `noexec` for a mount that
+    /// forbids execution, or `network-manager` for NetworkManager's unit file.
     package var fault: String
 
     package init(path: String, fault: String) {
@@ -90,13 +83,13 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The kind of the ``InstallationRecord``.
+  /// The script prints the ``InstallationRecord`` under this record kind.
   private static let installation = "installation"
 
-  /// Reads the output of ``NodeTask/preflight(_:)``.
+  /// Parses the output of ``NodeTask/preflight(_:)``.
   ///
-  /// Throws category `step` when the script failed, was torn, or the installer did not come as
-  /// the bootstrap node has it; what the checks found wrong is in ``failures``, not thrown.
+  /// Throws a `step` error if the script failed, its output is truncated, or the correct installer
+  /// could not be downloaded. Failed checks are not thrown, but listed in ``failures``.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -106,7 +99,8 @@ package struct PreflightReport: Hashable, Sendable {
       Self.installation, of: action, on: node.description)
     let role = installation.role.installerArgument ?? ""
     if state.state == "installed" || state.state == "installing" {
-      let isOurs = state.roles == role || state.state == "installing" && state.roles.isEmpty
+      let isInstallingWithoutRole = state.state == "installing" && state.roles.isEmpty
+      let isOurs = state.roles == role || isInstallingWithoutRole
       let detail = "\(state.state) as \(state.roles.isEmpty ? role : state.roles): \(state.detail)"
       self.init(
         findings: [
@@ -125,13 +119,13 @@ package struct PreflightReport: Hashable, Sendable {
       SocketsRecord.kind, of: action, on: node.description)
     var findings = Self.parse(run, for: installation)
     if state.state != "absent" {
-      // The installer's own line says only that something is there.
+      // Replace the installer's finding, which does not say what it found.
       findings.removeAll { $0.check == PreflightFinding.installedAlready }
       findings.append(
         PreflightFinding(
           "DC/OS", .failed, detail: state.detail, fix: PreflightFinding.wipe, code: .leftovers))
     } else if !state.roles.isEmpty, state.roles != role {
-      // The installer adds its role to those that are there.
+      // The installer would add its role to the existing ones, instead of replacing them.
       findings.append(
         PreflightFinding(
           "/etc/mesosphere/roles", .failed, detail: "contains \(state.roles), expected \(role)",
@@ -149,8 +143,10 @@ package struct PreflightReport: Hashable, Sendable {
     self.isInstalled = isInstalled
   }
 
-  /// The output of a script that prints these records; where DC/OS is, nothing else is looked at,
-  /// and without the right installer no check is run.
+  /// Returns the output that the node script would print for these records.
+  ///
+  /// The script prints only `state` if DC/OS is installed, and runs no checks if the installer
+  /// download failed.
   package static func text(
     _ state: InstallationRecord, installer: FetchedInstaller? = nil, run: RunRecord? = nil,
     sockets: SocketsRecord? = nil, paths: [PathRecord] = []
@@ -162,8 +158,9 @@ package struct PreflightReport: Hashable, Sendable {
     return text + paths.map { NodeReport.line(PathRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Adds our own look at the ports; the holder's name goes to the installer's line when there is
-  /// one.
+  /// Adds dcosforge's own findings about ports in use.
+  ///
+  /// They name the owning process, and replace the installer's finding for the same port.
   private static func merge(
     _ findings: [PreflightFinding], ports: [ListeningSocket], for installation: Installation
   ) -> [PreflightFinding] {

@@ -1,16 +1,16 @@
 package import ForgeModel
 
-/// What a node gets before DC/OS.
+/// The settings that determine which prerequisites a node gets before DC/OS is installed.
 package struct Preparation: Hashable, Sendable {
-  /// The node's role: the bootstrap node needs Docker and curl, not the rest.
+  /// The role matters because the bootstrap node needs only Docker and basic tools such as curl.
   package var role: NodeRole
-  /// The DC/OS release, which decides a few items (net-tools for 1.12, `nogroup` before 1.11.12).
+  /// The DC/OS version determines a few prerequisites, such as net-tools for 1.12 and `nogroup`
+  /// before 1.11.12.
   package var version: DCOSVersion
-  /// Repositories, Docker package and version.
   package var packages: PackageSpec
-  /// The proxy for yum and Docker.
+  /// yum and Docker use this proxy.
   package var proxy: ProxySpec?
-  /// Further CA certificates, in PEM form.
+  /// These additional CA certificates are in PEM format.
   package var certificates = ""
 
   package init(role: NodeRole, version: DCOSVersion, packages: PackageSpec) {

@@ -1,31 +1,31 @@
 package import ForgeModel
 
-/// What ``NodeTask/prepare(_:)`` found and put right.
+/// The prerequisites that ``NodeTask/prepare(_:)`` checked and fixed.
 package struct PrepareReport: Hashable, Sendable {
-  /// The items in the order in which they were put right.
+  /// The items are in the order in which they were processed.
   package var items: [PrerequisiteRecord]
 
   package init(items: [PrerequisiteRecord]) {
     self.items = items
   }
 
-  /// Reads the output.
+  /// Throws a `step` error if the script failed or its output is truncated.
   ///
-  /// Throws category `step` when the script failed or was torn. Items that could not be put right
-  /// are in ``items``; ``failure(on:packages:)`` makes an error of them.
+  /// Prerequisites that could not be fixed are not thrown but listed in ``items``, and
+  /// ``failure(on:packages:)`` turns them into an error.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     items = try NodeReport(result, of: "preparing the node", on: node.description)
       .records(PrerequisiteRecord.kind)
   }
 
-  /// The output of a script that reports these items.
+  /// Returns the output that the node script would print for these items.
   package static func text(_ items: [PrerequisiteRecord]) -> String {
     items.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// The error for the items that are not right after they were to be put right; nil when all are.
+  /// Returns an error for the prerequisites that are still unmet, or nil if all are met.
   ///
-  /// What yum could not do may be a mirror's fault: then the step may be tried again.
+  /// A yum failure is retryable, because a mirror may have caused it.
   package func failure(on node: NodeName, packages: PackageSpec? = nil) -> ForgeError? {
     let bad = items.filter(\.isToDo)
     guard let first = bad.first else { return nil }
@@ -55,7 +55,7 @@ package struct PrepareReport: Hashable, Sendable {
     "mounts": .exhibitorNoexec, "ipv6": .netIPv6Off,
   ]
 
-  /// What an operator can do about an item that is not right.
+  /// Returns advice for the operator about an unmet prerequisite.
   static func advice(for item: String, on node: NodeName) -> String {
     switch item.hasPrefix("package:") ? "repositories" : item {
     case "cgroups":

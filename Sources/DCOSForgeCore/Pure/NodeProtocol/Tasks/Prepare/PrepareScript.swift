@@ -14,7 +14,7 @@ extension NodeScript {
 }
 
 extension Preparation {
-  /// The values that the checks and their fixes read.
+  /// The scripts that check and fix prerequisites read these variables.
   var variables: [(name: String, value: NodeScript.Value)] {
     let needed = Prerequisites.packages(for: self)
     let repositories = packages.repositories
@@ -36,7 +36,7 @@ extension Preparation {
 }
 
 extension ProxySpec {
-  /// The values that `proxy.sh` and `site.sh` read.
+  /// Returns the variables that `proxy.sh` and `site.sh` read.
   static func variables(_ proxy: ProxySpec?) -> [(name: String, value: NodeScript.Value)] {
     [
       ("proxy_url", .text(proxy?.url ?? "")),
@@ -46,13 +46,14 @@ extension ProxySpec {
 }
 
 extension PackageSpec {
-  /// The packages that make up Docker: its client is one of its own from 18.09 on.
+  /// Returns the packages that make up Docker, whose client is a separate package since 18.09.
   func dockerPackages(of version: String) -> [String] {
     dockerPackage == "docker-ce" && Self.isFrom1809(rpmVersion(version)) == true
       ? [dockerPackage, "docker-ce-cli"] : [dockerPackage]
   }
 
-  /// A version as rpm prints it and yum 3 takes it: without epoch, and with `.ce` before 18.09.
+  /// Returns a Docker version as rpm prints it and yum 3 accepts it, without an epoch and with
+  /// `.ce` for versions before 18.09.
   func rpmVersion(_ written: String) -> String {
     let version = String(written.split(separator: ":").last ?? "")
     guard dockerPackage == "docker-ce", Self.isFrom1809(version) == false, !version.contains(".ce")
@@ -68,7 +69,7 @@ extension PackageSpec {
 }
 
 extension PackageSpec.Repository {
-  /// The content of the `.repo` file, without the line end after its last line.
+  /// This is the content of the `.repo` file, without a trailing newline.
   var text: String {
     var lines = [
       "[dcosforge-\(id)]", "name=\(id) (written by dcosforge)", "baseurl=\(baseURL)", "enabled=1",

@@ -1,33 +1,34 @@
-/// One prerequisite on one node: a record (`item`) of ``NodeTask/prepare(_:)`` and
-/// ``NodeTask/facts(_:)``.
+/// The state of one prerequisite on one node.
+///
+/// ``NodeTask/prepare(_:)`` and ``NodeTask/facts(_:)`` print it as the record `item`.
 package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   static let kind = "item"
 
-  /// What was found or done.
   package enum State: String, Codable, Sendable {
-    /// It was right already.
+    /// The prerequisite was already met.
     case satisfied
-    /// It was put right.
+    /// The prerequisite was not met, and has been fixed.
     case fixed
-    /// It is not right; nothing was done about it.
+    /// The prerequisite is not met, and no fix was attempted.
     case missing
-    /// It is not right although a fix was tried.
+    /// The prerequisite is not met, although a fix was attempted.
     case failed
-    /// It is not as DC/OS wants it, and nothing that dcosforge changes: a warning.
+    /// The node differs from what DC/OS wants in a way that dcosforge does not change, which is
+    /// only a warning.
     case noted
   }
 
-  /// A stable name such as `package:unzip`, `docker`, `firewalld`, `selinux`, `group:nogroup`.
+  /// This is a stable name, such as `package:unzip`, `docker`, `firewalld`, `selinux` or
+  /// `group:nogroup`.
   package var item: String
-  /// What was found or done.
   package var state: State
-  /// The value seen or the tail of the failing command's output.
+  /// This is the observed value, or the end of the failed command's output.
   package var detail: String
 
-  /// `yum` when its transaction failed, which may be a mirror's fault.
+  /// The cause is `yum` if a yum transaction failed, which a mirror may have caused.
   package var cause: String?
 
-  /// Whether the item still is to be put right.
+  /// This is true if the prerequisite still has to be fixed.
   package var isToDo: Bool { state == .missing || state == .failed }
 
   package init(item: String, state: State, detail: String = "", cause: String? = nil) {

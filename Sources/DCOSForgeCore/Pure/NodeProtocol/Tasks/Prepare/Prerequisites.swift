@@ -1,11 +1,11 @@
 import ForgeDCOS
 import ForgeModel
 
-/// What a node must have before DC/OS is installed on it.
+/// Lists what a node must have before DC/OS is installed.
 ///
-/// Sources: DC/OS's system requirements (1.11 to 2.2), the installer's preflight, and what a manual
-/// installation on CentOS 7 needs. `lib/checks.sh` holds the checks; the names of the items are the
-/// same in both.
+/// The list follows DC/OS's system requirements (1.11 to 2.2), the installer's preflight, and the
+/// needs of a manual installation on CentOS 7. `lib/checks.sh` implements the checks under the same
+/// item names.
 package enum Prerequisites {
   /// A package, and a command whose presence makes the package unnecessary.
   struct Package: Hashable, Sendable {
@@ -13,7 +13,7 @@ package enum Prerequisites {
     var command: String
   }
 
-  /// The packages for a role, by their CentOS names.
+  /// Returns the CentOS packages that the node's role and DC/OS version require.
   static func packages(for preparation: Preparation) -> [Package] {
     var packages = [("tar", "tar"), ("xz", "xz"), ("curl", "curl")]
     if preparation.role != .bootstrap {
@@ -23,7 +23,7 @@ package enum Prerequisites {
         ("lvm2", "lvm"),
       ]
       if !preparation.certificates.isEmpty { packages.append(("openssl", "openssl")) }
-      // The preflight of 1.12 alone asks for ifconfig.
+      // Only the preflight of DC/OS 1.12 requires ifconfig.
       if (preparation.version.major, preparation.version.minor) == (1, 12) {
         packages.append(("net-tools", "ifconfig"))
       }
@@ -31,13 +31,13 @@ package enum Prerequisites {
     return packages.map { Package(name: $0.0, command: $0.1) }
   }
 
-  /// The groups for a role.
   static func groups(for preparation: Preparation) -> [String] {
     guard preparation.role != .bootstrap else { return [] }
     return preparation.version.demandsNogroup ? ["nogroup", "docker"] : ["docker"]
   }
 
-  /// The names of all items that are reported for a role, in the order they are put right.
+  /// Returns the names of all items that are reported for a role, in the order in which they are
+  /// fixed.
   package static func items(for preparation: Preparation) -> [String] {
     let isMember = preparation.role != .bootstrap
     var items = isMember ? ["leftovers", "cgroups"] : []

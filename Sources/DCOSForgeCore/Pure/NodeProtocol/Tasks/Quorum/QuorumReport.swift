@@ -1,38 +1,35 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What a ZooKeeper server answers to `srvr`.
+/// A ZooKeeper server's response to the `srvr` command.
 package enum ZooKeeperAnswer: Hashable, Sendable {
-  /// The part that a serving server plays.
   package enum Mode: String, Sendable {
-    /// It leads the ensemble.
     case leader
-    /// It follows the leader.
     case follower
-    /// It is alone by configuration.
+    /// The server is configured to run without an ensemble.
     case standalone
   }
 
-  /// It serves.
+  /// The server is serving requests.
   case serving(Mode, zxid: String)
-  /// It runs and has no quorum.
+  /// The server is running, but has no quorum.
   case notServing
-  /// It takes the connection and gives no answer: its process hangs.
+  /// The server accepts the connection but does not respond, so its process is hung.
   case hanging
-  /// It does not answer; why.
+  /// The server could not be reached, for the given reason.
   case unreachable(String)
-  /// It answers something else; the beginning of it.
+  /// The server sent an unexpected response, which starts with the given text.
   case garbled(String)
 
-  /// Nothing listens there: its process has ended or not begun.
+  /// Nothing listens on the port, because the server's process has exited or has not started.
   package static let refused = ZooKeeperAnswer.unreachable("connection refused")
 
-  /// The part it plays; nil unless it serves.
+  /// The mode is nil unless the server is serving requests.
   package var mode: Mode? {
     if case .serving(let mode, _) = self { mode } else { nil }
   }
 
-  /// What was seen, for messages.
+  /// This describes the response for use in messages.
   package var observation: String {
     switch self {
     case .serving(let mode, _): mode.rawValue
@@ -43,21 +40,23 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
     }
   }
 
-  /// What the script prints for each server (`zookeeper`).
+  /// The `zookeeper` record, which the script prints for each server.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "zookeeper"
 
-    /// The server's address.
     package var server: String
-    /// 0, 124 after the time ran out, 142 when it ran out after the connection was taken, 69 when
-    /// the node could not ask, else the shell's status.
+    /// The status is 0 for success, 124 for a timeout, 142 for a timeout after the connection was
+    /// accepted, and 69 if the node could not send the query.
+    ///
+    /// Any other value is the shell's exit status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// The answer.
+    /// This is the server's response.
     package var text: String
-    /// What the shell complained of.
+    /// This is the shell's error message.
     package var error: String
 
-    /// Why the node could not ask; the record then says nothing about ZooKeeper.
+    /// This explains why the node could not send the query, in which case the record says nothing
+    /// about ZooKeeper.
     var failure: String? {
       guard status == 69 else { return nil }
       return error.isEmpty ? "cannot write to /run" : ReportText.oneLine(error)
@@ -80,7 +79,7 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
       if parts[0] == "Mode" { mode = Mode(rawValue: parts[1]) }
       if parts[0] == "Zxid" { zxid = parts[1] }
     }
-    // An answer that was cut off or came from something else has no mode.
+    // A response that is truncated, or that comes from another program, has no mode.
     if let mode, record.status == 0 {
       self = .serving(mode, zxid: zxid)
     } else if record.text.contains("not currently serving requests") {
@@ -96,24 +95,23 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
     } else if record.error.isEmpty {
       self = .unreachable("connection closed without a response")
     } else {
-      // bash: /dev/tcp/10.1.1.50/2181: No route to host
+      // The error looks like "bash: /dev/tcp/10.1.1.50/2181: No route to host".
       let reason = record.error.split(separator: ":").last.map(ReportText.trimmed) ?? ""
       self = .unreachable(reason)
     }
   }
 }
 
-/// What Exhibitor says of the ensemble.
+/// Exhibitor's view of the ZooKeeper ensemble.
 package enum ExhibitorAnswer: Hashable, Sendable {
-  /// One server as Exhibitor lists it.
   package struct Server: Hashable, Sendable {
-    /// Its address, as it is configured.
+    /// The host name is the server's address as configured in Exhibitor.
     package var hostname: String
-    /// 0 latent, 1 down, 2 not serving, 3 serving.
+    /// The code is 0 for latent, 1 for down, 2 for not serving, and 3 for serving.
     package var code: Int
-    /// The code in words.
+    /// This is Exhibitor's text for ``code``.
     package var description: String
-    /// Whether it leads; true for a standalone server as well.
+    /// This is also true for a standalone server.
     package var isLeader: Bool
 
     package init(hostname: String, code: Int, description: String, isLeader: Bool) {
@@ -124,9 +122,9 @@ package enum ExhibitorAnswer: Hashable, Sendable {
     }
   }
 
-  /// The servers, by host name.
+  /// Exhibitor listed these servers, which are sorted by host name.
   case servers([Server])
-  /// It gave no usable answer; why.
+  /// Exhibitor gave no usable response, for the given reason.
   case failed(String)
 
   private struct Entry: Decodable {
@@ -136,7 +134,7 @@ package enum ExhibitorAnswer: Hashable, Sendable {
     var isLeader: Bool?
   }
 
-  /// Reads the answer to `/exhibitor/v1/cluster/status`.
+  /// Parses the response from `/exhibitor/v1/cluster/status`.
   package init(_ reading: HTTPReading) {
     guard reading.isGood else {
       self = .failed(reading.observation)
@@ -155,23 +153,23 @@ package enum ExhibitorAnswer: Hashable, Sendable {
   }
 }
 
-/// ZooKeeper and Exhibitor as one master sees them, read in one exchange.
+/// One master's view of ZooKeeper and Exhibitor, read in one SSH exchange.
 package struct QuorumReport: Hashable, Sendable {
-  /// The address of the master that looked, as it found it among its own; nil when none of the
-  /// masters' addresses is its own.
+  /// This is the address of the master that reported, or nil if that node has none of the masters'
+  /// addresses.
   package var observer: IPv4Address?
-  /// What each server answered, by address.
+  /// This maps each ZooKeeper server's address to its response.
   package var servers: [IPv4Address: ZooKeeperAnswer]
-  /// What Exhibitor on this master says.
+  /// This is the response of the reporting master's own Exhibitor.
   package var exhibitor: ExhibitorAnswer
-  /// Whether this master's ZooKeeper last joined a leader at least 30 seconds ago.
+  /// This is true if this master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
 
-  /// Which master looked (`observer`).
+  /// The `observer` record, which identifies the master that reported.
   package struct ObserverRecord: Codable, Hashable, Sendable {
     static let kind = "observer"
 
-    /// The address; empty when none of the masters' is its own.
+    /// The address is empty if the node has none of the masters' addresses.
     package var address: String
     var settled: Bool?
 
@@ -181,7 +179,7 @@ package struct QuorumReport: Hashable, Sendable {
     }
   }
 
-  /// The kind of the answer of the master's own Exhibitor.
+  /// The script prints the response of the master's own Exhibitor under this record kind.
   private static let exhibitor = "exhibitor"
 
   package init(
@@ -192,7 +190,9 @@ package struct QuorumReport: Hashable, Sendable {
     self.exhibitor = exhibitor
   }
 
-  /// Reads the output of ``NodeTask/readQuorum(masters:)``; throws category `step` when it is torn.
+  /// Parses the output of ``NodeTask/readQuorum(masters:)``.
+  ///
+  /// Throws a `step` error if the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the quorum"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -212,7 +212,9 @@ package struct QuorumReport: Hashable, Sendable {
     isSettled = observer.settled == true
   }
 
-  /// The output of a script that prints these records; a node that is none of the masters asks no
+  /// Returns the output that the node script would print for these records.
+  ///
+  /// `answer` is nil for a node that is not one of the masters, because such a node does not query
   /// Exhibitor.
   package static func text(
     _ observer: ObserverRecord, servers: [ZooKeeperAnswer.Record], exhibitor answer: HTTPReading?

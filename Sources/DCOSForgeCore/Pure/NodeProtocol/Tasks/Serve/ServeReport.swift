@@ -1,21 +1,22 @@
 package import ForgeModel
 
-/// How the nginx container on the bootstrap node is.
+/// The state of the nginx container on the bootstrap node.
 package struct ServeReport: Hashable, Sendable {
-  /// Why the container was made again; nil when it served as wanted already.
+  /// This explains why the container was recreated, and is nil if it was already serving correctly.
   package var reason: String?
-  /// The SHA-256 of the `dcos_install.sh` that it serves.
+  /// This is the SHA-256 of the served `dcos_install.sh`.
   package var installer: SHA256Sum
 
-  /// What the script prints (`serving`).
+  /// The script's `serving` record.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "serving"
 
-    /// `unchanged`, `started`, or a fault: `nothing`, `no-image`, `no-container`, `no-answer`.
+    /// The state is `unchanged` or `started` on success, and `nothing`, `no-image`, `no-container`
+    /// or `no-answer` on failure.
     package var state: String
-    /// Why it was started, or what went wrong.
+    /// This explains why the container was started, or what went wrong.
     package var detail: String
-    /// The SHA-256 of `genconf/serve/dcos_install.sh`; empty when there is none.
+    /// This is the SHA-256 of `genconf/serve/dcos_install.sh`, or empty if the file does not exist.
     package var sum: String
 
     package init(state: String, detail: String = "", sum: String = "") {
@@ -25,12 +26,11 @@ package struct ServeReport: Hashable, Sendable {
     }
   }
 
-  /// Whether the container was made again.
   package var changed: Bool { reason != nil }
 
-  /// Reads the output of ``NodeTask/serve(_:)``.
+  /// Parses the output of ``NodeTask/serve(_:)``.
   ///
-  /// Throws category `step` when the container does not serve `dcos_install.sh` in the end.
+  /// Throws a `step` error if the container ends up not serving `dcos_install.sh`.
   package init(_ result: CommandResult, _ serving: Serving, on node: NodeName) throws(ForgeError) {
     let action = "serving DC/OS"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -49,7 +49,7 @@ package struct ServeReport: Hashable, Sendable {
     installer = sum
   }
 
-  /// The output of a script that prints this record.
+  /// Returns the output that the node script would print for this record.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

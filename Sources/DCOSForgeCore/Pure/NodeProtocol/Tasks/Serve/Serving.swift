@@ -1,19 +1,19 @@
 package import ForgeModel
 
-/// The container that serves the installation.
+/// The settings of the nginx container that serves the installation files.
 package struct Serving: Hashable, Sendable {
-  /// The folder on the bootstrap node that holds `genconf/serve`.
+  /// This directory on the bootstrap node contains `genconf/serve`.
   package var directory: String
-  /// The Docker image.
   package var image: String
-  /// The uploaded archive of the image; nil lets Docker pull it.
+  /// This is the path of the uploaded image archive.
+  ///
+  /// If nil, Docker pulls the image.
   package var archive: String?
-  /// The bootstrap node's own address, the only one that the port is open at.
+  /// The port is published only on this address, which is the bootstrap node's own.
   package var address: IPv4Address
-  /// The port on the bootstrap node.
   package var port: Int
 
-  /// `ADDRESS:PORT`, as Docker publishes it.
+  /// This is the `ADDRESS:PORT` that Docker publishes.
   var published: String { "\(address):\(port)" }
 
   package init(directory: String, image: String, archive: String?, address: IPv4Address, port: Int)

@@ -1,13 +1,16 @@
 package import ForgeModel
 
-/// The lines of a VM's `authorized_keys`, and what says which of them dcosforge has put there.
+/// The lines of a VM's `authorized_keys`, with the records that show which of them dcosforge added.
 package struct KeysReport: Codable, Hashable, Sendable {
   static let kind = "keys"
 
   package var file: [String]
-  /// From cloud-init's copy of the user data; the first is the cluster's key of that time.
+  /// These keys come from cloud-init's copy of the user data.
+  ///
+  /// The first is the key that the cluster had when the VM was created.
   package var seed: [String]
-  /// The node's record of the lines that are dcosforge's; nil before the first edit.
+  /// This is the node's record of the lines that dcosforge manages, and is nil before the first
+  /// edit.
   package var added: [String]?
 
   package init(file: [String], seed: [String]) {
@@ -21,18 +24,18 @@ package struct KeysReport: Codable, Hashable, Sendable {
     self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
   }
 
-  /// The output of a script that found this.
+  /// This is the output that the node script would print for this report.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 
-/// A change of `authorized_keys`.
 package struct KeyEdit: Hashable, Sendable {
-  /// The cluster's key in Base64, whose lines always stay.
+  /// This is the cluster's key in Base64, whose lines are never removed.
   package var own: String
-  /// The keys whose lines go, in Base64.
+  /// The lines with these Base64 keys are removed.
   package var remove: [String] = []
   package var append: [String] = []
-  /// ``KeysReport/added`` while the file may be the old or the new one.
+  /// The node records these lines as ``KeysReport/added`` during the edit, when `authorized_keys`
+  /// may be either the old or the new file.
   package var during: [String] = []
   package var after: [String] = []
 

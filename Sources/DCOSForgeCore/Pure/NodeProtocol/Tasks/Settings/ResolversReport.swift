@@ -5,7 +5,7 @@ package struct ResolversReport: Codable, Hashable, Sendable {
   static let kind = "resolvers"
 
   private var text: String
-  /// Whether dcosforge has changed them since the first boot.
+  /// This is true if dcosforge has changed the resolvers since the first boot.
   package var isManaged: Bool
 
   package init(_ servers: [IPv4Address], isManaged: Bool) {
@@ -19,12 +19,13 @@ package struct ResolversReport: Codable, Hashable, Sendable {
     self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
   }
 
-  /// The first three; none if the configuration has an unknown format.
+  /// These are the first three resolvers, and the list is empty if the configuration has an unknown
+  /// format.
   package var servers: [IPv4Address] {
     Array(text.split { " ;\"".contains($0) }.compactMap { IPv4Address(String($0)) }.prefix(3))
   }
 
-  /// The output of a script that found this.
+  /// This is the output that the node script would print for this report.
   package var output: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 

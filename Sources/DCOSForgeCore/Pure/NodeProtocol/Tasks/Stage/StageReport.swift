@@ -11,20 +11,20 @@ extension NodeScript {
   }
 }
 
-/// What ``NodeTask/stagePackages(url:)`` printed (`stage`).
+/// The result of ``NodeTask/stagePackages(url:)``, which is printed as the record `stage`.
 package struct StageReport: Codable, Hashable, Sendable {
   package enum State: String, Codable, Sendable {
     case staged, present
-    /// Staging does not fit this node or installer.
+    /// Staging was skipped because it does not suit this node or installer.
     case skipped
-    /// The stage was discarded.
+    /// Staging failed, and the staged files were discarded.
     case failed
   }
 
   private static let kind = "stage"
 
   package var state: State
-  /// The number of packages, or why there is no stage; one line.
+  /// This single line gives the number of staged packages, or the reason why none are staged.
   package var detail: String
 
   package init(_ state: State, detail: String) {

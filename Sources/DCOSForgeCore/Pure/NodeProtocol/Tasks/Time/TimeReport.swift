@@ -11,7 +11,7 @@ extension NodeScript {
 }
 
 extension TimeSettings {
-  /// The values that `time.sh` reads.
+  /// `time.sh` reads these variables.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("time_servers", .list(servers)),
@@ -21,17 +21,17 @@ extension TimeSettings {
   }
 }
 
-/// What ``NodeTask/configureTime(_:)`` did.
+/// The result of ``NodeTask/configureTime(_:)``.
 package struct TimeReport: Hashable, Sendable {
-  /// What the script prints (`time`).
+  /// The script's `time` record.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "time"
 
-    /// `satisfied` or `fixed`.
+    /// The state is `satisfied` or `fixed`.
     package var state: PrerequisiteRecord.State
-    /// The unit that keeps the time.
+    /// This is the systemd unit of the time service.
     package var unit: String?
-    /// The file that names its servers.
+    /// This is the configuration file that lists the time servers.
     package var detail: String?
 
     package init(state: PrerequisiteRecord.State, unit: String, detail: String) {
@@ -41,10 +41,9 @@ package struct TimeReport: Hashable, Sendable {
     }
   }
 
-  /// Whether anything was changed.
   package var changed: Bool
 
-  /// Reads the output; throws category `step` when the script failed or was torn.
+  /// Throws a `step` error if the script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "configuring the clock"
     let name = node.description
@@ -53,7 +52,7 @@ package struct TimeReport: Hashable, Sendable {
     changed = record.state == .fixed
   }
 
-  /// The output of a script that prints this record.
+  /// Returns the output that the node script would print for this record.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

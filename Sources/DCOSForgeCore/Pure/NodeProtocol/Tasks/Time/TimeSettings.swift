@@ -1,10 +1,12 @@
 package import ForgeModel
 
-/// Where a node gets the time from, and whether it gives it on.
+/// A node's time sources, and the network to which it serves time.
 package struct TimeSettings: Hashable, Sendable {
-  /// NTP servers by name or address; empty leaves the image's own configuration.
+  /// The NTP servers are given by name or address.
+  ///
+  /// If the list is empty, the node keeps the image's own configuration.
   package var servers: [String]
-  /// The network that may ask this node for the time; nil serves nobody.
+  /// The node serves time to this network, or to none if this is nil.
   package var servesTo: IPv4Network?
 
   package init(servers: [String], servesTo: IPv4Network? = nil) {

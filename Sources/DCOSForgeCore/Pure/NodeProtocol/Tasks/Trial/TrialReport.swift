@@ -1,7 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
-/// What ``NodeTask/trial(_:)`` printed.
+/// The result of ``NodeTask/trial(_:)``.
 package struct TrialReport: Sendable {
   package struct App: Decodable, Sendable {
     package var id: String
@@ -9,7 +9,9 @@ package struct TrialReport: Sendable {
     package var lastTaskFailure: Status?
     var labels: [String: String]?
 
-    /// Nil for a user's app, and for an ID that is not safe in a URL.
+    /// This identifies the run that created the trial app.
+    ///
+    /// It is nil for a user's app, and for an app whose ID is not safe in a URL.
     package var run: String? {
       let isPlain = VMMetadata.isAgentID(String(id.dropFirst()))
       return isPlain && id.hasPrefix(TrialRequest.prefix) ? labels?[TrialRequest.label] : nil
@@ -30,16 +32,16 @@ package struct TrialReport: Sendable {
   private struct List: Decodable { var apps: [App] }
   private struct Note: Codable { var reason: String }
 
-  /// The trial apps of all runs; nil if Marathon did not list them.
+  /// These are the trial apps of all runs, or nil if Marathon did not list them.
   package private(set) var apps: [App]?
-  /// Why there is no list.
+  /// This explains why ``apps`` is nil.
   package private(set) var reason = "no response from Marathon"
-  /// Whether another round would not help.
+  /// This is true if the request was refused, so that retrying would not help.
   package private(set) var isRefused = false
-  /// Whether Marathon is still killing the run's tasks.
+  /// This is true while Marathon is still killing the run's tasks.
   package private(set) var isDeploying = false
 
-  /// Throws category `step` when the script failed or was torn.
+  /// Throws a `step` error if the script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "running the trial task", on: node.description)
     isDeploying = !report.records("deploying", as: Note.self).isEmpty
@@ -68,7 +70,6 @@ package struct TrialReport: Sendable {
   }
 }
 
-/// How the trial task fared on one agent.
 package struct TrialResult: Hashable, Sendable {
   package enum Outcome: String, CaseIterable, Sendable {
     case passed
@@ -78,7 +79,7 @@ package struct TrialResult: Hashable, Sendable {
 
   package var node: NodeName
   package var outcome: Outcome
-  /// Empty if it passed.
+  /// The reason is empty if the trial passed.
   package var reason: String
 
   package init(_ node: NodeName, _ outcome: Outcome, _ reason: String = "") {
@@ -87,7 +88,7 @@ package struct TrialResult: Hashable, Sendable {
     self.reason = reason
   }
 
-  /// The way on after a failure.
+  /// These remedies apply if the trial failed.
   package var next: [Remedy] {
     [.external(.fixNode, "fix what `dcosforge logs \(node) --component mesos-agent` reports")]
   }

@@ -1,18 +1,24 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// One round of a trial, which runs a Marathon app on each of some agents.
+/// One request in a trial, which runs a small Marathon app on each agent under test.
 package struct TrialRequest: Hashable, Sendable {
   package enum Part: Hashable, Sendable {
-    /// Only looks for a pending restore.
+    /// Only checks whether a restore is pending.
     case check
-    /// Creates apps, given as hostnames by app ID, and lists all trial apps.
+    /// Creates an app for each entry, which maps an app ID to an agent's host name, and lists all
+    /// trial apps.
+    ///
+    /// If `hasVolumes` is true and Marathon has no apps, the node refuses because a restore may be
+    /// pending.
     case launch([String: String], hasVolumes: Bool)
     /// Deletes the apps with these IDs, and lists the remaining ones.
     case delete([String])
   }
 
-  /// The first word of a run; `up` holds the cluster's lock, and also stands for `wipe`.
+  /// The command that started a trial, which is the first word of its run ID.
+  ///
+  /// `up` holds the cluster's lock, and also covers `wipe`.
   package enum Origin: String, CaseIterable, Sendable {
     case up, diagnose
   }
@@ -30,18 +36,18 @@ package struct TrialRequest: Hashable, Sendable {
     var backoffSeconds = 60
   }
 
-  /// In the root group: on DC/OS 2.2 a new group's role excludes public agents
-  /// (`RoleSettings.scala`).
+  /// Trial apps are in Marathon's root group, because on DC/OS 2.2 a new group's role excludes
+  /// public agents (`RoleSettings.scala`).
   package static let prefix = "/dcosforge-trial-"
   package static let label = "DCOSFORGE_TRIAL"
-  /// After so long without a round, the master deletes the run's apps.
+  /// The master deletes a run's apps after this long without a request from that run.
   package static let silence = Duration.seconds(30)
   static let cpus = 0.01
-  /// In MiB.
+  /// A trial task uses this much memory, in MiB.
   static let memory = 32.0
 
   package var part: Part
-  /// `ORIGIN-TIME`, in Unix milliseconds.
+  /// The run ID has the form `ORIGIN-TIME`, with the time in milliseconds since 1970.
   package var run: String
   var master: IPv4Address
 
@@ -51,14 +57,14 @@ package struct TrialRequest: Hashable, Sendable {
     self.master = master
   }
 
-  /// A Mesos task's ID begins with that of its app.
+  /// Returns whether a Mesos task belongs to a trial app, whose ID is a prefix of the task's ID.
   static func owns(task id: String) -> Bool {
     Origin.allCases.contains { "/\(id)".hasPrefix("\(Self.prefix)\($0.rawValue)-") }
   }
 
   var script: NodeScript {
     var name = "check"
-    var items = [String]()
+    var items: [String] = []
     var checksApps = false
     switch part {
     case .check: break

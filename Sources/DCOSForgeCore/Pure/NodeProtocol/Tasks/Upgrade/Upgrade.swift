@@ -1,28 +1,30 @@
 import ForgeDCOS
 import ForgeModel
 
-/// DC/OS on a node where it runs, changed to what the bootstrap node serves: another release,
-/// another configuration, or both.
+/// The parameters for upgrading a running node to what the bootstrap node serves, which may be a
+/// new DC/OS version, a new configuration, or both.
 package struct Upgrade: Hashable, Sendable {
-  /// The URL that serves it.
   package var bootstrapURL: String
-  /// What is served was generated from these (``GenerateRequest/inputs``); the node keeps them.
+  /// The served files were generated from these ``GenerateRequest/inputs``, which the node records.
   package var inputs: String
-  /// The scripts for the releases that nodes have; at least one.
+  /// There is an upgrade script for each DC/OS version that the nodes run, and always at least one.
   package var scripts: [UpgradeScript]
   package var part = Part.exchange
-  /// What runs on an agent (``AgentStateReport/note``), for it to keep; only with ``Part/begin``.
+  /// An agent stores this list of its running tasks (``AgentStateReport/note``).
+  ///
+  /// It is used only with ``Part/begin``.
   package var tasks = ""
 
-  /// What is done of it at once.
+  /// A phase of a node's upgrade, which is performed in one SSH exchange.
   package enum Part: String, Sendable {
-    /// The node counts as unfinished from now on.
+    /// Marks the node's upgrade as unfinished.
     case begin
-    /// DC/OS is exchanged; the node counts as unfinished afterwards.
+    /// Switches DC/OS to the new packages, and leaves the upgrade marked as unfinished.
     case exchange
-    /// What became of the agent's tasks was said: what it noted of them no longer counts.
+    /// Invalidates the agent's stored task list, after the outcome of those tasks has been
+    /// reported.
     case reported
-    /// The node has proved itself, and keeps what it has now.
+    /// Marks the upgrade as finished, after the node has been verified.
     case end
   }
 
@@ -32,24 +34,26 @@ package struct Upgrade: Hashable, Sendable {
     self.scripts = scripts
   }
 
-  /// The name of a change to these inputs, which a node notes while it is unfinished.
+  /// Returns the identifier of an upgrade to these inputs, which a node stores while that upgrade
+  /// is unfinished.
   package static func note(for inputs: String) -> String {
     String(SHA256Sum(hashing: Array(inputs.utf8)).description.prefix(16))
   }
 }
 
-/// A `dcos_node_upgrade.sh` on the bootstrap node: a record of ``NodeTask/generate(_:)``
-/// (`upgrade-script`).
+/// A `dcos_node_upgrade.sh` on the bootstrap node.
+///
+/// ``NodeTask/generate(_:)`` prints it as the record `upgrade-script`.
 package struct UpgradeScript: Codable, Hashable, Sendable {
   static let kind = "upgrade-script"
 
-  /// The release of the nodes that may run it.
+  /// Only nodes with this DC/OS version may run the script.
   package var release: String
-  /// The release that it brings, as its own text says.
+  /// The script upgrades to this DC/OS version, according to its own text.
   package var target: String
-  /// Its place below the URL that serves it, such as `/upgrade/9f…/dcos_node_upgrade.sh`.
+  /// The path is relative to the bootstrap URL, such as `/upgrade/9f…/dcos_node_upgrade.sh`.
   package var path: String
-  /// Its SHA-256, as the bootstrap node itself said over SSH.
+  /// This is the script's SHA-256, as reported by the bootstrap node itself over SSH.
   package var sum: String
 
   package init(release: String, target: String, path: String, sum: String) {

@@ -1,31 +1,30 @@
 package import ForgeModel
 
-/// How far an upgrade of DC/OS on a node has come: its packages fetched, or exchanged.
+/// The result of fetching or switching the packages of a DC/OS upgrade on a node.
 package struct UpgradeReport: Hashable, Sendable {
-  /// Whether anything was done.
   package var changed: Bool
-  /// What happened, for a line of the run.
+  /// The summary is shown on the step's line in the run's output.
   package var summary: String
-  /// The release that is active on the node now.
+  /// This DC/OS version is active on the node after the task.
   package var release = ""
-  /// What ran on the agent before its first exchange (``AgentStateReport/note``); empty where it
-  /// noted nothing.
+  /// This is the task list (``AgentStateReport/note``) that an agent stored before it first
+  /// switched packages, or empty if it stored none.
   package var noted = ""
 
-  /// What the scripts print (`upgrade`).
+  /// The `upgrade` record, which both upgrade scripts print.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "upgrade"
 
-    /// `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`, `other-release`,
-    /// `failed` or `torn`.
+    /// The state is `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`,
+    /// `other-release`, `failed` or `torn`.
     package var state: String
-    /// The exit status of what ran; nil when nothing did, or it did not come to its end.
+    /// This is the exit status of the upgrade command, or nil if it did not run or did not finish.
     package var status: Int?
-    /// The release that is active on the node now.
+    /// This DC/OS version is active on the node after the task.
     package var release: String
-    /// The end of what it said.
+    /// This is the end of the upgrade command's output.
     package var log: String
-    /// ``UpgradeReport/noted``; nil from scripts that note nothing.
+    /// This carries ``UpgradeReport/noted``, and is nil from scripts that store no task list.
     package var noted: String?
 
     package init(state: String, status: Int? = nil, release: String, log: String = "") {
@@ -36,10 +35,10 @@ package struct UpgradeReport: Hashable, Sendable {
     }
   }
 
-  /// Reads the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``.
+  /// Parses the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``.
   ///
-  /// Throws category `step` when the packages are not there, or not active, afterwards, and
-  /// `refused` when there is no room for them, or they could not start.
+  /// Throws a `step` error if the packages were not fetched or activated. Throws a `refused` error
+  /// if there is no space for them, or if their services would be unable to start.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "upgrading DC/OS"
     let name = node.description
@@ -112,12 +111,13 @@ package struct UpgradeReport: Hashable, Sendable {
         disposition: .retry, code: .installationNotServed)
   }
 
-  /// The output of a script that got no installer it may run.
+  /// Returns the output that the node script would print if its download of `dcos_node_upgrade.sh`
+  /// failed or had the wrong checksum.
   package static func text(installer: FetchedInstaller) -> String {
     NodeReport.line(FetchedInstaller.kind, installer) + NodeReport.end
   }
 
-  /// The output of a script that prints this record.
+  /// Returns the output that the node script would print for this record.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

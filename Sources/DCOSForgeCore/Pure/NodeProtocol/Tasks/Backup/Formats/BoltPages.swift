@@ -1,11 +1,12 @@
-/// Follows the tree of a bbolt database from its meta page to every leaf.
+/// Validates a bbolt database by following its page tree from the meta page to every leaf.
 ///
-/// etcd hashes a snapshot as it sends it, damaged or not. Source: etcd-io/bbolt, `page.go` and
-/// `meta.validate` in `db.go`.
+/// A matching checksum is not enough, because etcd hashes a snapshot as it sends it, even if the
+/// database is damaged. The format follows `page.go` and `meta.validate` in `db.go` of
+/// etcd-io/bbolt.
 struct BoltPages {
-  /// That of x86-64, the only architecture of DC/OS.
+  /// This is the page size of x86-64, the only architecture that DC/OS supports.
   private static let pageSize = 4096
-  /// Bounds the memory; 16 GiB have a quarter as many pages.
+  /// This limit bounds memory use, and is four times the number of pages in a 16 GiB database.
   private static let referenceLimit = 1 << 24
   private static let branch: UInt64 = 1
   private static let leaf: UInt64 = 2
@@ -14,7 +15,7 @@ struct BoltPages {
   private var count: UInt64 = 0
   private var references = 0
   private var meta: (root: UInt64, pages: UInt64, transaction: UInt64)?
-  /// Of all branches and leaves, free ones included.
+  /// This maps every branch and leaf page, including free ones, to the pages that it references.
   private var children: [UInt64: [UInt64]] = [:]
 
   mutating func read(_ piece: ArraySlice<UInt8>) {
@@ -35,7 +36,8 @@ struct BoltPages {
     meta = (bytes.field(at: 16), bytes.field(at: 40), bytes.field(at: 48))
   }
 
-  /// References in overflow pages are not followed.
+  /// Records the pages that a branch or leaf page references, ignoring references in overflow
+  /// pages.
   private mutating func readNode(_ page: ArraySlice<UInt8>) {
     let kind = page.field(at: 8, count: 2)
     guard page.field(at: 0) == count, kind == Self.branch || kind == Self.leaf else { return }
@@ -45,7 +47,8 @@ struct BoltPages {
       if kind == Self.branch {
         found.append(element.field(at: 8))
       } else if element.first == 1 {
-        // A bucket: after the key comes its root, which is 0 if it is inline.
+        // The element is a bucket. Its root page number follows the key, and is 0 for an inline
+        // bucket.
         let root = element.field(
           at: Int(element.field(at: 4, count: 4) + element.field(at: 8, count: 4)))
         if root != 0 { found.append(root) }
@@ -55,7 +58,7 @@ struct BoltPages {
     children[count] = references > Self.referenceLimit ? [] : found
   }
 
-  /// Why it would not load.
+  /// This explains why the database would fail to load, and is nil if it is valid.
   var fault: String? {
     guard let meta else { return "no valid meta page" }
     guard meta.pages <= count else { return "only \(count) of \(meta.pages) pages" }
@@ -70,7 +73,7 @@ struct BoltPages {
 }
 
 extension ArraySlice<UInt8> {
-  /// A little-endian number; 0 past the end.
+  /// Returns a little-endian number, or 0 if it extends past the end.
   fileprivate func field(at offset: Int, count: Int = 8) -> UInt64 {
     guard offset + count <= self.count else { return 0 }
     return number(at: offset, count: count).byteSwapped >> (64 - 8 * count)

@@ -1,10 +1,11 @@
 import ForgeSupport
 
-/// Reads the output of `etcdctl snapshot save`: a bbolt database, followed by its SHA-256.
+/// Validates the output of `etcdctl snapshot save`, which is a bbolt database followed by its
+/// SHA-256.
 ///
-/// Source: etcd-io/etcd 3.4, `clientv3/snapshot/v3_snapshot.go`.
+/// The format follows `clientv3/snapshot/v3_snapshot.go` of etcd-io/etcd 3.4.
 package final class EtcdSnapshot {
-  /// In the first meta page, at offset 16.
+  /// The magic number is at offset 16 of the first meta page.
   private static let magic: [UInt8] = [0xED, 0xDA, 0x0C, 0xED]
 
   private var head: [UInt8] = []

@@ -1,6 +1,7 @@
-/// Reads ZooKeeper's records; past the end or an invalid length, all values are empty.
+/// Reads ZooKeeper's Jute-encoded records.
 ///
-/// Source: apache/zookeeper, `zookeeper.jute` and `SerializeUtils.deserializeTxn`.
+/// After a read past the end or an invalid length, every further read returns an empty value. The
+/// format follows `zookeeper.jute` and `SerializeUtils.deserializeTxn` of apache/zookeeper.
 struct JuteReader {
   private(set) var rest: ArraySlice<UInt8>
   private(set) var hasFailed = false
@@ -19,13 +20,15 @@ struct JuteReader {
     return Int(Int32(truncatingIfNeeded: bytes.number(at: 0, count: bytes.count)))
   }
 
-  /// Also a string; the length -1 stands for null.
+  /// Reads a length-prefixed buffer or string.
+  ///
+  /// A length of -1 means null.
   @discardableResult mutating func buffer() -> ArraySlice<UInt8> {
     let length = integer()
     return take(length == -1 ? 0 : length)
   }
 
-  /// Each entry has permissions, a scheme and an ID.
+  /// Skips an ACL, in which each entry has permissions, a scheme and an ID.
   mutating func skipACL() {
     skipVector { _ = ($0.take(4), $0.buffer(), $0.buffer()) }
   }
@@ -38,14 +41,16 @@ struct JuteReader {
     }
   }
 
-  /// Whether a server can decode this record of a log; later versions append fields.
+  /// Returns whether a ZooKeeper server could decode this transaction log record.
+  ///
+  /// Trailing bytes are allowed, because later versions append fields.
   static func isTransaction(_ record: ArraySlice<UInt8>) -> Bool {
-    // Session, the client's counter, zxid and time precede the type.
+    // The session ID, the client's counter, the zxid and the time precede the type.
     var reader = Self(record.dropFirst(28))
     let type = reader.integer()
     let check = 13
     let multi = 14
-    // A server decodes a check only as part of a multi.
+    // A server decodes a `check` operation only as part of a `multi`.
     guard type != check else { return false }
     if type == multi {
       reader.skipVector { list in

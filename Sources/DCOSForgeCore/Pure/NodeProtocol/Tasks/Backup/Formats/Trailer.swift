@@ -1,4 +1,4 @@
-/// Splits a stream into its body and its last bytes, which hold the body's checksum.
+/// Splits a stream into its body and its last bytes, which contain the body's checksum.
 struct Trailer {
   private let length: Int
   private(set) var bytes: [UInt8] = []
@@ -13,21 +13,22 @@ struct Trailer {
   }
 }
 
-/// What reading a database's file back has shown.
+/// The result of validating a database file in a backup.
 package enum Soundness: Hashable, Sendable {
   case intact
-  /// Why it would not load.
+  /// The database would fail to load, for the given reason.
   case damaged(String)
-  /// It does not begin as any format that is known here, so nothing can be said.
+  /// The file does not start like any known format, so it cannot be validated.
   case unknownFormat
 }
 
 extension Collection<UInt8> where Index == Int {
-  /// The big-endian number of `count` bytes at `offset` from the start.
+  /// Returns the big-endian number in `count` bytes at `offset` from the start.
   func number(at offset: Int, count: Int) -> UInt64 {
     self[(startIndex + offset)..<(startIndex + offset + count)].reduce(0) { $0 << 8 | UInt64($1) }
   }
 
-  /// Whether it is empty or all zeros, as a file is after a full disk or a power loss.
+  /// This is true if the bytes are empty or all zeros, as a file can be after a full disk or a
+  /// power loss.
   var isBlank: Bool { allSatisfy { $0 == 0 } }
 }

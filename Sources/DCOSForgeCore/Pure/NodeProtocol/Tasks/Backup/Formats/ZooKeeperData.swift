@@ -1,8 +1,8 @@
-/// Reads ZooKeeper's data files in pieces, and judges them as a starting server would.
+/// Reads ZooKeeper's data files in chunks, and validates them as a starting server would.
 ///
-/// Source: apache/zookeeper, `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase`.
+/// The rules follow `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase` of apache/zookeeper.
 package struct ZooKeeperData {
-  /// Where the files are in a backup.
+  /// A backup stores ZooKeeper's files in these directories.
   package static let directories = ["snapshot", "transactions"].map {
     "var/lib/dcos/exhibitor/zookeeper/\($0)/version-2"
   }
@@ -10,7 +10,7 @@ package struct ZooKeeperData {
   package enum File: Hashable {
     case snapshot(UInt64), log(UInt64), epoch(String)
 
-    /// Nil for a path in a backup that ZooKeeper does not read.
+    /// Classifies a path in a backup, and returns nil if ZooKeeper would not read that file.
     package init?(_ path: String) {
       func zxid(after prefix: String) -> UInt64? {
         path.hasPrefix(prefix) ? UInt64(path.dropFirst(prefix.count), radix: 16) : nil
@@ -37,7 +37,9 @@ package struct ZooKeeperData {
 
   package var isEmpty: Bool { snapshots.isEmpty && logs.isEmpty }
 
-  /// Takes the next bytes of a file; an empty file is one empty piece.
+  /// Consumes the next chunk of a file.
+  ///
+  /// An empty file must be passed as one empty chunk.
   package mutating func read(_ piece: ArraySlice<UInt8>, of file: File, isLast: Bool) {
     switch file {
     case .snapshot(let zxid):
@@ -60,7 +62,9 @@ package struct ZooKeeperData {
         ?? fault)
   }
 
-  /// The zxid of the snapshot that is loaded; ZooKeeper 3.4 may not have taken one yet.
+  /// This is the zxid of the snapshot that ZooKeeper would load.
+  ///
+  /// It can be nil for valid data, because ZooKeeper 3.4 may not have taken a snapshot yet.
   private var start: UInt64? { snapshots.filter(\.value.isIntact).keys.max() }
 
   private var fault: String? {
@@ -73,13 +77,15 @@ package struct ZooKeeperData {
       guard let log = logs[name], log.hasHeader else {
         return "log.\(Self.hex(name)) has no header"
       }
-      // In an older log, what a power loss has left counts only if it hides transactions.
+      // A power loss can leave garbage at the end of a log. In any log but the newest, that matters
+      // only if transactions turn out to be missing.
       if log.hasChecksumMismatch || log.hasUnreadData && name == names.last {
         return "log.\(Self.hex(name)) has a checksum mismatch"
       }
       if log.hasInvalidTransaction { return "log.\(Self.hex(name)) has an invalid transaction" }
       for run in log.runs where run.upperBound > last {
-        // The upper half of a zxid is the epoch; the lower one counts from 1 in each.
+        // The upper 32 bits of a zxid are the epoch, and the lower 32 bits count from 1 in each
+        // epoch.
         let epoch = run.lowerBound >> 32
         let count = run.lowerBound & 0xFFFF_FFFF
         let beginsEpoch =

@@ -1,4 +1,4 @@
-/// RFC 1950's checksum, which ZooKeeper uses.
+/// The Adler-32 checksum of RFC 1950, which ZooKeeper uses.
 private struct Adler32 {
   private var low: UInt64 = 1
   private var high: UInt64 = 0
@@ -8,7 +8,7 @@ private struct Adler32 {
   mutating func update(_ bytes: ArraySlice<UInt8>) {
     var rest = bytes
     while !rest.isEmpty {
-      // The sums of so many bytes fit into 64 bits.
+      // Blocks of 1 MiB keep both sums within 64 bits, so the modulo is needed only once per block.
       let block = rest.prefix(1 << 20)
       for byte in block {
         low &+= UInt64(byte)
@@ -21,9 +21,10 @@ private struct Adler32 {
   }
 }
 
-/// Reads a snapshot, which ends with the checksum of all that precedes it and the string `/`.
+/// Validates a ZooKeeper snapshot, which ends with a checksum of all preceding bytes and the string
+/// `/`.
 ///
-/// Source: apache/zookeeper, `FileSnap.java`.
+/// The format follows `FileSnap.java` of apache/zookeeper.
 struct ZooKeeperSnapshot {
   static let sealLength = 13
 
@@ -44,10 +45,12 @@ struct ZooKeeperSnapshot {
   }
 
   var hasMagic: Bool { head.elementsEqual("ZKSN".utf8) }
-  /// Whether a server tries to load it.
+  /// This is true if the file ends with the `/` marker, without which a server does not try to load
+  /// it.
   var isSealed: Bool { Self.isSeal(trailer.bytes) }
   var isIntact: Bool { isAsWritten && tree.isComplete }
-  /// Whether it is as it was written, but not even its root is where known versions have it.
+  /// This is true if the checksum matches but not even the root znode could be parsed, which
+  /// suggests the layout of an unknown ZooKeeper version.
   var hasUnknownLayout: Bool { isAsWritten && !tree.hasRoot && !tree.isComplete }
 
   private var isAsWritten: Bool {
@@ -55,27 +58,30 @@ struct ZooKeeperSnapshot {
   }
 }
 
-/// Reads a transaction log: a header, then records of checksum, length, transaction and `B`.
+/// Validates a ZooKeeper transaction log, which has a header and then records of checksum, length,
+/// transaction and the byte `B`.
 ///
-/// As for ZooKeeper, it ends at the zeros of the preallocation or at a partial record. Source:
-/// apache/zookeeper, `FileTxnLog.java`.
+/// As in ZooKeeper, reading stops at the preallocated zeros or at a partial record. The format
+/// follows `FileTxnLog.java` of apache/zookeeper.
 struct ZooKeeperLog {
-  /// A server refuses a longer record unless its `jute.maxbuffer` was raised, so only its checksum
-  /// can vouch for one.
+  /// A server rejects a longer record unless its `jute.maxbuffer` was raised, so a longer record
+  /// counts as corrupt until its checksum has been verified.
   private static let usualLength = 0xFFFFF + 1024
   private static let recordLimit = 64 << 20
-  /// Only an election begins a new run.
+  /// This limits the number of gap-free zxid ranges in a log.
+  ///
+  /// Only a leader election starts a new range.
   private static let runLimit = 10_000
   private static let headerLength = 16
   private static let prefixLength = 12
   private static let zxidOffset = 12
 
   private(set) var head: [UInt8] = []
-  /// The zxids of its transactions, as runs without a gap.
+  /// These ranges of consecutive zxids cover the log's transactions.
   private(set) var runs: [ClosedRange<UInt64>] = []
   private(set) var hasChecksumMismatch = false
   private(set) var hasInvalidTransaction = false
-  /// Whether bytes other than zeros follow the last record that can be read.
+  /// This is true if nonzero bytes follow the last readable record.
   private(set) var hasUnreadData = false
   private var pending: [UInt8] = []
   private var hasEnded = false
@@ -94,7 +100,7 @@ struct ZooKeeperLog {
     if isLast { pending = [] }
   }
 
-  /// Returns how many bytes it took; nil until the record is complete.
+  /// Returns the number of bytes consumed, or nil if the record is still incomplete.
   private mutating func readRecord(_ bytes: ArraySlice<UInt8>) -> Int? {
     guard bytes.count >= Self.prefixLength else { return nil }
     let length = Int(bytes.number(at: 8, count: 4))

@@ -1,13 +1,16 @@
-/// Walks the body of a snapshot: a header, sessions, ACLs, then znodes up to the path `/`.
+/// Validates the body of a ZooKeeper snapshot, which has a header, sessions, ACLs, and then znodes
+/// up to the path `/`.
 ///
-/// A server can write a broken tree under a right checksum (ZOOKEEPER-367). Source:
-/// apache/zookeeper, `SerializeUtils.deserializeSnapshot` and `DataTree.deserialize`.
+/// A server can write a broken tree with a correct checksum (ZOOKEEPER-367). The format follows
+/// `SerializeUtils.deserializeSnapshot` and `DataTree.deserialize` of apache/zookeeper.
 struct ZooKeeperTree {
   private enum Position: Equatable {
     case header, sessions(left: Int), acls(left: Int), nodes, end, broken
   }
 
-  /// These bound the memory; the parents of further znodes are not checked.
+  /// These two limits bound memory use.
+  ///
+  /// The parents of znodes beyond `nodeLimit` are not checked.
   private static let recordLimit = 64 << 20
   private static let nodeLimit = 1 << 24
 
@@ -16,7 +19,9 @@ struct ZooKeeperTree {
   private var pathHashes: Set<Int> = []
   private(set) var hasRoot = false
 
-  /// From 3.6 on, a first checksum and a digest follow the tree.
+  /// This is true if the whole tree was read.
+  ///
+  /// ZooKeeper 3.6 and later write a first checksum and a digest after the tree, which is allowed.
   var isComplete: Bool {
     position == .end && (pending.isEmpty || ZooKeeperSnapshot.isSeal(pending))
   }
@@ -60,7 +65,7 @@ struct ZooKeeperTree {
   private mutating func readNode(_ reader: inout JuteReader) -> Position {
     let path = reader.buffer()
     guard !path.elementsEqual("/".utf8) else { return .end }
-    // Its data, then the number of its ACL and `StatPersisted`.
+    // Skip the znode's data, its ACL number and its `StatPersisted`.
     reader.buffer()
     reader.take(8 + 60)
     guard !reader.hasFailed, pathHashes.count < Self.nodeLimit else { return .nodes }
