@@ -3,8 +3,7 @@ import ForgeHealth
 import ForgeModel
 import ForgeSupport
 
-/// A command that runs plans on the cluster: under the lock, with a live view, and with evidence if
-/// it fails.
+/// Commands that change the cluster hold its lock, show progress, and save evidence on failure.
 protocol ChangingCommand: Sendable {
   var session: SessionOptions { get }
   var lock: LockOptions { get }

@@ -9,12 +9,11 @@ import ForgeSSH
 import ForgeState
 import ForgeSupport
 
-/// Runs a command's plans for an operator, or a script.
 struct TerminalDelegate: RunDelegate {
   let session: Session
   let view: RunView
   let confirmation: Confirmation
-  /// What the last run's verdict rests on.
+  /// This is the result of the last run's health check, or nil if that check did not pass.
   let health = Locked<ClusterHealth?>(nil)
 
   var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }
@@ -32,11 +31,11 @@ struct TerminalDelegate: RunDelegate {
     Console.standard.printNote(LossText(losses).planned.joined(separator: "\n"))
   }
 
-  func confirm(_ plan: Plan) async throws(ForgeError) -> Bool {
-    guard !confirmation.yes else { return false }
+  func confirm(_ plan: Plan) async throws(ForgeError) -> Approval {
+    guard !confirmation.yes else { return .preapproved }
     Console.standard.printNote(plan.warnings.map { "warning: \($0)" }.joined(separator: "\n"))
     try await confirmation.confirm("", session.spec, acceptingYes: !plan.needsConfirmation)
-    return true
+    return .confirmedAtPrompt
   }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
@@ -64,7 +63,7 @@ struct TerminalDelegate: RunDelegate {
 }
 
 extension Session {
-  /// For a command that prints a result of its own, and of its run only the progress.
+  /// Returns a delegate that shows only progress, for a command that prints its own result.
   func quietDelegate(
     _ confirmation: Confirmation, _ output: OutputFormat
   ) throws -> TerminalDelegate {

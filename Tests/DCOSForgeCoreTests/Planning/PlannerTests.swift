@@ -316,7 +316,7 @@ import Testing
     var wanted = Samples.wanted()
     wanted.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
     let planner = Planner(
-      wanted, observed: observed, Request(wiped: [Samples.name("lxzk02")], rejoins: false))
+      wanted, observed: observed, wiped: [Samples.name("lxzk02")], rejoins: false)
     let found = planner.plan().refusals
     #expect(found.map(\.subject) == ["lxzk03"])
     #expect(found.first?.summary.contains("cannot be removed from a live cluster") == true)
@@ -411,7 +411,7 @@ import Testing
     observed.only.domains[4].metadata?.pending.insert(.installation)
     observed.only.domains[4].metadata?.hasAnswered = hasAnswered
     observed.only.domains[4].metadata?.agentID = id
-    let steps = Planner(wanted, observed: observed, Request(wiped: [agent])).plan().steps.map(\.id)
+    let steps = Planner(wanted, observed: observed, wiped: [agent]).plan().steps.map(\.id)
     #expect(steps.contains(StepID(.remove, agent)))
     #expect(steps.contains(StepID(.drain, agent)) == isDrained)
   }
@@ -425,7 +425,7 @@ import Testing
     let observed = Samples.complete(wanted).recordingWipe(of: [agent, master])
     for name in [agent, master] { wanted.keys.hosts[name]?.generation = 2 }
     func steps(drains: Bool, _ wiping: NodeName) -> [PlannedStep] {
-      Planner(wanted, observed: observed, Request(wiped: [wiping], force: !drains)).plan().steps
+      Planner(wanted, observed: observed, wiped: [wiping], force: !drains).plan().steps
     }
     let forced = steps(drains: false, agent)
     #expect(!forced.contains { $0.id == StepID(.drain, agent) })

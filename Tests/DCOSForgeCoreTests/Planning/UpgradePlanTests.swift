@@ -16,11 +16,9 @@ import Testing
     drains: Bool = false,
     observed: ObservedCluster? = nil
   ) -> Plan {
-    var request = Request(wiped: wiping)
-    request.acceptsRisk = acceptsRisk
-    request.drains = drains
-    return Planner(
-      wanted, observed: observed ?? Samples.complete(Samples.wanted()), request
+    Planner(
+      wanted, observed: observed ?? Samples.complete(Samples.wanted()), wiped: wiping,
+      drains: drains, acceptsRisk: acceptsRisk
     ).plan()
   }
 

@@ -113,7 +113,7 @@ import Testing
     func wipe(_ observed: ObservedCluster, rejoins: Bool = true, force: Bool = false) -> Planner {
       Planner(
         wiped, observed: observed.recordingWipe(of: going),
-        Request(wiped: wiping, rejoins: rejoins, force: force))
+        wiped: wiping, rejoins: rejoins, force: force)
     }
     var stopped = complete
     for index in stopped.only.domains.indices { stopped.only.domains[index].state = .shutoff }
@@ -200,7 +200,7 @@ import Testing
     crowded.parallel.preparations = 1
     return [
       (large.spec, Planner(large, observed: Samples.empty).plan()),
-      (large.spec, Planner(wiped, observed: observed, Request(wiped: going, force: true)).plan()),
+      (large.spec, Planner(wiped, observed: observed, wiped: going, force: true).plan()),
       (crowded, Planner(Samples.wanted(crowded), observed: Samples.empty(on: 2)).plan()),
     ]
   }

@@ -94,7 +94,8 @@ struct AdoptCommand: AsyncParsableCommand {
         """)
       try await confirmation.confirm("up and restore can then modify the nodes.", session.spec)
     }
-    return try await view.run { show in await adopt.run(prepared, show: show) }.status
+    let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
+    return try await adopt.run(prepared, delegate: delegate).status
   }
 
   private func adopt(_ session: Session, as identity: KeyPair?) async throws -> ExitStatus {
@@ -112,6 +113,7 @@ struct AdoptCommand: AsyncParsableCommand {
           : "Nothing to adopt: \(session.stateDirectory.path) matches the ownership metadata.")
       return .success
     }
-    return try await view.run { show in try await adopt.run(prepared, show: show) }.status
+    let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
+    return try await adopt.run(prepared, delegate: delegate).status
   }
 }

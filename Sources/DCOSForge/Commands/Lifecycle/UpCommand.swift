@@ -4,7 +4,6 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
-/// Brings the cluster up.
 struct UpCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "up",
@@ -47,7 +46,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       discussion: "Default: parallel.steps in the cluster file.", valueName: "number"))
   var parallel: Int?
 
-  /// Overrides the estimate of the remaining time.
+  /// This hidden option replaces the estimated duration that the progress display uses.
   @Option(help: .private)
   var expect: TimeLimit?
 

@@ -72,7 +72,7 @@ extension Observer {
     var observed = earlier
     observed.unasked = blueprint.request.extent.unasked(of: spec)
     for name in observed.unasked { observed.nodes[name] = nil }
-    guard !blueprint.request.wiping.isEmpty else { return observed }
+    guard !blueprint.replacement.nodes.isEmpty else { return observed }
     observed.hypervisors = try await Self.holdings(of: spec, context).hypervisors
     return observed
   }
@@ -113,11 +113,12 @@ extension Observer {
     let request = blueprint.request
     let masters = spec.nodes(.master)
     let rebooting = masters.map(\.name).filter(request.rebooting.contains)
-    if request.wiping.isEmpty, !rebooting.isEmpty, masters.count > 1 {
+    if blueprint.replacement.nodes.isEmpty, !rebooting.isEmpty, masters.count > 1 {
       return await readMasters(stopping: rebooting).quorum
     }
-    let going = masters.map(\.name).filter(request.wiping.contains)
-    guard !going.isEmpty, !request.force, let wipe = WipeCommit(blueprint.wanted, request, observed)
+    let going = masters.map(\.name).filter(blueprint.replacement.nodes.contains)
+    guard !going.isEmpty, !request.force,
+      let wipe = WipeCommit(blueprint.wanted, request, blueprint.replacement, observed)
     else { return nil }
     let round = await connections.readQuorum(masters)
     var standings = QuorumGuard.standings(masters, wiping: going, round)

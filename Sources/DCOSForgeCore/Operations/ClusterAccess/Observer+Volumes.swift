@@ -12,7 +12,7 @@ extension Observer {
   func addVolumes(to observed: inout ObservedCluster) async {
     let spec = blueprint.wanted.spec
     let request = blueprint.request
-    var nodes = request.wiping.filter(request.erasesDisks).union(request.undoing)
+    var nodes = blueprint.replacement.nodes.filter(request.erasesDisks).union(request.undoing)
     var keptDisks = observed.keptDisks.filter { request.erasesDisks(of: $0.node) }
     let vms = blueprint.identity.owned(among: observed.domains)
     if case .deleteDisks(let ids) = request.action {

@@ -34,7 +34,7 @@ package struct Observer: Sendable {
   func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
     let request = blueprint.request
     let unasked = request.extent.unasked(of: blueprint.wanted.spec)
-    let forRemoval = request.command == .wipe || !request.wiping.isEmpty
+    let forRemoval = request.command == .wipe || !blueprint.replacement.nodes.isEmpty
     // If the base image is missing on the workstation, its virtual size is read from the pool.
     let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
     var observed = try await observeHypervisors(

@@ -8,6 +8,7 @@ package import ForgeNodeProtocol
 package final class Blueprint: Sendable {
   package let wanted: WantedCluster
   package let request: Request
+  package let replacement: Replacement
   /// This is the request for running `dcos_generate_config.sh`.
   package let generation: GenerateRequest
   /// The identity has the names and UUIDs that depend only on the cluster's name.
@@ -19,8 +20,11 @@ package final class Blueprint: Sendable {
   let keyLabels: [String]
   let unseededKeys: [AuthorizedKey]
 
-  package init(_ wanted: WantedCluster, _ request: Request = Request()) {
+  package init(
+    _ wanted: WantedCluster, _ request: Request = Request(), _ replacement: Replacement? = nil
+  ) {
     self.request = request
+    self.replacement = replacement ?? Replacement(for: request)
     self.wanted = wanted
     identity = ClusterIdentity(wanted.spec)
     commonParts = Self.commonParts(of: wanted)

@@ -47,16 +47,19 @@ package struct WipeCommit: Hashable, Sendable {
   fileprivate let isWipeCommand: Bool
 
   /// Returns nil unless the request has a wipe that is not committed yet.
-  package init?(_ wanted: WantedCluster, _ request: Request, _ observed: ObservedCluster) {
-    guard !request.wiping.isEmpty, !request.isCommitted else { return nil }
-    let inventory = ClusterInventory(Blueprint(wanted, request), observed)
-    for name in request.wiping { generations[name] = wanted.keys.hosts[name]?.generation ?? 1 }
+  package init?(
+    _ wanted: WantedCluster, _ request: Request, _ replacement: Replacement,
+    _ observed: ObservedCluster
+  ) {
+    guard !replacement.nodes.isEmpty, !replacement.isCommitted else { return nil }
+    let inventory = ClusterInventory(Blueprint(wanted, request, replacement), observed)
+    for name in replacement.nodes { generations[name] = wanted.keys.hosts[name]?.generation ?? 1 }
     let found =
       inventory.owned.map { ($0.metadata.node, $0.metadata.generation) }
       + inventory.keptDisks.map { ($0.node, $0.generation) }
-    generations.merge(found.filter { request.wiping.contains($0.0) }, uniquingKeysWith: max)
+    generations.merge(found.filter { replacement.nodes.contains($0.0) }, uniquingKeysWith: max)
     isWipeCommand = request.command == .wipe
-    nodesWithoutDisk = request.wiping.filter { name in
+    nodesWithoutDisk = replacement.nodes.filter { name in
       inventory.vm(of: name).map(inventory.storage(of:))?.system.presence == .missing
     }
     let empty = wanted.spec.nodes(.master).filter { master in

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// The plan that brings nodes to what the files say: that of `up`, `wipe` and most of `repair`.
+/// This planner brings the nodes in line with the cluster file, for `up`, `wipe` and `repair`.
 struct ConvergencePlanner {
   private let inventory: ClusterInventory
   private let observed: ObservedCluster
@@ -25,11 +25,12 @@ struct ConvergencePlanner {
     let blueprint = inventory.blueprint
     let rebuilds = recovery.rebuild != nil
     let due = UpgradeDecision(found, blueprint, observed)
-    let defers = !due.nodes.isEmpty && (!blueprint.request.command.may(.upgradeMasters) || rebuilds)
+    let mayUpgrade = blueprint.request.command.may(.upgradeMasters) && !rebuilds
+    let defers = !due.nodes.isEmpty && !mayUpgrade
     let upgrade = defers ? UpgradeDecision([], wanted: "") : due
     let step = step.upgrading(upgrade.nodes.filter(\.role.isAgent))
     self.step = step
-    // An upgrade must know what each node runs.
+    // An upgrade needs each node's actual version, so it cannot rely on the VMs' metadata.
     nodeStates = upgrade.nodes.isEmpty ? found.assumingInstalled : found
     let drift = DriftReview(
       blueprint: blueprint, upgrade: upgrade, drifts: observed.drifts,
@@ -66,30 +67,29 @@ struct ConvergencePlanner {
     let steps = steps()
     let conflicts = UsageRefusals(inventory: inventory)
     let files = files.checks(steps, nodeStates)
-    var (refusals, reimages) = refusals()
-    refusals += conflicts.erasureRefusals(steps) + files.refusals
-    refusals += steps.filter { $0.id.kind == .retire }.compactMap {
+    let retirementRefusals = steps.filter { $0.id.kind == .retire }.compactMap {
       $0.id.node.flatMap(inventory.vm).flatMap(conflicts.retirementRefusal)
     }
-    // Advice on anything else would be about VMs that may be someone else's.
+    let stepRefusals = conflicts.erasureRefusals(steps) + files.refusals + retirementRefusals
+    var refusals = nodeRefusals() + stepRefusals.map { Refusal($0) }
+    // Without the keys, the VMs may be someone else's, so no other advice about them is safe.
     if let error = inventory.ownership.missingKeys,
-      refusals.contains(where: { $0.code == .keysMissing })
+      refusals.contains(where: { $0.error.code == .keysMissing })
     {
       return Plan(refusing: error.asRefusal)
     }
-    // Other refusals may explain it, such as a master that was renamed or added.
-    if refusals.count == reimages.count, let refusal = recovery.refusal {
-      refusals = [refusal]
-      reimages = []
+    // A lost majority of masters is reported only if no other refusal, such as that of a renamed
+    // master, may explain it.
+    if refusals.allSatisfy(\.isFixedByNewVM), let refusal = recovery.refusal {
+      refusals = [Refusal(refusal)]
     }
-    // A VM is replaced only once nothing else is refused, so that advice comes last.
-    let replaced = Set(reimages.map(\.description))
-    refusals =
-      refusals.filter { !replaced.contains($0.subject) }
-      + refusals.filter { replaced.contains($0.subject) }
+    // A VM is replaced only once nothing else is refused, so those refusals come last.
+    let blocking = refusals.filter { !$0.isFixedByNewVM }
+    let replaceable = refusals.filter(\.isFixedByNewVM)
     var plan = Plan(
-      ordering: steps, refusals: refusals, warnings: warnings(nodeStates),
-      reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
+      ordering: steps, refusals: (blocking + replaceable).map(\.error),
+      warnings: warnings(nodeStates),
+      reimages: blocking.isEmpty ? replaceable.compactMap(\.brokenVM) : [], unseen: unseen)
     plan.placement = inventory.placement
     plan.rebuildsMasters = recovery.rebuild != nil
     plan.warnings += files.warnings + recovery.warnings + plan.blockedKeysWarnings
@@ -113,12 +113,12 @@ struct ConvergencePlanner {
     return plan.until(request.extent.lastStage)
   }
 
-  /// Brings some nodes to a fresh machine that answers, and touches no other node.
+  /// Plans only the VMs of these nodes, up to their first SSH login, as for a plain `wipe`.
   private func machinesPlan(of nodes: Set<NodeName>) -> Plan {
     let selected = machines.withLayers(
       nodeStates.filter { nodes.contains($0.node.name) }, installation.packagesForLayers)
     var steps = hosts.sharedSteps(selected) + selected.flatMap(nodeSteps)
-    // A VM over old disks may accept keys that have been revoked since.
+    // A VM that boots from old disks may still accept SSH keys that have been revoked.
     steps += selected.filter { !$0.transition.makes || $0.reusesSystemDisk }.flatMap(settings.steps)
     let files = files.checks(steps, selected)
     let vms = MachineRefusals(inventory: inventory)
@@ -142,50 +142,65 @@ struct ConvergencePlanner {
     machines.steps(nodeState) + installation.preparationSteps(nodeState)
   }
 
+  /// Lists the steps from the first phase to the last.
+  ///
+  /// Each step runs as soon as its dependencies in `StepCatalog` allow, so the phases overlap.
   private func steps() -> [PlannedStep] {
     let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
+    // 1. Create the network and the storage pool, and upload the base image.
     var steps = hosts.sharedSteps(nodeStates) + hosts.migrationSteps(nodeStates)
-    var everything: [PlannedStep] { steps.withoutLayers }
+    var allEarlier: [PlannedStep] { steps.withoutLayers }
+    // 2. Remove each VM that is replaced, create or start the VMs, and prepare their systems.
     steps += machines.withLayers(nodeStates, installation.packagesForLayers).flatMap {
       nodeSteps($0) + settings.steps($0)
     }
+    // 3. Install or upgrade DC/OS: the bootstrap node, the masters, the quorum gate, the agents.
     steps += installation.installSteps + upgrades.steps + installation.scriptSteps
+    // 4. Recover a lost majority of masters, and agents that keep their data disks.
     steps += recovery.steps(nodeStates) + nodeStates.flatMap(reimages.steps)
+    // 5. Apply new attributes and VM sizes, and retire the agents that left the cluster file.
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
-    steps += restarts.steps(nodeStates, after: everything.map(\.id))
-    steps += machines.removals.departureSteps(after: everything.map(\.id))
-    // A rebuild has no quorum to rejoin.
+    steps += restarts.steps(nodeStates, after: allEarlier.map(\.id))
+    steps += machines.removals.departureSteps(after: allEarlier.map(\.id))
+    // 6. Make removals wait until the node is known to be able to rejoin, which needs a quorum.
     if recovery.rebuild == nil {
-      steps = RejoinGates(request: request, nodeStates: nodeStates).applied(to: steps)
+      steps = RejoinGates(blueprint: inventory.blueprint, nodeStates: nodeStates).applied(to: steps)
     } else {
       steps = recovery.installingSurvivorsFirst(steps)
     }
-    var health = step.health(after: everything, excluding: observed.unasked)
+    // 7. Check the cluster's health, and run a trial task on each new agent.
+    var health = step.health(after: allEarlier, excluding: observed.unasked)
     if !observed.unasked.isEmpty { health.reason += " on the selected nodes" }
     let trial = TrialPlanner(
       request: request, spec: spec, owned: inventory.owned, nodeStates: nodeStates,
       unasked: observed.unasked, hasLostMajority: recovery.lostMajority != nil, step: step)
     steps += [health] + trial.steps
-    return steps + erasure.steps(nodeStates, after: everything)
+    // 8. Erase the old disks of wiped nodes, which comes last so that a failed wipe can be undone.
+    return steps + erasure.steps(nodeStates, after: allEarlier)
   }
 
-  /// What stands in the way of the whole run, and the nodes whose reimage takes a refusal away.
-  private func refusals() -> ([ForgeError], reimages: [NodeName]) {
+  private func nodeRefusals() -> [Refusal] {
     let existing = existing(nodeStates)
     let vms = MachineRefusals(inventory: inventory)
-    // These make all others pointless.
+    // The operator must resolve these refusals before any other one can be judged.
     if let refusal = existing.unadoptedRefusal ?? upgrades.bootstrapRefusal {
-      return ([refusal], [])
+      return [Refusal(refusal)]
     }
-    if let refusal = upgrades.drift.refusal { return ([refusal] + upgrades.refusals, []) }
-    let broken = nodeStates.filter { $0.brokenRefusal != nil }
-    let refusals: [[ForgeError]] = [
-      vms.machineRefusals(nodeStates), broken.compactMap(\.brokenRefusal?.0), vms.departureRefusals,
-      images(nodeStates).refusals, existing.inspectionRefusals, upgrades.refusals,
-      nodeStates.compactMap(restarts.reservationRefusal),
+    if let refusal = upgrades.drift.refusal {
+      return ([refusal] + upgrades.refusals).map { Refusal($0) }
+    }
+    let broken = nodeStates.compactMap { nodeState -> Refusal? in
+      guard let (error, _) = nodeState.brokenRefusal else { return nil }
+      // dcosforge cannot replace a machine that it did not create.
+      return Refusal(error, brokenVM: nodeState.node.existing == nil ? nodeState.node.name : nil)
+    }
+    let others: [[ForgeError]] = [
+      vms.departureRefusals, images(nodeStates).refusals, existing.inspectionRefusals,
+      upgrades.refusals, nodeStates.compactMap(restarts.reservationRefusal),
       restarts.drainRefusals(restarting: nodeStates.filter(\.needsRollingRestart).map(\.node)),
     ]
-    return (refusals.flatMap(\.self), broken.map(\.node).filter { $0.existing == nil }.map(\.name))
+    return vms.machineRefusals(nodeStates).map { Refusal($0) } + broken
+      + others.joined().map { Refusal($0) }
   }
 
   private func warnings(_ nodes: [NodeState]) -> [String] {
@@ -205,7 +220,7 @@ struct ConvergencePlanner {
   }
 
   private var unseen: [NodeName: String] {
-    // A restart is planned whether or not the node answers.
+    // A restart is planned even for an unreachable node, so its steps are not a guess.
     let restarting = Set(nodeStates.filter(\.needsRollingRestart).map(\.node.name))
     return observed.nodes.filter { !restarting.contains($0.key) }.compactMapValues { inside in
       if case .unreachable(let error) = inside { error.summary } else { nil }
@@ -231,8 +246,21 @@ struct ConvergencePlanner {
   }
 }
 
+private struct Refusal {
+  let error: ForgeError
+  /// This names the node if replacing its VM resolves the refusal, and is nil otherwise.
+  let brokenVM: NodeName?
+
+  init(_ error: ForgeError, brokenVM: NodeName? = nil) {
+    self.error = error
+    self.brokenVM = brokenVM
+  }
+
+  var isFixedByNewVM: Bool { brokenVM != nil }
+}
+
 extension [PlannedStep] {
-  /// No step waits for a layer that failed, because nothing is amiss with the cluster without it.
+  /// A prepared layer only saves time, so the failure to build one must not block other steps.
   fileprivate var withoutLayers: [PlannedStep] {
     filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
   }

@@ -17,10 +17,14 @@ package struct Planner: Sendable {
   private let settings: SettingsPlanner
   let step: StepFactory
 
-  package init(_ wanted: WantedCluster, observed: ObservedCluster, _ request: Request = Request()) {
+  package init(
+    _ wanted: WantedCluster, observed: ObservedCluster, _ request: Request = Request(),
+    _ replacement: Replacement? = nil
+  ) {
+    let replacement = replacement ?? Replacement(for: request)
     file = wanted.spec
     beforeCommit = observed
-    wipe = WipeCommit(wanted, request, observed)
+    wipe = WipeCommit(wanted, request, replacement, observed)
     var wanted = wanted
     var observed = observed
     wipe?.anticipate(&wanted, &observed)
@@ -32,7 +36,7 @@ package struct Planner: Sendable {
     }
     wanted = wanted.completed(from: observed).honoringRevocations(
       in: observed, for: request.command)
-    let blueprint = Blueprint(wanted, request)
+    let blueprint = Blueprint(wanted, request, replacement)
     let spec = wanted.spec
     let inventory = ClusterInventory(blueprint, observed)
     observed = observed.translated(for: blueprint)

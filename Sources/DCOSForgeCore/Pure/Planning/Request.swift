@@ -1,13 +1,15 @@
 package import ForgeModel
 
-/// What the operator has asked for; ``WantedCluster`` is what the files say.
+/// A request holds the command line's intent, and does not change during a run.
+///
+/// The contents of the cluster file are in ``WantedCluster``.
 package struct Request: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
     case up(RunExtent = .cluster(until: .health))
     case wipe([NodeName], RunExtent)
-    /// `wipe --keep-data-disks`.
+    /// This is `wipe --keep-data-disks`.
     case reimage([NodeName])
-    /// The part of `wipe --undo` that takes away what a wipe has put in place of the old disks.
+    /// This first part of `wipe --undo` removes the VMs and blank disks that a wipe has created.
     case undoWipe([NodeName])
     case power(PowerAction, [NodeName])
     case repair(RepairRound = .machines(rebooting: []))
@@ -18,53 +20,56 @@ package struct Request: Hashable, Sendable {
   }
 
   package enum RepairRound: Hashable, Sendable {
-    /// Starts the stopped VMs on the reachable hypervisors, without any gate.
+    /// This round starts the stopped VMs of reachable hypervisors, and does not wait for health.
     case start
     case insideNodes([Problem], awaitsHealth: Bool)
-    /// What `up` would do, without upgrades, resizes and retirements.
+    /// This round does what `up` would do, except for upgrades, resizes and retirements.
     case machines(rebooting: Set<NodeName>)
   }
 
-  /// An `id` is libvirt's name of the snapshot.
+  /// An `id` is the name that the snapshot has in libvirt.
   package enum SnapshotPhase: Hashable, Sendable {
     case create(id: String)
     case restore, delete
-    /// Deletes what a failed `create` has left.
+    /// This phase deletes the partial snapshot of a failed `create`.
     case discard(id: String)
     case start
-    /// A VM that was off, or is reverted, may accept a key that has been revoked since.
+    /// A VM that was off or was reverted may still accept an SSH key that has been revoked.
     case updateKeys
   }
 
-  package var action: Action
-  /// Skips guards and drains, and powers off guests that do not shut down.
-  package var force: Bool
-  /// Whether agents are drained before a restart or an upgrade.
-  package var drains: Bool
-  /// Whether DC/OS may change in place in ways that its makers do not document.
-  package var acceptsRisk: Bool
-  /// Whether VMs may start from a prepared layer, and a wipe builds one.
-  package var usesPreparedLayer: Bool
-  /// Whether the operator says that missing disks will not come back.
-  package var replacesMissingDisks = false
-  /// The nodes that get new VMs: those of `wipe`, or the broken ones of `up` and `repair`.
-  package var wiping: Set<NodeName> = []
-  /// Whether their wipe is past its commit point.
-  package var isCommitted = false
+  package private(set) var action: Action
+  /// `--force` skips guards and drains, and powers off guests that do not shut down.
+  package let force: Bool
+  /// If this is true, agents are drained before a restart or an upgrade.
+  package let drains: Bool
+  /// If this is true, DC/OS may be changed in place in ways that its documentation does not cover.
+  package let acceptsRisk: Bool
+  /// If this is true, VMs may start from a prepared layer, and a wipe builds one.
+  package let usesPreparedLayer: Bool
+  /// The operator sets this to declare that missing disks will not come back.
+  package let replacesMissingDisks: Bool
 
   package init(
     _ action: Action = .up(), force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,
-    usesPreparedLayer: Bool = true
+    usesPreparedLayer: Bool = true, replacesMissingDisks: Bool = false
   ) {
     self.action = action
     self.force = force
     self.drains = drains
     self.acceptsRisk = acceptsRisk
     self.usesPreparedLayer = usesPreparedLayer
-    if case .wipe(let nodes, _) = action { wiping = Set(nodes) }
+    self.replacesMissingDisks = replacesMissingDisks
   }
 
-  /// The command whose steps its plan may have.
+  /// Returns a request with the same options, for a command that runs several plans.
+  package func with(action: Action) -> Request {
+    var request = self
+    request.action = action
+    return request
+  }
+
+  /// The command determines which kinds of step the plan may contain.
   package var command: Command {
     switch action {
     case .up: .up
@@ -78,11 +83,6 @@ package struct Request: Hashable, Sendable {
     case .deleteDisks: .disks
     case .destroy: .destroy
     }
-  }
-
-  /// What the journal calls its run.
-  package var journalName: String {
-    (wiping.isEmpty ? action == .repair(.start) ? Command.repair : command : .wipe).rawValue
   }
 
   package var extent: RunExtent {
@@ -101,35 +101,33 @@ package struct Request: Hashable, Sendable {
     if case .repair(.machines(let nodes)) = action { nodes } else { [] }
   }
 
-  /// Whether running VMs restart to get their new size.
-  var resizes: Bool { command == .up && wiping.isEmpty }
+  var wiping: [NodeName] { if case .wipe(let nodes, _) = action { nodes } else { [] } }
 
-  /// Whether the node's old disks are erased: only the `wipe` that names it does that.
-  package func erasesDisks(of node: NodeName) -> Bool { command == .wipe && wiping.contains(node) }
+  /// Only a `wipe` that names the node erases its old disks.
+  ///
+  /// When `up` or `repair` replaces a VM, the old disks are kept.
+  package func erasesDisks(of node: NodeName) -> Bool { wiping.contains(node) }
 
-  /// Whether a plan with these losses runs only with `--yes` or an answer.
+  /// Returns true if a plan with these losses needs `--yes` or a confirmation at the prompt.
   func needsConfirmation(_ losses: [Loss]) -> Bool {
     switch action {
     case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): true
     case .power, .repair(.start): !losses.isEmpty
     case .up, .repair, .undoWipe: losses.contains(where: \.concernsData)
-    // `snapshot delete` has named the snapshot that it erases.
+    // `snapshot delete` needs no confirmation for the snapshot itself, which the operator named.
     case .snapshot: losses.contains { $0.concernsData && $0.key.object == .data }
     }
   }
 }
 
-/// The commands that change only whether VMs run.
 package enum PowerAction: String, CaseIterable, Sendable { case stop, start, restart }
 
-/// How far a run goes.
+/// The extent limits a run to some nodes, or ends it after an early stage.
 package enum RunExtent: Hashable, Sendable {
-  /// The whole cluster up to the end of a stage.
   case cluster(until: Stage)
-  /// These nodes, the masters and the bootstrap node up to the end of a stage; other agents are
-  /// neither asked nor changed.
+  /// The masters and the bootstrap node are included, but other agents are not read or changed.
   case nodes([NodeName], until: Stage)
-  /// Fresh machines of these nodes that answer, nothing else.
+  /// The run ends once the VMs of these nodes accept SSH logins, and installs nothing.
   case machines(of: [NodeName])
 
   var lastStage: Stage {
@@ -139,7 +137,7 @@ package enum RunExtent: Hashable, Sendable {
     }
   }
 
-  /// The nodes that are not asked.
+  /// Returns the agents that lie outside this extent.
   package func unasked(of spec: ClusterSpec) -> Set<NodeName> {
     guard case .nodes(let names, _) = self else { return [] }
     return Set(spec.nodes.lazy.filter(\.role.isAgent).map(\.name)).subtracting(names)

@@ -19,7 +19,7 @@ struct SimulatedOperator: RunDelegate {
 
   func show(_ losses: [Loss]) { invariants.agree(to: losses) }
 
-  func confirm(_ plan: Plan) -> Bool { false }
+  func confirm(_ plan: Plan) -> Approval { .preapproved }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)

@@ -76,7 +76,7 @@ import Testing
     try Simulation.run(on: cluster) { cluster in
       let adopt = AdoptImported(
         spec, keys: keys, genconf: genconf, context: cluster.context(of: spec))
-      return await adopt.run(try await adopt.prepare())
+      return try await adopt.run(try await adopt.prepare())
     }.value
   }
 

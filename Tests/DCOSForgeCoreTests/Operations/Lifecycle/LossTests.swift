@@ -217,10 +217,10 @@ import Testing
 
     func show(_ losses: [Loss]) {}
 
-    func confirm(_ plan: Plan) -> Bool {
+    func confirm(_ plan: Plan) -> Approval {
       questions.withLock { $0 += 1 }
       meanwhile()
-      return true
+      return .confirmedAtPrompt
     }
 
     func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {

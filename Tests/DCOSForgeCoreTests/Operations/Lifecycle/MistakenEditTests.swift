@@ -88,7 +88,7 @@ import Testing
   @Test func adoptRevertsToTheGenerationOfTheLatestKeptDisks() throws {
     let bench = try Adopting(seed: 3)
     let agent = Samples.name("lxb001")
-    let directory = try bench.directory("state")
+    let directory = try bench.stateDirectory("state")
     try bench.up(directory)
     let disk = try bench.record("lxb001").diskPath
     _ = bench.cluster.suffer(.undefined(agent))

@@ -83,13 +83,14 @@ import Testing
     _ change: (inout ObservedCluster) -> Void = { _ in }
   ) -> [StepID] {
     var wanted = Samples.wanted()
-    var request = Request(wiped: names.map(Samples.name), rejoins: false)
-    request.usesPreparedLayer = uses
     var observed = Samples.complete(wanted).recordingWipe(of: names.map(Samples.name))
     observed.only.poolContents?.volumes += volumes
     change(&observed)
     for name in names { wanted.keys.hosts[Samples.name(name)]?.generation = 2 }
-    return Planner(wanted, observed: observed, request).plan().steps.map(\.id)
+    return Planner(
+      wanted, observed: observed, wiped: names.map(Samples.name), rejoins: false,
+      usesPreparedLayer: uses
+    ).plan().steps.map(\.id)
       .filter { $0.kind == .preparedLayer }
   }
 

@@ -32,12 +32,11 @@ import Testing
   private func repair(_ bench: Bench, killAtChanges: Int? = nil, replacing: Bool = false) throws
     -> RunReport
   {
-    var request = Request(.repair())
-    request.replacesMissingDisks = replacing
+    let request = Request(.repair(), replacesMissingDisks: replacing)
     let wanted = bench.wanted
     let ring = bench.ring
     return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) {
-      [request] cluster in
+      cluster in
       try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
         .run(delegate: Unattended(ring: ring))
     }.value

@@ -114,9 +114,9 @@ import Testing
 
     func show(_ losses: [Loss]) {}
 
-    func confirm(_ plan: Plan) async throws(ForgeError) -> Bool {
+    func confirm(_ plan: Plan) async throws(ForgeError) -> Approval {
       try await cluster.hypervisor.destroyDomain(uuid: uuid)
-      return true
+      return .confirmedAtPrompt
     }
 
     func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {

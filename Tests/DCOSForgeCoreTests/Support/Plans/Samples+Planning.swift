@@ -129,12 +129,20 @@ extension ObservedCluster {
   }
 }
 
-extension Request {
-  /// Creates the request of a wipe that has passed its commit point, so the nodes must get new VMs.
-  init(wiped nodes: [NodeName], rejoins: Bool = true, force: Bool = false) {
-    self.init(rejoins ? .up() : .up(.machines(of: nodes)), force: force)
-    wiping = Set(nodes)
-    isCommitted = true
+extension Planner {
+  /// Plans an `up` in which the replacement of the `wiped` nodes is already committed.
+  init(
+    _ wanted: WantedCluster, observed: ObservedCluster, wiped nodes: [NodeName],
+    rejoins: Bool = true, force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,
+    usesPreparedLayer: Bool = true
+  ) {
+    let request = Request(
+      rejoins ? .up() : .up(.machines(of: nodes)), force: force, drains: drains,
+      acceptsRisk: acceptsRisk, usesPreparedLayer: usesPreparedLayer)
+    var replacement = Replacement(for: request)
+    replacement.nodes = Set(nodes)
+    replacement.isCommitted = true
+    self.init(wanted, observed: observed, request, replacement)
   }
 }
 

@@ -37,10 +37,9 @@ enum Simulated {
     delegate: Unattended = Unattended(yes: false)
   ) throws -> (report: RunReport, events: [Event]) {
     let events = EventLog()
-    var request = request
-    request.action = .up(.cluster(until: stage))
+    let request = request.with(action: .up(.cluster(until: stage)))
     let outcome = try Simulation.run(on: cluster, killAtChanges: killAtChanges) {
-      [request] cluster in
+      cluster in
       try await Workflow(request, wanted, context: cluster.context(events, of: wanted.spec))
         .run(delegate: delegate)
     }

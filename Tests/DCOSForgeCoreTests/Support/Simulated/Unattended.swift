@@ -50,14 +50,14 @@ final class Unattended: RunDelegate {
 
   func show(_ losses: [Loss]) { shown.withLock { $0 += losses } }
 
-  func confirm(_ plan: Plan) throws(ForgeError) -> Bool {
+  func confirm(_ plan: Plan) throws(ForgeError) -> Approval {
     guard canConfirm else {
       // Recording an issue keeps a test that expects a safety refusal from passing on this
       // unrelated refusal.
       Issue.record("the plan needs --yes")
       throw ForgeError(.refused, "not confirmed, nothing was changed")
     }
-    return false
+    return .preapproved
   }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
@@ -90,6 +90,18 @@ extension Workflow {
 
 extension Restore {
   func run() async throws -> RunReport { try await run(delegate: Unattended()) }
+}
+
+extension Adopt {
+  func run(_ prepared: Prepared) async throws -> RunReport {
+    try await run(prepared, delegate: Unattended())
+  }
+}
+
+extension AdoptImported {
+  func run(_ prepared: Prepared) async throws -> RunReport {
+    try await run(prepared, delegate: Unattended())
+  }
 }
 
 extension Destroy {

@@ -34,10 +34,10 @@ package struct Restore: Sendable {
   }
 
   package func plan(announce: ([String]) -> Void) async throws(ForgeError) -> Plan {
-    try await prepare(announce).abandon()
+    try await prepare(announce).closeConnections()
   }
 
-  private func prepare(_ announce: ([String]) -> Void) async throws(ForgeError) -> Prepared {
+  private func prepare(_ announce: ([String]) -> Void) async throws(ForgeError) -> PreparedRun {
     let prepared = try await workflow.prepare()
     let spec = workflow.wanted.spec
     let backup = restoration.backup

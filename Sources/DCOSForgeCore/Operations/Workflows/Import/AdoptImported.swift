@@ -7,21 +7,21 @@ import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 
-/// Takes over the management of an imported cluster: marks its nodes, and records on each what its
-/// DC/OS was installed from.
+/// `adopt` claims the nodes of an imported cluster, and records their DC/OS configuration on each.
 ///
-/// The record comes from the node, not from `genconf/`: an edit since the import shows in `plan`.
+/// The record is made from the node, not from `genconf/`, so that `plan` shows any edit of the files
+/// since the import.
 package struct AdoptImported: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
   private let connections: NodeConnections
   private let genconf: GenconfFiles?
-  /// The inputs that the last import found.
+  /// This is the DC/OS configuration that the last `import` found.
   package var base: String?
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
-  /// Without `genconf`, no record of a node that has drifted is updated.
+  /// If `genconf` is nil, the record of a node that was changed by hand is never updated.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
   ) {
@@ -31,17 +31,16 @@ package struct AdoptImported: Sendable {
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
-  /// What there is to write.
   package struct Prepared: Sendable {
-    /// A step for each node that is not adopted yet, has an outdated record, or cannot be adopted.
+    /// The plan has a step for each node that is unadopted, has an outdated record, or is refused.
     package let plan: Plan
     fileprivate let records: [NodeName: Result<Adoption, ForgeError>]
 
-    /// The nodes that will be written to.
+    /// These nodes will be written to; refused ones are left out.
     package var nodes: [NodeName] { records.filter { (try? $1.get()) != nil }.keys.sorted() }
   }
 
-  /// Inspects all nodes; changes nothing.
+  /// Inspects all nodes without changing them.
   package func prepare() async throws(ForgeError) -> Prepared {
     if let unsupported = spec.unsupported { throw unsupported }
     let readings = await connections.closing { await connections.describe(spec.nodes) }
@@ -80,7 +79,9 @@ package struct AdoptImported: Sendable {
     return Prepared(plan: Plan(steps: steps), records: records)
   }
 
-  /// Once it is recorded, a change since the import would look like an edit of the files.
+  /// Refuses if the masters have changed since the import.
+  ///
+  /// Once recorded, such a change would look like an edit of the files, and `up` would undo it.
   private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
     guard let base, let genconf, !masters.contains(where: \.about.hasRecord) else { return }
     let files = GenerationInputs(spec.dcos.version, installer: nil, genconf)
@@ -100,7 +101,7 @@ package struct AdoptImported: Sendable {
     ForgeError(.refused, summary, on: "\(node.name)", observed: observed, next: next)
   }
 
-  /// Nil if there is nothing to write.
+  /// Returns nil if the node is already adopted and its record is current.
   private func adoption(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> Adoption? {
     let claim = own.about.claim
     guard spec.accepts(claim: claim, of: node.name) || claim.isEmpty && !own.about.hasRecord else {
@@ -145,9 +146,10 @@ package struct AdoptImported: Sendable {
     return try GenerationInputs(own.active, of: "\(node.name)").text
   }
 
-  /// Empty if the record holds.
+  /// Returns an empty string if the record needs no update.
   ///
-  /// While the files lack a node's drift, its old record is what keeps `up` from undoing it.
+  /// While the files lack a change that was made on the node, the old record is what keeps `up` from
+  /// undoing that change.
   private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
   {
     guard own.dcos.isFinished else { return "" }
@@ -168,27 +170,23 @@ package struct AdoptImported: Sendable {
     return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
   }
 
-  /// Writes on the nodes; what fails on one is in the report.
-  package func run(
-    _ prepared: Prepared, show: @Sendable (Plan) -> Void = { _ in }
-  ) async -> RunReport {
-    show(prepared.plan)
-    return await connections.closing {
-      await Engine.run(prepared.plan, of: spec.name, within: spec.parallel, as: "adopt", context) {
-        (step, _) async throws(ForgeError) in
-        guard let node = step.id.node.flatMap(spec.node),
-          let adoption = try prepared.records[node.name]?.get()
-        else { throw ForgeError(.internalFault, "was not inspected", on: "\(step.id)") }
-        let result = try await connections.run(
-          .claim(adoption), on: node, timeout: connections.queryTimeout)
-        if let other = try AuthorizeReport(result, on: node.name).other {
-          throw ForgeError(
-            .refused, "was adopted through another cluster file meanwhile", on: "\(node.name)",
-            observed: other.shortened(to: 200),
-            next: [.external(.changeArguments, "use that file")], disposition: .final)
-        }
-        return .changed(adoption.oldClaim.isEmpty ? "adopted" : "record updated")
+  /// Writes the records, and returns the failures of nodes in the report.
+  package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
+    try await PlanRunner(context, delegate).runAdoption(prepared.plan, of: spec, over: connections)
+    {
+      (step, _) async throws(ForgeError) in
+      guard let node = step.id.node.flatMap(spec.node),
+        let adoption = try prepared.records[node.name]?.get()
+      else { throw ForgeError(.internalFault, "was not inspected", on: "\(step.id)") }
+      let result = try await connections.run(
+        .claim(adoption), on: node, timeout: connections.queryTimeout)
+      if let other = try AuthorizeReport(result, on: node.name).other {
+        throw ForgeError(
+          .refused, "was adopted through another cluster file meanwhile", on: "\(node.name)",
+          observed: other.shortened(to: 200),
+          next: [.external(.changeArguments, "use that file")], disposition: .final)
       }
+      return .changed(adoption.oldClaim.isEmpty ? "adopted" : "record updated")
     }
   }
 }

@@ -8,25 +8,24 @@ import ForgePorts
 package import ForgeState
 import ForgeSupport
 
-/// Rebuilds a state folder that was lost, from the marks of the cluster's machines and from the
-/// machines themselves.
+/// `adopt` rebuilds a lost state directory from the VMs' metadata and from the nodes themselves.
 ///
-/// Each node is taken over by itself: its host key comes into the folder, the folder's user key
-/// goes onto the node, and last the node's mark names that key. So the next run ends what was cut
-/// off in one.
+/// For each node, it saves the host key, authorizes the state directory's user key, and last records
+/// that key in the VM's metadata. In this order, the next run can finish an interrupted one.
 package struct Adopt: Sendable {
   private let spec: ClusterSpec
   private let stateDirectory: StateDirectory
   private let context: ForgeContext
   private let hasIdentity: Bool
 
-  /// How long the reading of the host key, or the writing of the user's, may take.
+  /// This timeout applies to reading the host key, and to authorizing the user key.
   private static let taskTimeout = Duration.seconds(30)
-  /// The largest host key file that is read.
+  /// The limit is in bytes.
   private static let keySizeLimit = 16 * 1024
 
-  /// The context's shell logs in with an operator's own key (`hasIdentity`), or else with the
-  /// folder's user key.
+  /// If `hasIdentity` is true, the context's shell logs in with the key of `--identity`.
+  ///
+  /// Otherwise it uses the user key of the state directory.
   package init(
     _ spec: ClusterSpec, stateDirectory: StateDirectory, context: ForgeContext, hasIdentity: Bool
   ) {
@@ -36,53 +35,52 @@ package struct Adopt: Sendable {
     self.hasIdentity = hasIdentity
   }
 
-  /// What there is to adopt.
   package struct Prepared: Sendable {
-    /// A step for each node of which the folder or the mark lacks something, and for each existing
-    /// machine that an operator's key opens.
+    /// The plan has a step for each node whose keys or generation are not recorded.
+    ///
+    /// With `--identity`, it also has one for each existing machine.
     package let plan: Plan
     fileprivate let userLine: String
     fileprivate let machines: [Machine]
-    /// The generations of kept disks that the state directory does not have.
+    /// These are the generations of kept disks that differ from those in the state directory.
     fileprivate let kept: [NodeName: Int]
   }
 
-  /// A node's own domain, and what the folder has of it.
   fileprivate struct Machine: Sendable {
-    /// The node, at the address that its machine was made with.
+    /// The node has the address from the VM's metadata, which may differ from the cluster file's.
     var node: NodeSpec
     var record: DomainRecord
     var metadata: VMMetadata
-    /// The 32 bytes of the host key in the mark; nil when there is none.
+    /// This is the 32-byte public host key from the metadata, or nil if none is recorded.
     var hostKey: [UInt8]?
-    /// The host key and the generation are in the folder.
-    var isHere: Bool
-    /// The mark names the folder's user key.
-    var knowsUser: Bool
+    /// This is true if the state directory has both the host key and the generation.
+    var isInStateDirectory: Bool
+    /// This is true if the metadata records the state directory's user key.
+    var acceptsUserKey: Bool
 
-    var isTorn: Bool { record.whyUnusable != nil }
+    var isIncomplete: Bool { record.whyUnusable != nil }
     var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
-    /// What is missing, in words; nil when nothing is.
-    var lack: String? {
-      if isTorn {
-        return isHere ? nil : "generation \(metadata.generation) is not in the state directory"
+    /// This is nil if the node needs no adoption.
+    var adoptionReason: String? {
+      if isIncomplete {
+        return isInStateDirectory
+          ? nil : "generation \(metadata.generation) is not in the state directory"
       }
-      let lacks =
-        (isHere
+      let reasons =
+        (isInStateDirectory
           ? [] : ["generation \(metadata.generation), host key \(fingerprint) is missing locally"])
-        + (knowsUser ? [] : ["the VM's metadata records a different user key"])
-      return lacks.isEmpty ? nil : lacks.joined(separator: "; ")
+        + (acceptsUserKey ? [] : ["the VM's metadata records a different user key"])
+      return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
     }
   }
 
-  // MARK: looking
+  // MARK: Planning
 
-  /// Compares the folder with the marks; makes keys that the folder lacks, or has garbled, unless
-  /// it `isDryRun`, and changes nothing else.
+  /// Plans the adoption, and creates missing or corrupt local keys unless this is a dry run.
   ///
-  /// Throws category `refused` when no domain carries the cluster's mark, and `configuration` when
-  /// no key is at hand that nodes may let in.
+  /// Throws a `refused` error if no domain has the cluster's metadata, and a `configuration` error
+  /// if no key is available that the nodes accept.
   package func prepare(isDryRun: Bool = false) async throws(ForgeError) -> Prepared {
     if !isDryRun { try stateDirectory.removeGarbled(of: spec.nodes) }
     let observed = try await Observer.holdings(of: spec, context)
@@ -103,9 +101,10 @@ package struct Adopt: Sendable {
     let stored = try stateDirectory.readKeys(for: spec).all
     if !isDryRun, let fault = stored.faults.min(by: { $0.key < $1.key })?.value { throw fault }
     let machines = spec.nodes.compactMap { machine(of: $0, identity, domains, stored) }
-    let lacking = machines.filter { $0.lack != nil }
+    let unadopted = machines.filter { $0.adoptionReason != nil }
     guard
-      hasIdentity || machines.contains(where: \.knowsUser) || lacking.allSatisfy(\.isTorn)
+      hasIdentity || machines.contains(where: \.acceptsUserKey)
+        || unadopted.allSatisfy(\.isIncomplete)
     else {
       throw ForgeError(
         .configuration, "no SSH key is available that the nodes accept", on: spec.name,
@@ -122,7 +121,7 @@ package struct Adopt: Sendable {
     let existing = hasIdentity ? spec.existingNodes : []
     let kept = keptGenerations(observed, identity, keys)
     var reasons =
-      lacking.map { ($0.node.name, $0.lack ?? "") }
+      unadopted.map { ($0.node.name, $0.adoptionReason ?? "") }
       + existing.map { ($0.name, "existing machine: authorize the cluster's user key") }
     reasons += kept.keys.sorted().map { ($0, "its kept disks are of another generation") }
     let steps = reasons.map { name, reason in
@@ -133,7 +132,9 @@ package struct Adopt: Sendable {
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)
   }
 
-  /// The latest generation that each node without a VM has disks of, where the directory differs.
+  /// Returns the latest generation of each node that has kept disks but no VM.
+  ///
+  /// Nodes for which the state directory already has that generation are left out.
   private func keptGenerations(
     _ observed: ObservedCluster, _ identity: ClusterIdentity, _ keys: ClusterKeys
   ) -> [NodeName: Int] {
@@ -153,7 +154,7 @@ package struct Adopt: Sendable {
     }
   }
 
-  /// A node's machine; nil without one, and where a later generation is about to replace it.
+  /// Returns nil if the node has no VM, or if a later generation is about to replace it.
   private func machine(
     of node: NodeSpec, _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> Machine? {
@@ -161,20 +162,20 @@ package struct Adopt: Sendable {
       let host = keys.hosts[node.name],
       host.generation <= metadata.generation || !metadata.isCondemned && record.whyUnusable == nil
     else { return nil }
-    var there = node
-    there.address = metadata.address
+    var atRecordedAddress = node
+    atRecordedAddress.address = metadata.address
     let hostKey = metadata.parts[.hostKey].flatMap(HostKey.publicKey)
     var machine = Machine(
-      node: there, record: record, metadata: metadata, hostKey: hostKey,
-      isHere: host.generation == metadata.generation,
-      knowsUser: metadata.parts[.userKey] == Blueprint.userKeyPart(keys.userPublicLine))
-    if !machine.isTorn {
-      machine.isHere = machine.isHere && host.key.publicBytes == hostKey
+      node: atRecordedAddress, record: record, metadata: metadata, hostKey: hostKey,
+      isInStateDirectory: host.generation == metadata.generation,
+      acceptsUserKey: metadata.parts[.userKey] == Blueprint.userKeyPart(keys.userPublicLine))
+    if !machine.isIncomplete {
+      machine.isInStateDirectory = machine.isInStateDirectory && host.key.publicBytes == hostKey
     }
     return machine
   }
 
-  /// What the operator should know of nodes that there is nothing to adopt of.
+  /// Explains why some nodes cannot be adopted.
   private func warnings(
     _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> [String] {
@@ -200,47 +201,39 @@ package struct Adopt: Sendable {
       }
   }
 
-  // MARK: adopting
+  // MARK: Adopting
 
-  /// Adopts what is prepared, all nodes at once within the file's limits, and closes the
-  /// connections.
-  ///
-  /// What fails on a node is in the report. `show` gets the plan before its first step runs.
-  package func run(
-    _ prepared: Prepared, show: @Sendable (Plan) -> Void = { _ in }
-  ) async throws(ForgeError) -> RunReport {
-    show(prepared.plan)
+  /// Adopts the nodes in parallel, and returns their failures in the report.
+  package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     let connections = NodeConnections(spec, keys: prepared.plannedKeys, shell: context.shell)
     let machines = Dictionary(prepared.machines.map { ($0.node.name, $0) }) { first, _ in first }
-    let report = await connections.closing {
-      await Engine.run(
-        prepared.plan, of: spec.name, within: spec.parallel, as: "adopt", context
-      ) {
-        (step, _) async throws(ForgeError) in
-        if let node = step.id.node.flatMap(spec.node), node.existing != nil {
-          return try await claim(node, prepared.userLine, connections)
-        }
-        if let node = step.id.node, let generation = prepared.kept[node] {
-          if let key = stateDirectory.hostKey(of: node, generation: generation) {
-            try stateDirectory.adopt(key, of: node, generation: generation)
-          } else {
-            try stateDirectory.retire([node: generation - 1])
-          }
-          return .changed("generation \(generation): `dcosforge up` will return it to its disks")
-        }
-        guard let machine = step.id.node.flatMap({ machines[$0] }) else {
-          throw ForgeError(
-            .internalFault, "the step has no matching VM", on: step.id.description,
-            disposition: .final)
-        }
-        return try await adopt(machine, prepared.userLine, connections)
+    let report = try await PlanRunner(context, delegate).runAdoption(
+      prepared.plan, of: spec, over: connections
+    ) {
+      (step, _) async throws(ForgeError) in
+      if let node = step.id.node.flatMap(spec.node), node.existing != nil {
+        return try await claim(node, prepared.userLine, connections)
       }
+      if let node = step.id.node, let generation = prepared.kept[node] {
+        if let key = stateDirectory.hostKey(of: node, generation: generation) {
+          try stateDirectory.adopt(key, of: node, generation: generation)
+        } else {
+          try stateDirectory.retire([node: generation - 1])
+        }
+        return .changed("generation \(generation): `dcosforge up` will return it to its disks")
+      }
+      guard let machine = step.id.node.flatMap({ machines[$0] }) else {
+        throw ForgeError(
+          .internalFault, "the step has no matching VM", on: step.id.description,
+          disposition: .final)
+      }
+      return try await adopt(machine, prepared.userLine, connections)
     }
-    _ = try stateDirectory.keys(for: spec)  // known_hosts follows
+    _ = try stateDirectory.keys(for: spec)  // This also rewrites known_hosts.
     return report
   }
 
-  /// Takes an existing machine into the cluster, unless it is in another one.
+  /// Throws if the existing machine already belongs to another cluster.
   private func claim(
     _ node: NodeSpec, _ userLine: String, _ connections: NodeConnections
   ) async throws(ForgeError) -> StepOutcome {
@@ -269,14 +262,14 @@ package struct Adopt: Sendable {
     _ machine: Machine, _ userLine: String, _ connections: NodeConnections
   ) async throws(ForgeError) -> StepOutcome {
     let name = machine.node.name
-    if machine.isTorn {
-      // The names of kept data disks hold the generation.
+    if machine.isIncomplete {
+      // The generation must be kept, because it is part of the names of the data disks.
       try stateDirectory.retire([
         name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
       ])
       return .changed("VM creation was interrupted: `dcosforge up` will recreate it")
     }
-    guard machine.record.state == .running else { throw off(machine) }
+    guard machine.record.state == .running else { throw notRunningError(machine) }
     guard machine.hostKey != nil else {
       throw ForgeError(
         .refused, "the VM's metadata has no host key", on: name.description,
@@ -285,20 +278,20 @@ package struct Adopt: Sendable {
     }
     do throws(ForgeError) {
       var done = ["generation \(machine.metadata.generation), host key \(machine.fingerprint)"]
-      if !machine.isHere {
+      if !machine.isInStateDirectory {
         let key = try await hostKey(of: machine, connections)
         try stateDirectory.adopt(key, of: name, generation: machine.metadata.generation)
       }
-      if !machine.knowsUser {
+      if !machine.acceptsUserKey {
         done.append(try await authorize(userLine, on: machine, connections))
       }
       return .changed(done.joined(separator: ", "))
     } catch {
-      throw error.category == .unreachable ? advised(error, machine) : error
+      throw error.category == .unreachable ? addingRemedies(error, machine) : error
     }
   }
 
-  /// The machine's host key: from the folder where it is there already, else from the node.
+  /// Downloads the host key from the node, unless the state directory already has it.
   private func hostKey(
     of machine: Machine, _ connections: NodeConnections
   ) async throws(ForgeError) -> KeyPair {
@@ -323,7 +316,7 @@ package struct Adopt: Sendable {
     return key
   }
 
-  /// Lets the folder's user key in, and then says so in the mark.
+  /// Authorizes the user key before recording it, so that the metadata never claims too much.
   private func authorize(
     _ line: String, on machine: Machine, _ connections: NodeConnections
   ) async throws(ForgeError) -> String {
@@ -338,9 +331,9 @@ package struct Adopt: Sendable {
     return report.isNew ? "user key authorized" : "user key already authorized"
   }
 
-  // MARK: what stands in the way
+  // MARK: Errors
 
-  private func off(_ machine: Machine) -> ForgeError {
+  private func notRunningError(_ machine: Machine) -> ForgeError {
     let uri = spec.hypervisors.first { $0.name == machine.record.hypervisor }?.uri ?? ""
     return ForgeError(
       .unreachable, "the VM is not running", on: machine.node.name.description,
@@ -350,7 +343,7 @@ package struct Adopt: Sendable {
       ], advice: "then adopt again", disposition: .final)
   }
 
-  private func advised(_ error: ForgeError, _ machine: Machine) -> ForgeError {
+  private func addingRemedies(_ error: ForgeError, _ machine: Machine) -> ForgeError {
     guard error.disposition == .retry else { return error }
     var error = error
     let check =
@@ -364,7 +357,7 @@ package struct Adopt: Sendable {
 }
 
 extension Adopt.Prepared {
-  /// The host keys that the machines must show: those of their marks.
+  /// The nodes are verified against the host keys in their VMs' metadata.
   fileprivate var plannedKeys: ClusterKeys {
     var keys = ClusterKeys(userPublicLine: userLine, hosts: [:])
     for machine in machines {

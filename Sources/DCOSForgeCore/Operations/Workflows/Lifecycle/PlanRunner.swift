@@ -5,7 +5,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSteps
 
-/// Runs the plans of one command: it shows their losses, asks once, and keeps to the answer.
+/// The runner asks the operator once per command, and then allows only the losses that were agreed.
 struct PlanRunner: Sendable {
   var context: ForgeContext
   private let delegate: any RunDelegate
@@ -15,45 +15,51 @@ struct PlanRunner: Sendable {
     self.delegate = delegate
   }
 
-  /// Confirms a plan and runs it; if a step finds it outdated, plans and runs once more.
-  ///
-  /// Throws a plan's first refusal; failures of steps are in the report.
-  func run(_ first: Prepared) async throws -> RunReport {
-    let (prepared, consent) = try await confirm(first)
+  /// Throws the plan's first refusal, whereas the failures of steps are in the report.
+  func run(_ proposed: PreparedRun) async throws -> RunReport {
+    let (confirmed, consent) = try await confirm(proposed)
+    return try await apply(confirmed, within: consent)
+  }
+
+  /// Returns the plan to run, which is a new one if the operator was asked, and the agreed losses.
+  func confirm(_ prepared: PreparedRun) async throws(ForgeError) -> (PreparedRun, Consent) {
+    let plan = prepared.plan
+    let losses = plan.losses
+    try await check(prepared)
+    delegate.show(losses)
+    guard plan.needsConfirmation || delegate.isAttended && !losses.isEmpty else {
+      return (prepared, Consent(to: losses, and: scopeWithoutPrompt))
+    }
+    await prepared.connections.close()
+    switch try await delegate.confirm(plan) {
+    case .preapproved:
+      return (prepared, Consent(to: losses, and: .allButErasures))
+    case .confirmedAtPrompt:
+      // A master may have failed while the prompt was open.
+      let current = try await prepared.workflow.prepare()
+      let consent = Consent(to: losses)
+      try await check(current, within: consent)
+      return (current, consent)
+    }
+  }
+
+  private var scopeWithoutPrompt: Consent.Scope {
+    if delegate.isAttended { return .nothingElse }
+    return delegate.isPreapproved ? .allButErasures : .allButData
+  }
+
+  /// Runs a confirmed plan while the delegate shows the progress and handles Ctrl-C.
+  func apply(_ prepared: PreparedRun, within consent: Consent) async throws -> RunReport {
     let report = try await delegate.supervise { show in
-      try await run(prepared, within: consent, show: show)
+      try await commitAndExecute(prepared, within: consent, show: show)
     }
     if let skipped = prepared.plan.skipped, report.status == .success { throw skipped }
     return report
   }
 
-  /// Shows a plan's losses and asks if need be; returns the plan to run, and what was agreed.
-  func confirm(
-    _ prepared: Prepared
-  ) async throws(ForgeError) -> (Prepared, Consent) {
-    let plan = prepared.plan
-    let losses = prepared.plan.losses
-    try await check(prepared)
-    delegate.show(losses)
-    guard plan.needsConfirmation || delegate.isAttended && !losses.isEmpty else {
-      let scope: Consent.Scope =
-        delegate.isAttended ? .nothingElse : delegate.isPreapproved ? .allButErasures : .allButData
-      return (prepared, Consent(to: losses, and: scope))
-    }
-    await prepared.connections.close()
-    guard try await delegate.confirm(plan) else {
-      return (prepared, Consent(to: losses, and: .allButErasures))
-    }
-    // A master may have failed while the prompt was open.
-    let current = try await prepared.workflow.prepare()
-    let consent = Consent(to: losses)
-    try await check(current, within: consent)
-    return (current, consent)
-  }
-
-  func run(
-    _ prepared: Prepared, within consent: Consent,
-    show: @Sendable (Plan) -> Void
+  /// Plans and runs a second time if a step finds the first plan outdated.
+  func commitAndExecute(
+    _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> RunReport {
     let prepared = try await commit(prepared)
     let first = try await execute(prepared, within: consent, show: show)
@@ -68,8 +74,26 @@ struct PlanRunner: Sendable {
     return second
   }
 
-  /// Records the plan's decision; after that of a wipe, its nodes have new host keys.
-  private func commit(_ prepared: Prepared) async throws(ForgeError) -> Prepared {
+  /// Runs a plan of `adopt`, which may have no losses.
+  ///
+  /// `adopt` brings its own plan and steps, because it recovers the keys that `Observer` needs.
+  func runAdoption(
+    _ plan: Plan, of spec: ClusterSpec, over connections: NodeConnections,
+    perform: @escaping Engine.Performer
+  ) async throws -> RunReport {
+    try await check(plan, of: .adopt, within: Consent(to: []), closing: connections)
+    return try await delegate.supervise { show in
+      show(plan)
+      return await runSteps(
+        of: plan, as: Command.adopt.rawValue, cluster: spec.name, within: spec.parallel,
+        closing: connections, perform: perform)
+    }
+  }
+
+  /// Records a wipe or a snapshot restore in the VMs' metadata, so that a later run can finish it.
+  ///
+  /// A wipe also gives its nodes a new generation and new host keys in the state directory.
+  private func commit(_ prepared: PreparedRun) async throws(ForgeError) -> PreparedRun {
     guard let commit = prepared.plan.commit else { return prepared }
     let vms = prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
     func write(_ change: (VMMetadata) -> VMMetadata?) async throws(ForgeError) {
@@ -80,24 +104,25 @@ struct PlanRunner: Sendable {
       }
     }
     do throws(ForgeError) { try await write(commit.applied) } catch {
-      // No disk has changed yet. What an earlier restore left to be awaited still is.
+      // No disk has changed yet, so the old metadata is put back, with any restore that it awaited.
       if case .restore = commit { try? await write { $0 } }
       throw error
     }
     guard case .wipe(let wipe) = commit else { return prepared }
     await prepared.connections.close()
-    var prepared = prepared
     var wanted = prepared.blueprint.wanted
     wanted.keys = try delegate.renewKeys(past: wipe.generations)
-    prepared.workflow.wanted.keys = wanted.keys
-    prepared.workflow.request.isCommitted = true
-    prepared.blueprint = Blueprint(wanted, prepared.workflow.request)
-    prepared.connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
-    return prepared
+    var committed = prepared
+    committed.workflow.wanted.keys = wanted.keys
+    committed.workflow.replacement.isCommitted = true
+    committed.blueprint = Blueprint(
+      wanted, committed.workflow.request, committed.workflow.replacement)
+    committed.connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    return committed
   }
 
   private func execute(
-    _ prepared: Prepared, within consent: Consent, show: @Sendable (Plan) -> Void
+    _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> RunReport {
     let plan = prepared.plan
     let spec = prepared.blueprint.wanted.spec
@@ -107,32 +132,47 @@ struct PlanRunner: Sendable {
     let steps = StepRunner(
       plan, blueprint: prepared.blueprint, context: context, connections: prepared.connections,
       hosts: prepared.observed.hosts, servedInstaller: prepared.servedInstaller)
-    var report = await prepared.connections.closing {
-      await Engine.run(
-        plan, of: spec.name, within: spec.parallel(on: prepared.observed.hosts),
-        as: prepared.blueprint.request.journalName, context
-      ) {
-        (step, deadline) async throws(ForgeError) in try await steps.run(step, until: deadline)
-      }
+    var report = await runSteps(
+      of: plan, as: prepared.blueprint.journalName, cluster: spec.name,
+      within: spec.parallel(on: prepared.observed.hosts), closing: prepared.connections
+    ) { (step, deadline) async throws(ForgeError) in
+      try await steps.run(step, until: deadline)
     }
     report.losses = steps.incurredLosses
     report.health = steps.health
     return report
   }
 
-  /// Throws, with the connections closed, unless the plan may run.
-  private func check(_ prepared: Prepared, within consent: Consent? = nil) async throws(ForgeError)
-  {
-    guard let refusal = refusal(of: prepared, within: consent) else { return }
-    await prepared.connections.close()
+  private func runSteps(
+    of plan: Plan, as journalName: String, cluster: String, within limits: ParallelSpec,
+    closing connections: NodeConnections, perform: @escaping Engine.Performer
+  ) async -> RunReport {
+    await connections.closing {
+      await Engine.run(plan, of: cluster, within: limits, as: journalName, context, perform)
+    }
+  }
+
+  private func check(
+    _ prepared: PreparedRun, within consent: Consent? = nil
+  ) async throws(ForgeError) {
+    try await check(
+      prepared.plan, of: prepared.blueprint.request.command, within: consent,
+      closing: prepared.connections)
+  }
+
+  /// Closes the connections and throws if the plan must not run.
+  private func check(
+    _ plan: Plan, of command: Command, within consent: Consent?,
+    closing connections: NodeConnections
+  ) async throws(ForgeError) {
+    guard let refusal = refusal(of: plan, command, within: consent) else { return }
+    await connections.close()
     throw refusal
   }
 
-  private func refusal(of prepared: Prepared, within consent: Consent?) -> ForgeError? {
-    let plan = prepared.plan
-    let command = prepared.blueprint.request.command
+  private func refusal(of plan: Plan, _ command: Command, within consent: Consent?) -> ForgeError? {
     if let refusal = plan.refusals.first {
-      // The error is the first of them.
+      // Only the first refusal is thrown, so the others must be shown here.
       if plan.refusals.count > 1 { delegate.showRefusals(of: plan) }
       return refusal
     }

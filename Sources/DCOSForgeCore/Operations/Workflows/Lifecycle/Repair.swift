@@ -19,8 +19,8 @@ package struct Repair: Sendable {
     _ wanted: WantedCluster, context: ForgeContext, usesPreparedLayer: Bool = true,
     replacesMissingDisks: Bool = false
   ) {
-    var request = Request(.repair(), usesPreparedLayer: usesPreparedLayer)
-    request.replacesMissingDisks = replacesMissingDisks
+    let request = Request(
+      .repair(), usesPreparedLayer: usesPreparedLayer, replacesMissingDisks: replacesMissingDisks)
     workflow = Workflow(request, wanted, context: context)
   }
 
@@ -58,14 +58,14 @@ package struct Repair: Sendable {
       problems = try await repair.findProblems(awaitingShutdowns: false) ?? []
     } catch {
       guard let start = try await startRound(despite: error) else { throw error }
-      var plan = await start.abandon()
+      var plan = await start.closeConnections()
       plan.skipped = error
       return plan
     }
     let fresh = problems.filter { $0.resolution != .byHand }
     guard !fresh.isEmpty else { return Plan(steps: [], refusals: problems.map(refusal)) }
     let (round, repaired) = try await repair.nextRound(fresh, among: problems, nil)
-    var plan = await round.abandon()
+    var plan = await round.closeConnections()
     plan.warnings += problems.filter { !repaired.contains($0) }.map {
       "not in this round: \($0.kind.rawValue) on \($0.node?.description ?? wanted.spec.name) "
         + "(\($0.resolution.rawValue))"
@@ -77,7 +77,7 @@ package struct Repair: Sendable {
   /// several hypervisors is unreachable.
   ///
   /// Returns nil for any other error, or if no VM needs starting.
-  private func startRound(despite error: ForgeError) async throws(ForgeError) -> Prepared? {
+  private func startRound(despite error: ForgeError) async throws(ForgeError) -> PreparedRun? {
     guard error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 else { return nil }
     let start = try await prepare(.start)
     return start.plan.steps.isEmpty ? nil : start
@@ -138,7 +138,7 @@ package struct Repair: Sendable {
 
   /// Returns the plan of the next round, and the problems that this round repairs.
   private func nextRound(_ fresh: [Problem], among all: [Problem], _ delegate: (any RunDelegate)?)
-    async throws(ForgeError) -> (Prepared, [Problem])
+    async throws(ForgeError) -> (PreparedRun, [Problem])
   {
     // Stopped VMs are started before clocks are repaired, because the time server may be one of
     // them.
@@ -158,9 +158,8 @@ package struct Repair: Sendable {
     return (try await prepare(.machines(rebooting: rebooting)).replacingBrokenVMs(delegate), fresh)
   }
 
-  private func prepare(_ round: Request.RepairRound) async throws(ForgeError) -> Prepared {
-    var request = workflow.request
-    request.action = .repair(round)
+  private func prepare(_ round: Request.RepairRound) async throws(ForgeError) -> PreparedRun {
+    let request = workflow.request.with(action: .repair(round))
     return try await Workflow(request, wanted, context: context).prepare(reusing: observed)
   }
 
@@ -168,7 +167,7 @@ package struct Repair: Sendable {
   /// would otherwise be refused or would time out.
   private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
     if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
-    return try await !workflow.prepare(reusing: observed).abandon().refusals.isEmpty
+    return try await !workflow.prepare(reusing: observed).closeConnections().refusals.isEmpty
   }
 
   private func refusal(_ problem: Problem) -> ForgeError {

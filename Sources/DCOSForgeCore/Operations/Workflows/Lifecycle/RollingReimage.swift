@@ -3,21 +3,20 @@ package import ForgeModel
 import ForgePlanning
 
 extension Workflow {
-  /// `wipe --keep-data-disks`: asks once for all agents, then runs a request for each.
+  /// Runs `wipe --keep-data-disks`, which asks once and then reimages one agent at a time.
   ///
-  /// Returns the last agent's report; `stopped` gets the way to go on if that is a failure.
+  /// Returns the last agent's report. After a failure, `stopped` receives the command that resumes.
   package func runAgentByAgent(
     delegate: some RunDelegate, stopped: (Remedy) -> Void = { _ in }
   ) async throws -> RunReport? {
     let runner = PlanRunner(context, delegate)
     let (agreed, consent) = try await runner.confirm(try await prepare())
-    await agreed.abandon()
-    // A repeated command must not take a second agent down beside the one that it left.
+    await agreed.closeConnections()
+    // An agent that an earlier run left half reimaged goes first, so that only one is ever down.
     let vms = agreed.blueprint.identity.owned(among: agreed.observed.domains)
     let names = request.reimaging
     let unfinished = Set(vms.map(\.metadata).filter(\.isReimaging).map(\.node))
-    var remaining = (names.filter(unfinished.contains) + names.filter { !unfinished.contains($0) })[
-      ...]
+    var remaining = names.filter(unfinished.contains) + names.filter { !unfinished.contains($0) }
     defer {
       if let next = remaining.first {
         let names = remaining.map(\.description).joined(separator: " ")
@@ -26,11 +25,12 @@ extension Workflow {
     }
     var report: RunReport?
     while let name = remaining.first {
-      var next = agreed.workflow
-      next.request.action = .reimage([name])
+      let next = Workflow(
+        request.with(action: .reimage([name])), agreed.workflow.wanted, context: context)
       let earlier = report == nil ? agreed.observed : nil
-      report = try await delegate.supervise { [next] show in
-        try await runner.run(try await next.prepare(reusing: earlier), within: consent, show: show)
+      report = try await delegate.supervise { show in
+        try await runner.commitAndExecute(
+          try await next.prepare(reusing: earlier), within: consent, show: show)
       }
       guard report?.status == .success else { break }
       remaining.removeFirst()

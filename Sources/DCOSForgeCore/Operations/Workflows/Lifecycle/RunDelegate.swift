@@ -2,33 +2,44 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// The caller's part in a command that runs a plan: the terminal and the state directory, or their
-/// stand-ins in a simulation.
+/// A refused confirmation has no case here, because it is thrown as an error.
+package enum Approval: Sendable {
+  /// The command has `--yes`, so no time has passed since planning.
+  case preapproved
+  /// The operator typed an answer, and the cluster may have changed in the meantime.
+  case confirmedAtPrompt
+}
+
+/// The delegate gives a run access to the terminal and the state directory.
+///
+/// The simulation has its own delegate, so that `rehearse` and the tests take the real path.
 package protocol RunDelegate: Sendable {
   typealias Run = @Sendable (_ show: @escaping @Sendable (Plan) -> Void) async throws -> RunReport
 
-  /// Whether an operator is there to be asked, and has not said `--yes`.
+  /// This is true if an operator is at a terminal and the command has no `--yes`.
   var isAttended: Bool { get }
 
-  /// Whether the command has `--yes`.
+  /// This is true if the command has `--yes`.
   var isPreapproved: Bool { get }
 
-  /// False if ``confirm(_:)`` is certain to throw.
+  /// This is false if ``confirm(_:)`` is certain to throw.
   var canConfirm: Bool { get }
 
   func showRefusals(of plan: Plan)
 
-  /// Shows what a run is about to take away.
   func show(_ losses: [Loss])
 
-  /// Throws unless the operator agrees to the plan; returns whether it waited for an answer.
-  func confirm(_ plan: Plan) async throws(ForgeError) -> Bool
+  /// Throws unless the operator agrees to the plan.
+  func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
-  /// Durably increments the generation of each node past the given one, and returns the keys of the
-  /// cluster from then on.
+  /// Moves each node to the generation after the given one, and returns the cluster's new keys.
+  ///
+  /// The change must be on disk before this returns.
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  /// Durably returns nodes to these earlier generations, and returns the keys from then on.
+  /// Moves each node back to the given generation, and returns the cluster's keys for it.
+  ///
+  /// The change must be on disk before this returns.
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
   /// Executes a run, which calls `show` with its plan before the first step starts.

@@ -32,7 +32,7 @@ package struct Snapshots: Sendable {
         return try await unstoppable(delegate).run(
           next, within: Consent(to: next.plan.losses), show: show)
       }
-      var report = try await runner.run(prepared, within: consent, show: show)
+      var report = try await runner.commitAndExecute(prepared, within: consent, show: show)
       if context.stop.isRaised, let last = report.records.indices.last {
         report.records[last].outcome = .stopped
       }
@@ -70,7 +70,7 @@ package struct Snapshots: Sendable {
   }
 
   private func prepare(_ phase: Request.SnapshotPhase, _ name: String) async throws(ForgeError)
-    -> Prepared
+    -> PreparedRun
   {
     try await Workflow(Request(.snapshot(phase, name: name)), wanted, context: context).prepare()
   }

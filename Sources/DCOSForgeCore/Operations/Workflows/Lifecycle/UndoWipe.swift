@@ -13,10 +13,10 @@ extension Workflow {
     let runner = PlanRunner(context, delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare())
     if prepared.plan.steps.isEmpty {
-      await prepared.abandon()
+      await prepared.closeConnections()
     } else {
       let report = try await delegate.supervise { show in
-        try await runner.run(prepared, within: consent, show: show)
+        try await runner.commitAndExecute(prepared, within: consent, show: show)
       }
       guard report.status == .success else { return report }
     }

@@ -89,7 +89,7 @@ struct LeaderView {
       return
     }
     let view =
-      report.cache?.value(of: HealthProbe.Kind.mesosSummary) { Self(report) } ?? Self(report)
+      Self(report)
     nodes[leader].add(view.subscriptions(nodes[leader], report), to: .frameworks)
     if view.summary != nil, report.probes[.mesosTasks]?.isGood != true {
       let reason = report.probes[.mesosTasks]?.observation ?? "timed out"

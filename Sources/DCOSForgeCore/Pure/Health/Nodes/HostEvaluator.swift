@@ -63,8 +63,7 @@ struct HostEvaluator {
       let others = seen.knownAddresses.map(\.description).joined(separator: ", ")
       return .fail("planned \(planned), the machine is at \(others)", .addressElsewhere)
     }
-    func reported() -> [Observation?] { [detected(reading), guest(reading), exhibitor(reading)] }
-    let own = reading.cache?.value(of: planned, reported) ?? reported()
+    let own: [Observation?] = [detected(reading), guest(reading), exhibitor(reading)]
     let faults = (own + [seen.addressConflict.map { .fail($0, .addressTwice) }]).compactMap(\.self)
     if faults.allSatisfy(\.state.isGood), reading.detected == nil,
       reading.installation.state == "installed"

@@ -190,20 +190,12 @@ package struct NodeHealth: Hashable, Sendable {
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
         waitsForQuorum.insert(.mesosMaster)
       }
-      func inside() -> [ComponentHealth] {
-        let evaluate = HealthEvaluator(reading: reading, node: node, version: version)
-        return components.filter { $0 > .clock }.map {
-          $0.isOfDCOS ? evaluate.health($0) : host.health($0)
-        }
-      }
-      let wanted = Wanted(role: node.role, address: node.address, version: version)
-      // Bypass the cache if an iptables rule names an address, because its effect depends on the
-      // other nodes' addresses.
-      let cache =
-        reading.filter?.text.utf8.contains(UInt8(ascii: "/")) == true ? nil : reading.cache
+      let evaluator = HealthEvaluator(reading: reading, node: node, version: version)
       self.components =
         components.filter { $0 <= .clock }.map(host.health)
-        + (cache?.value(of: wanted, inside) ?? inside())
+        + components.filter { $0 > .clock }.map {
+          $0.isOfDCOS ? evaluator.health($0) : host.health($0)
+        }
       if !reading.isWhole { markSlow() }
     case .failure(let error):
       self.components = components.map { component in
@@ -221,15 +213,6 @@ package struct NodeHealth: Hashable, Sendable {
       components[index].state <= observation.state
     else { return }
     components[index] = ComponentHealth(component, observation)
-  }
-
-  /// Serves as the cache key for the components after `clock`.
-  ///
-  /// It contains their inputs other than the node's report.
-  private struct Wanted: Hashable {
-    var role: NodeRole
-    var address: IPv4Address
-    var version: DCOSVersion
   }
 
   /// Replaces the evidence of each check that a slow node did not finish with a count of the checks

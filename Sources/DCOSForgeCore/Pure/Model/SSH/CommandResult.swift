@@ -26,10 +26,6 @@ package struct CommandResult: Hashable, Sendable {
   /// This time passed before the command started, and is set only by shells that log in as part of
   /// running a command.
   @Uncompared package var delay = Delay()
-  /// The simulation uses this cache to avoid parsing identical output twice.
-  ///
-  /// It is nil for output from a real node.
-  @Uncompared package var cache: OutputCache? = nil
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {
     self.status = status

@@ -75,6 +75,7 @@ final class ClusterInventory: Sendable {
 
   var spec: ClusterSpec { blueprint.spec }
   var request: Request { blueprint.request }
+  var replacement: Replacement { blueprint.replacement }
 
   /// This is true if any hypervisor has a VM, kept disk or pool of the cluster.
   var hasObjects: Bool {

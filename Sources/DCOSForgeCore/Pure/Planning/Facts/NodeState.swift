@@ -66,7 +66,7 @@ struct NodeState {
       transition = .remake(vm.record, "new system disk")
       inside = .notRunning
     }
-    guard case .restart = transition, request.resizes else { return }
+    guard case .restart = transition, blueprint.appliesResizes else { return }
     // A node whose installation is unfinished is resized right away, because the installation may
     // need the larger VM.
     needsRollingRestart =

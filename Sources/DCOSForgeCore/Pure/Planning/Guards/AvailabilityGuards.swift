@@ -31,7 +31,9 @@ package struct AvailabilityGuards {
   package var needsNodeChecks: Bool { resizedMaster != nil }
 
   private var applies: Bool {
-    guard plan.refusals.isEmpty, !request.force, !request.isCommitted else { return false }
+    guard plan.refusals.isEmpty, !request.force, !blueprint.replacement.isCommitted else {
+      return false
+    }
     return switch request.action {
     case .reimage, .power(.restart, _): true
     case .wipe(_, let extent): extent.lastStage > .machines
@@ -91,7 +93,8 @@ package struct AvailabilityGuards {
     let erasures = plan.steps.filter {
       [.remove, .reimage].contains($0.id.kind) && $0.requires.contains { $0.kind == gate }
     }
-    return erasures.compactMap(\.id.node).filter(request.wiping.union(request.reimaging).contains)
+    return erasures.compactMap(\.id.node).filter(
+      blueprint.replacement.nodes.union(request.reimaging).contains)
   }
 
   /// This refusal keeps a wipe from being committed if one of its rejoin gates is already known to

@@ -33,14 +33,14 @@ struct Guards {
     let availability = AvailabilityGuards(plan, blueprint, observed)
     if request.force, kind.yieldsToForce { return nil }
     return switch kind {
-    case .selection: request.selectionRefusal(spec)
+    case .selection: request.selectionRefusal(spec, replacing: inventory.replacement.nodes)
     case .hypervisors: hypervisorRefusal
     // Without the keys, a wipe could drain no agent, and the remaining nodes would have different
     // keys than the new ones.
     case .keys: (commitsWipe ? inventory.ownership.obstacle : missingKey)?.asRefusal
     case .lastCopy: lastCopyRefusal
     case .recoveredInstaller:
-      commitsWipe ? blueprint.unprovedRefusal(wiping: request.wiping, observed) : nil
+      commitsWipe ? blueprint.unprovedRefusal(wiping: inventory.replacement.nodes, observed) : nil
     case .masterQuorum: masterRefusal ?? availability.resizeRefusal
     case .agentQuorum: availability.agentRefusal
     case .rejoin: availability.rejoinRefusal
@@ -120,7 +120,7 @@ struct Guards {
     guard let quorum = observed.quorum else { return nil }
     if commitsWipe {
       let isGuarded = plan.refusals.isEmpty && (request.command == .wipe || !plan.rebuildsMasters)
-      return isGuarded ? quorum.refusal(wiping: Array(request.wiping), of: spec) : nil
+      return isGuarded ? quorum.refusal(wiping: Array(inventory.replacement.nodes), of: spec) : nil
     }
     guard case .power(let action, let nodes) = request.action else {
       let going = masters(among: request.rebooting)
@@ -168,10 +168,11 @@ struct Guards {
 extension Request {
   /// Returns a refusal if the request cannot apply to its selected nodes, regardless of their
   /// state.
-  package func selectionRefusal(_ spec: ClusterSpec) -> ForgeError? {
+  package func selectionRefusal(_ spec: ClusterSpec, replacing nodes: Set<NodeName>) -> ForgeError?
+  {
     let existing = spec.existingNodes.map(\.name)
     if case .restore = action { return spec.unsupported }
-    if case .power(let action, let nodes) = action, let node = existing.first(where: nodes.contains)
+    if case .power(let action, let names) = action, let node = existing.first(where: names.contains)
     {
       return ForgeError(
         .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
@@ -179,7 +180,7 @@ extension Request {
         next: [.external(.fixNode, "use its own hypervisor, or `dcosforge exec`")],
         disposition: .final)
     }
-    let erased = existing.filter(wiping.union(reimaging + undoing).contains)
+    let erased = existing.filter(nodes.union(reimaging + undoing).contains)
     guard erased.isEmpty else {
       return ForgeError(
         .refused, "cannot reimage a machine that dcosforge did not create",

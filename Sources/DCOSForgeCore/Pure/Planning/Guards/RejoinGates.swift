@@ -5,7 +5,7 @@ import ForgeModel
 struct RejoinGates {
   static let kinds: [StepKind] = [.baseImage, .serve, .verifyServed, .quorum]
 
-  let request: Request
+  let blueprint: Blueprint
   let nodeStates: [NodeState]
 
   func applied(to steps: [PlannedStep]) -> [PlannedStep] {
@@ -13,8 +13,9 @@ struct RejoinGates {
     let hasEnsemble = masters.contains {
       $0.node.existing != nil || $0.retainedMetadata?.awaitsProof == false
     }
-    guard hasEnsemble, request.extent.lastStage >= .quorum else { return steps }
-    let forced = request.force ? request.wiping.union(request.reimaging) : []
+    guard hasEnsemble, blueprint.request.extent.lastStage >= .quorum else { return steps }
+    let forced =
+      blueprint.request.force ? blueprint.replacement.nodes.union(blueprint.request.reimaging) : []
     let erasures = steps.indices.filter { index in
       let id = steps[index].id
       return id.node.map(forced.contains) == false

@@ -1,6 +1,6 @@
 /// The commands that run plans, with the steps that each may run.
 package enum Command: String, CaseIterable, Sendable {
-  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy
+  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt
 
   private static let starting: Set<StepKind> = [
     .network, .pool, .start, .reachable, .disks, .stepClock, .reactivate, .quorum, .health,
@@ -49,6 +49,7 @@ package enum Command: String, CaseIterable, Sendable {
       ]
     case .disks: [.deleteDisks]
     case .destroy: [.destroy]
+    case .adopt: [.adopt]
     }
   }
 

@@ -30,7 +30,9 @@ struct VolumeLosses {
     let role = disk.metadata?.role ?? inventory.spec.node(disk.node)?.role ?? .agent
     // A committed wipe that is planned again finds the agent gone, and the first plan has already
     // listed its volumes.
-    guard role.isAgent, disk.supersededOn == nil, !inventory.request.isCommitted else { return [] }
+    guard role.isAgent, disk.supersededOn == nil, !inventory.replacement.isCommitted else {
+      return []
+    }
     guard let metadata = disk.metadata else { return [unknown(on: disk.node)] }
     // The agent ID may still belong to a VM that runs without this disk.
     let isInUse = inventory.vm(of: disk.node)?.metadata.agentID == metadata.agentID
@@ -69,7 +71,8 @@ struct VolumeLosses {
   }
 
   private func unknown(_ metadata: VMMetadata) -> [Loss] {
-    metadata.mayHaveVolumes && !inventory.request.isCommitted ? [unknown(on: metadata.node)] : []
+    metadata.mayHaveVolumes && !inventory.replacement.isCommitted
+      ? [unknown(on: metadata.node)] : []
   }
 
   private func unknown(on node: NodeName) -> Loss {

@@ -46,7 +46,7 @@ struct LayerPlanner {
   /// because that VM may still be using the layer's disk.
   func assigning(to nodeStates: [NodeState], eligible: (NodeState) -> Bool) -> [NodeState] {
     let spec = inventory.spec
-    let wiping = inventory.request.wiping
+    let wiping = inventory.replacement.nodes
     let slots = spec.parallel(on: inventory.hypervisors.mapValues(\.host)).preparations
     guard blueprint.usesLayers, slots != nil || !wiping.isEmpty || serve != nil else {
       return nodeStates

@@ -47,7 +47,8 @@ struct MachinePlanner {
             loss.key == Loss.Key(.detach, .vm, of: node.name)
               ? Loss(.detach, .vm, of: node.name, "the VM from its old definition") : loss
           }
-      } else if request.wiping.contains(node.name), !request.erasesDisks(of: node.name) {
+      } else if inventory.replacement.nodes.contains(node.name), !request.erasesDisks(of: node.name)
+      {
         let detail = "the node from its data: it starts empty, and its apps wait for their volumes"
         steps[steps.count - 1].losses = [
           Loss(
@@ -86,7 +87,7 @@ struct MachinePlanner {
   /// the ensemble.
   private func masterListChecks(before new: NodeState) -> [StepID] {
     guard new.node.role == .master, new.transition == .create, !new.reusesSystemDisk,
-      request.wiping.isEmpty
+      inventory.replacement.nodes.isEmpty
     else {
       return []
     }
@@ -122,7 +123,8 @@ struct MachinePlanner {
     case .remake(_, let why): why + layerNote(nodeState.node)
     case .start: starts.reason(nodeState)
     case .restart(let changes):
-      request.resizes ? (["restart"] + changes.map(\.description)).joined(separator: "; ") : nil
+      inventory.blueprint.appliesResizes
+        ? (["restart"] + changes.map(\.description)).joined(separator: "; ") : nil
     case .keep, .changed, .foreign: nil
     }
   }
@@ -150,9 +152,11 @@ struct MachinePlanner {
     let nodes = nodeStates.filter { nodeState in
       let isNewNode =
         nodeState.transition == .create && !nodeState.reusesSystemDisk && !nodeState.keepsDataDisks
-        && !request.wiping.contains(nodeState.node.name)
+        && !inventory.replacement.nodes.contains(nodeState.node.name)
       if isNewNode { return true }
-      guard request.resizes || nodeState.transition.needsImage, let vm = nodeState.vm else {
+      guard inventory.blueprint.appliesResizes || nodeState.transition.needsImage,
+        let vm = nodeState.vm
+      else {
         return false
       }
       return hasOtherSize(nodeState.node, than: vm.metadata)

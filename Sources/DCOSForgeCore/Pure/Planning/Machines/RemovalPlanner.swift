@@ -75,7 +75,7 @@ struct RemovalPlanner {
   ///
   /// `wipe --force` skips that, but only for the nodes that it wipes.
   private func drains(_ node: NodeSpec) -> Bool {
-    !request.force || !request.wiping.contains(node.name)
+    !request.force || !inventory.replacement.nodes.contains(node.name)
   }
 
   /// Returns the `drain` steps that must succeed before the node is removed.
@@ -94,7 +94,9 @@ struct RemovalPlanner {
   private func removeReason(_ nodeState: NodeState, erases: Bool) -> String {
     let name = nodeState.node.name
     guard nodeState.isReplaced else { return "erases the disks that its VM left" }
-    guard request.wiping.contains(name) else { return "its wipe is unfinished; keeps its disks" }
+    guard inventory.replacement.nodes.contains(name) else {
+      return "its wipe is unfinished; keeps its disks"
+    }
     guard request.erasesDisks(of: name) else { return "VM is replaced; keeps its disks" }
     return "VM is replaced; " + (erases ? "erases its disks first" : "its disks are erased last")
   }

@@ -73,7 +73,7 @@ struct RestartPlanner {
   func resizeWarnings(_ nodeStates: [NodeState]) -> [String] {
     let agents = nodeStates.filter { nodeState in
       guard nodeState.node.role.isAgent else { return false }
-      return if case .restart = nodeState.transition { request.resizes } else { true }
+      return if case .restart = nodeState.transition { blueprint.appliesResizes } else { true }
     }
     func names(where isMeant: (NodeState, MachineChange) -> Bool) -> String {
       agents.filter { agent in agent.transition.appliedChanges.contains { isMeant(agent, $0) } }

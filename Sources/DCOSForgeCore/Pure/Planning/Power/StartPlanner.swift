@@ -34,7 +34,7 @@ struct StartPlanner {
     let link = record?.isLinkDown == true ? "network link is down" : nil
     let bridge = record?.isDetached == true ? "VM is detached from its bridge" : nil
     var restart: String?
-    if blueprint.request.resizes, let vm = nodeState.vm, vm.record.state.hasMemory {
+    if blueprint.appliesResizes, let vm = nodeState.vm, vm.record.state.hasMemory {
       let changes = MachineChange.changes(from: vm.metadata, to: blueprint.metadata(nodeState.node))
         .filter { $0.need == .restart }
       if !changes.isEmpty {

@@ -53,7 +53,7 @@ struct MasterCensus {
     switch master.transition {
     case .create:
       let mayExist = master.isStray || inventory.emptyPools.contains(inventory.placement[name])
-      let mayHaveHiddenData = mayExist && !request.wiping.contains(name)
+      let mayHaveHiddenData = mayExist && !inventory.replacement.nodes.contains(name)
       return master.reusesSystemDisk || mayHaveHiddenData ? .data : .nothing
     case .remake, .replace: return .nothing
     default: if master.storage.outcome == .replacement { return .nothing }
@@ -78,19 +78,21 @@ struct MasterCensus {
       else { return nil }
     }
     let unlisted = lost.filter { $0.transition == .create }.map(\.node.name).filter {
-      inventory.volumes[inventory.placement[$0]] == nil && !request.wiping.contains($0)
+      inventory.volumes[inventory.placement[$0]] == nil && !inventory.replacement.nodes.contains($0)
     }
     var loss = LostMajority(
       lost: lost.map(\.node.name), survivors: survivors.map(\.node.name),
       isCommitted: hasQuorum && states.contains(.committed), unlisted: Set(unlisted))
     loss.isAbandoned = hasQuorum && states.allSatisfy { $0 == .source }
-    guard states.isEmpty, request.wiping.isDisjoint(with: loss.lost) else { return loss }
+    guard states.isEmpty, inventory.replacement.nodes.isDisjoint(with: loss.lost) else {
+      return loss
+    }
     loss.mayBeAway =
       !request.replacesMissingDisks
       && lost.contains {
         $0.storage.outcome == .replacement || $0.outcome == .newSystemDisk && $0.vm != nil
       }
-    guard request.wiping.isEmpty else { return loss }
+    guard inventory.replacement.nodes.isEmpty else { return loss }
     let silent = zip(masters, holdings).count {
       $1 == .unknown && $0.vm?.metadata.hasAnswered == true
     }
@@ -142,7 +144,7 @@ struct MasterCensus {
         return !metadata.awaitsProof && !metadata.pending.contains(.wiping)
           && !master.storage.missing.isEmpty
       }
-      if master.outcome != .empty || request.wiping.contains(node.name) { return true }
+      if master.outcome != .empty || inventory.replacement.nodes.contains(node.name) { return true }
       let hasBooted = inventory.volumes[inventory.placement[node.name]]?.contains(
         inventory.blueprint.volumes(node).metadataVolume)
       if hasBooted == true, !inventory.owned.isEmpty { return true }

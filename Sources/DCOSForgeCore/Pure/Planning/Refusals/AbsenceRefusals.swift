@@ -118,7 +118,7 @@ struct AbsenceRefusals {
   /// Returns a refusal if a restart would drop a device that is attached to the running VM but is
   /// not in its persistent definition.
   func transientDeviceRefusal(_ nodeState: NodeState) -> ForgeError? {
-    guard inventory.request.resizes, case .restart = nodeState.transition,
+    guard inventory.blueprint.appliesResizes, case .restart = nodeState.transition,
       let record = nodeState.vm?.record,
       !record.transientDevices.isEmpty
     else { return nil }

@@ -146,7 +146,7 @@ struct KeptDiskReview {
   private func hiddenDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let host = inventory.placement[name]
-    if let disk = disks(of: nodeState.node).first, request.wiping.isEmpty,
+    if let disk = disks(of: nodeState.node).first, inventory.replacement.nodes.isEmpty,
       !request.replacesMissingDisks,
       inventory.owned.allSatisfy({
         $0.record.hypervisor != host || $0.metadata.pending.contains(.installation)
@@ -167,7 +167,9 @@ struct KeptDiskReview {
           .external(.removeCopy, "for a new cluster, move the data disks out of their pool"),
         ])
     }
-    guard nodeState.vm == nil, inventory.hasInstalledMember, !request.wiping.contains(name) else {
+    guard nodeState.vm == nil, inventory.hasInstalledMember,
+      !inventory.replacement.nodes.contains(name)
+    else {
       return nil
     }
     return spec.hypervisors.map(\.name).first {
@@ -207,7 +209,7 @@ struct KeptDiskReview {
   /// Returns a loss if a previously installed node would start with an empty system disk, although
   /// the request does not wipe it.
   func emptyReturn(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
-    guard !request.wiping.contains(node.name),
+    guard !inventory.replacement.nodes.contains(node.name),
       spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),
       let names = inventory.volumes[inventory.placement[node.name]]
         ?? (inventory.hasInstalledMember ? [] : nil),

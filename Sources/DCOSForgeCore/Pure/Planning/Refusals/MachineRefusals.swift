@@ -111,7 +111,7 @@ struct MachineRefusals {
     case .remake:
       return MissingDiskReview(nodeState, inventory).tornBootRefusal ?? creationRefusal(nodeState)
     case .create, .replace: return creationRefusal(nodeState)
-    case .restart where !request.resizes: return nil
+    case .restart where !inventory.blueprint.appliesResizes: return nil
     case .start, .restart:
       if let refusal = absence.transientDeviceRefusal(nodeState) {
         return refusal
@@ -210,7 +210,7 @@ struct MachineRefusals {
   var departureRefusals: [ForgeError] {
     // Wiping a master is refused while any master has left the cluster file, because the quorum
     // guard counts only the masters in the file, and no node has confirmed that list yet.
-    let wipesMaster = request.wiping.contains { spec.node($0)?.role == .master }
+    let wipesMaster = inventory.replacement.nodes.contains { spec.node($0)?.role == .master }
     return inventory.departed.filter {
       !$0.metadata.mayRetire || wipesMaster && $0.metadata.role == .master
     }.map {
@@ -250,7 +250,7 @@ struct MachineRefusals {
   /// Returns true if the changes can wait, because the request wipes or reimages nodes and a later
   /// restart or reimage can apply them all.
   private func waits(_ changes: [MachineChange]) -> Bool {
-    !(request.wiping.isEmpty && request.reimaging.isEmpty)
+    !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
   }
 }

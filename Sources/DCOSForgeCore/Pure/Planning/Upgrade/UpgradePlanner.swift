@@ -72,7 +72,7 @@ struct UpgradePlanner {
     // A wipe is allowed once the upgrade has begun, so that a node whose upgrade fails can be
     // recreated.
     let isWhole = nodeStates.count == spec.nodes.count
-    let wipesBeforeUpgrade = !request.wiping.isEmpty && !upgrade.isBegun
+    let wipesBeforeUpgrade = !blueprint.replacement.nodes.isEmpty && !upgrade.isBegun
     if !isWhole || wipesBeforeUpgrade {
       return [
         refusal(

@@ -59,8 +59,7 @@ package final class SimulatedConnection: NodeConnection {
       try await wait(until: deadline.advanced(by: .seconds(1)), deadline, task.kind.rawValue)
     }
     let result = try change { world in
-      var result = world.result(of: task, course, on: disk)
-      result.cache = world.cache
+      let result = world.result(of: task, course, on: disk)
       world.emit(.taskFinished(node, task.kind, result.status))
       return result
     }

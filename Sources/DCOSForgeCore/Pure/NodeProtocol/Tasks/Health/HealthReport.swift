@@ -105,10 +105,6 @@ package struct HealthReport: Hashable, Sendable {
   package var probes: [HealthProbe.Kind: HTTPReading]
   /// This has the failed commands whose results are not stored in another property.
   package var failures: [Question: OutcomeRecord] = [:]
-  /// The simulation caches its evaluations of this report here.
-  ///
-  /// The cache is nil for a real node's report.
-  @Uncompared package var cache: OutputCache? = nil
 
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
   /// confirmed.
@@ -218,37 +214,6 @@ package struct HealthReport: Hashable, Sendable {
   ///
   /// Throws a `step` error if the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    // In the simulation, most outputs differ only in the time record at the end, so the rest is
-    // cached without it.
-    guard let cache = result.cache, result.succeeded,
-      let (lines, time) = Self.parted(result.standardOutput)
-    else {
-      self = try Self(whole: result, on: node)
-      return
-    }
-    self = try cache.value(of: lines) { () throws(ForgeError) in
-      var report = try Self(whole: result, on: node)
-      report.cache = OutputCache()
-      return report
-    }
-    self.time = time
-  }
-
-  /// Splits the output of ``text(_:_:)`` into its lines and its time record.
-  ///
-  /// Returns nil unless the output ends in a time record whose start and end are equal.
-  private static func parted(_ output: String) -> (lines: String, time: TimeRecord)? {
-    let head = output.utf8.dropLast(NodeReport.end.utf8.count + "}\n".utf8.count)
-    guard let colon = head.lastIndex(of: UInt8(ascii: ":")),
-      let moment = NodeNumbers.EpochMilliseconds.read(Substring(head[colon...].dropFirst()))
-    else { return nil }
-    let time = TimeRecord(began: moment, ended: moment)
-    let end = text("", time)
-    guard output.hasSuffix(end) else { return nil }
-    return (String(Substring(output.utf8.dropLast(end.utf8.count))), time)
-  }
-
-  private init(whole result: CommandResult, on node: NodeName) throws(ForgeError) {
     try self.init(NodeReport(result, of: Self.action, on: node.description), on: node)
   }
 
