@@ -18,7 +18,7 @@ extension ChangingCommand {
   ) async throws {
     let output = session.output
     let isVerbose = verbosity.verbose
-    let status = try await opened.keepingEvidence(command) {
+    let status = try await opened.runSavingEvidence(command) {
       try await opened.locked(command, lock) { session in
         let view = try RunView(session, output: output, isVerbose: isVerbose, expected: expected)
         let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)

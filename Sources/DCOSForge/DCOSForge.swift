@@ -151,7 +151,7 @@ struct DCOSForge: AsyncParsableCommand {
     case let error as ForgeError:
       console.printError(error)
       return error.exitStatus
-    case let error as Faults:
+    case let error as MultipleErrors:
       for fault in error.errors { console.printError(fault) }
       return error.errors.first?.exitStatus ?? .internalFault
     case is Interrupted:

@@ -7,7 +7,7 @@ import ForgeSupport
 enum HostKeyPrompt {
   /// At most this many hosts are scanned concurrently, because a jump host's sshd drops connections
   /// beyond ten (`MaxStartups`).
-  private static let width = 8
+  private static let maxConcurrentScans = 8
 
   /// Shows the hosts' keys and adds them to known_hosts.
   ///
@@ -17,7 +17,7 @@ enum HostKeyPrompt {
     let keys = await withTaskGroup(of: OpenSSH.OfferedKey?.self) { group in
       var keys: [OpenSSH.OfferedKey] = []
       for (index, host) in hosts.enumerated() {
-        if index >= width, let key = await group.next() ?? nil { keys.append(key) }
+        if index >= maxConcurrentScans, let key = await group.next() ?? nil { keys.append(key) }
         group.addTask { try? await OpenSSH.offeredKey(of: host) }
       }
       for await case let key? in group { keys.append(key) }

@@ -18,7 +18,7 @@ extension InitCommand {
     guard config != "-" else {
       throw ForgeError(
         .configuration, "--from writes several files and cannot be used with -c -",
-        advice: Self.elsewhere)
+        advice: Self.separateDirectoryAdvice)
     }
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: path, environment: environment)
@@ -67,10 +67,10 @@ extension InitCommand {
         "omitted parameters specific to \(source.name): \(practice.omitted.joined(separator: ", "))"
       )
     }
-    printNext(after: outputs.map(\.path), for: cluster)
+    printNextSteps(after: outputs.map(\.path), for: cluster)
   }
 
-  private static let elsewhere =
+  private static let separateDirectoryAdvice =
     "write the copy to its own directory, such as with -c practice/dcosforge.yaml"
 
   private func genconfFiles(
@@ -102,7 +102,7 @@ extension InitCommand {
       guard let identity = Self.identity(of: path), spared.contains(identity) else { continue }
       throw ForgeError(
         .refused, "belongs to the original cluster", on: path,
-        next: [.external(.changeArguments, Self.elsewhere)])
+        next: [.external(.changeArguments, Self.separateDirectoryAdvice)])
     }
     for output in outputs {
       _ = try AtomicFile.place(output.path)

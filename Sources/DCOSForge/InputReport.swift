@@ -63,7 +63,8 @@ struct InputReport {
     self.spec = spec
     self.version = spec.dcos.version
     addUpgrade(
-      from: installed, silenced, at: version == nil ? reading.releasePlace : nil, in: input.bytes)
+      from: installed, silenced, at: version == nil ? reading.dcosVersionPosition : nil,
+      in: input.bytes)
     addSiteFiles(SiteFiles(spec.site), silenced)
     do throws(ForgeError) {
       let contents = try GenconfDirectory(of: spec, path: genconf).contents()

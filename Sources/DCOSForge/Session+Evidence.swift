@@ -34,30 +34,31 @@ extension Session {
   /// If the command fails because of a problem in the cluster, this saves an evidence bundle and an
   /// HTML report. After a successful `up` that changed something, it saves only the report. A
   /// failure to save either one does not change the command's result.
-  func keepingEvidence(
+  func runSavingEvidence(
     _ command: String, _ body: () async throws -> (ExitStatus, ClusterHealth?)
   ) async throws -> ExitStatus {
     do {
       let (status, health) = try await body()
-      await keepRecords(of: command, status, health)
+      await saveReportAndEvidence(of: command, status, health)
       return status
     } catch let error as ForgeError {
-      await keepRecords(of: command, error.exitStatus, nil)
+      await saveReportAndEvidence(of: command, error.exitStatus, nil)
       throw error
     }
   }
 
   /// Saves the report and the evidence bundle concurrently, because each has to wait for
   /// unresponsive nodes.
-  private func keepRecords(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
-  {
-    async let report = keepReport(of: command, status, health)
-    await keepEvidence(of: command, status)
+  private func saveReportAndEvidence(
+    of command: String, _ status: ExitStatus, _ health: ClusterHealth?
+  ) async {
+    async let report = saveReport(of: command, status, health)
+    await saveEvidence(of: command, status)
     if let note = await report { Console.standard.printNote(note) }
   }
 
-  private func keepEvidence(of command: String, _ status: ExitStatus) async {
-    guard status.callsForEvidence else { return }
+  private func saveEvidence(of command: String, _ status: ExitStatus) async {
+    guard status.shouldCollectEvidence else { return }
     Console.standard.printProgress("Collecting evidence (up to a minute) …")
     do throws(ForgeError) {
       let bundle = try await current.evidence(

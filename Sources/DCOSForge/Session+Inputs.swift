@@ -36,7 +36,7 @@ extension Session {
     if !faults.isEmpty, isNew || !repairs && isInvalid {
       // If there are real errors, do not also report the files that merely await their download.
       let real = InputFile.allCases.compactMap { wanted.missing[$0] }.filter { !$0.isDownloadable }
-      throw Faults(errors: real.isEmpty ? faults : real.map(\.error))
+      throw MultipleErrors(errors: real.isEmpty ? faults : real.map(\.error))
     }
     // VMs that were created from the operator's own image file must not switch to `image.name` just
     // because that file is missing.
@@ -50,7 +50,7 @@ extension Session {
     for fault in faults {
       Console.standard.printNote("warning: \(fault); continuing with what the cluster has")
     }
-    wanted.bootFaults = await BootFiles.faults(of: spec)
+    wanted.bootFileErrors = await BootFiles.faults(of: spec)
     wanted.isFromFile = !file.isBuiltIn
     wanted.workstation = await Workstation.current()
     // A URI with an explicit socket may lead to a daemon that sees different mounts.
@@ -63,7 +63,7 @@ extension Session {
   }
 
   func fetch(_ file: InputFile) async throws(ForgeError) -> LocalArtifact {
-    guard let (source, artifact) = source(of: file) else { return .unneeded }
+    guard let (source, artifact) = source(of: file) else { return .placeholder }
     let progress = DownloadProgress(clock: clock)
     defer { progress.end() }
     return try await Artifacts(cache: stateDirectory.cachePath, progress: progress.show)
@@ -83,7 +83,7 @@ extension Session {
   {
     for file in files {
       guard let (source, artifact) = source(of: file) else { continue }
-      if !downloading, !Artifacts(cache: stateDirectory.cachePath).isAtHand(source) {
+      if !downloading, !Artifacts(cache: stateDirectory.cachePath).isAvailableLocally(source) {
         var missing = MissingFile(Artifacts.notDownloaded(source, artifact), sum: source.sha256)
         missing.isDownloadable = true
         wanted.setMissing(file, missing)
@@ -133,7 +133,7 @@ extension Session {
     let site = SiteFiles(spec.site)
     wanted.siteFiles = site.texts
     guard let error = site.errors.first else { return }
-    guard !isRequired else { throw Faults(errors: site.errors) }
+    guard !isRequired else { throw MultipleErrors(errors: site.errors) }
     wanted.setMissing(.siteFiles, MissingFile(error))
   }
 

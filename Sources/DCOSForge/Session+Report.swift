@@ -35,12 +35,12 @@ extension Session {
   /// successful `up` that changed something.
   ///
   /// Returns a note with the report's path or the error, or nil if the run needs no report.
-  func keepReport(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
+  func saveReport(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {
     let hasChanged = ((try? stateDirectory.history())?.runs.last?.changes ?? 0) > 0
     let isUpWithChanges = status == .success && command == "up" && hasChanged
-    guard status.callsForEvidence || isUpWithChanges else { return nil }
+    guard status.shouldCollectEvidence || isUpWithChanges else { return nil }
     // With several hypervisors, read the health again, because the health gate does not assess the
     // effect of losing one of them.
     let health = status == .success && spec.hypervisors.count == 1 ? health : nil

@@ -205,7 +205,7 @@ struct Session {
 }
 
 /// Reports several errors that were found together.
-struct Faults: Error {
+struct MultipleErrors: Error {
   /// The first error determines the exit code.
   var errors: [ForgeError]
 }

@@ -37,7 +37,7 @@ struct ClusterOptions: ParsableArguments {
       "The cluster file; - reads standard input.",
       discussion: """
         Default: $DCOSFORGE_CONFIG, then dcosforge.yaml, then the built-in seven-node cluster.
-        """, valueName: "file"), completion: Candidates.clusterFile)
+        """, valueName: "file"), completion: Completions.clusterFile)
   var config: String?
 
   func validate() { GivenOptions.parsed.withLock { $0.config = config } }

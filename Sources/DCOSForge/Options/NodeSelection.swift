@@ -9,7 +9,7 @@ struct NodeSelection: ParsableArguments {
     name: .customLong("node"),
     help: ArgumentHelp(
       "Select a node or node set, such as lxb00[1-3]; repeatable.", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var names: [String] = []
 
   @Option(
@@ -75,7 +75,7 @@ struct NodeSelection: ParsableArguments {
 struct AgentSelection: ParsableArguments {
   @Argument(
     help: ArgumentHelp("Nodes or node sets, as for --node.", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var nodes: [String] = []
 
   @OptionGroup(title: "Limit to selected agents") var options: NodeSelection
@@ -90,7 +90,7 @@ struct AgentSelection: ParsableArguments {
 extension Session {
   func nodes(named texts: [String], erasing: Bool = false) async throws(ForgeError) -> [NodeSpec] {
     try await spec.nodes(named: texts, erasing: erasing) { () async throws(ForgeError) in
-      try await AskMasters(spec, keys: keys, context: try context()).nodes().members
+      try await MasterQueries(spec, keys: keys, context: try context()).nodes().members
     }
   }
 }

@@ -16,7 +16,7 @@ struct PowerOptions: ParsableArguments, ChangingCommand {
     help: ArgumentHelp(
       "Nodes or node sets, such as lxb00[1-3].", discussion: "Default: every VM of the cluster.",
       valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var names: [String] = []
   @OptionGroup var selection: NodeSelection
 

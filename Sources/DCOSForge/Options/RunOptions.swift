@@ -70,6 +70,6 @@ struct RunOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "The run number, as listed by history.", discussion: "Default: the latest run.",
-      valueName: "number"), completion: Candidates.runs)
+      valueName: "number"), completion: Completions.runs)
   var run: Int?
 }

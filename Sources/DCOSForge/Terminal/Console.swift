@@ -135,7 +135,7 @@ struct Console {
   /// The line is written in one piece, after waiting for a slow reader to catch up. Its bytes are
   /// passed through unchanged, except on a terminal, where they are sanitized.
   func print(_ line: Execute.Line) async {
-    await OutputQueue.standard.room()
+    await OutputQueue.standard.waitForCapacity()
     let descriptor = line.isError ? STDERR_FILENO : STDOUT_FILENO
     let bytes =
       isatty(descriptor) == 1
@@ -147,7 +147,7 @@ struct Console {
   /// Writes the output of a VM's serial console unchanged to standard output, after waiting for a
   /// slow reader to catch up.
   func printRaw(_ bytes: [UInt8]) async {
-    await OutputQueue.standard.room()
+    await OutputQueue.standard.waitForCapacity()
     OutputQueue.standard.write(bytes, to: STDOUT_FILENO)
   }
 

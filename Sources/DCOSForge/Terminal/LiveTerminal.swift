@@ -59,7 +59,7 @@ final class LiveTerminal: Sendable {
       state.latest = event.elapsed
       state.latestAt = clock.now
       let isShown = state.filter?.shows(event) ?? true
-      let sameAs = state.filter?.firstToTell(event)
+      let sameAs = state.filter?.nodeThatFirstReported(event)
       guard state.board != nil else {
         if isShown { Console.standard.draw(Self.text(plain(event, sameAs: sameAs))) }
         return
@@ -67,7 +67,7 @@ final class LiveTerminal: Sendable {
       state.board?.apply(event)
       // Events arrive in bursts, so only permanent lines are drawn immediately. Everything else
       // waits for the next tick.
-      var lines = Self.stays(event) && sameAs == nil ? plain(event) : []
+      var lines = Self.isPermanent(event) && sameAs == nil ? plain(event) : []
       if case .runFinished = event.kind {
         state.board = nil
         lines = (state.filter?.repeatLines ?? []).map { TerminalText($0) }
@@ -90,7 +90,7 @@ final class LiveTerminal: Sendable {
   }
 
   /// Returns true if the event is printed as a permanent line above the live board.
-  private static func stays(_ event: Event) -> Bool {
+  private static func isPermanent(_ event: Event) -> Bool {
     switch event.kind {
     case .gateOpened, .interrupted, .stepRetrying: true
     case .stepFinished(_, .failed): true

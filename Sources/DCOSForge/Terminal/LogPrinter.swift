@@ -19,7 +19,7 @@ struct LogPrinter: Sendable {
   /// Prints the entries, after waiting for a slow reader of the output to catch up.
   func show(_ entries: [LogEntry]) async {
     guard !entries.isEmpty else { return }
-    await OutputQueue.standard.room()
+    await OutputQueue.standard.waitForCapacity()
     if isJSON {
       Console.standard.printData(entries.map { LogRecord($0).json }.joined(separator: "\n"))
     } else {

@@ -10,8 +10,8 @@ final class OutputQueue: Sendable {
   /// This queue serves both standard output and standard error.
   static let standard = OutputQueue()
 
-  /// ``room()`` suspends its caller while more than this many bytes are queued.
-  static let roomy = 1 << 20
+  /// ``waitForCapacity()`` suspends its caller while more than this many bytes are queued.
+  static let backpressureThreshold = 1 << 20
   /// If more than this many bytes are queued, further output is dropped.
   private static let limit = 64 << 20
 
@@ -41,7 +41,7 @@ final class OutputQueue: Sendable {
     }
     guard isTaken else { return }
     thread.async {
-      let fault = self.hasFault(descriptor) ? nil : Self.put(bytes, to: descriptor)
+      let fault = self.hasWriteError(descriptor) ? nil : Self.put(bytes, to: descriptor)
       self.wrote(bytes.count, to: descriptor, fault)
     }
   }
@@ -52,7 +52,7 @@ final class OutputQueue: Sendable {
   var isEmpty: Bool { state.withLock { $0.waiting == 0 } }
 
   /// Waits until the reader of the output has caught up, or until the task is canceled.
-  func room() async {
+  func waitForCapacity() async {
     let id = state.withLock { state in
       state.nextCaller += 1
       return state.nextCaller
@@ -60,7 +60,7 @@ final class OutputQueue: Sendable {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         let waits = state.withLock { state in
-          guard state.waiting > Self.roomy, !Task.isCancelled else { return false }
+          guard state.waiting > Self.backpressureThreshold, !Task.isCancelled else { return false }
           state.callers[id] = continuation
           return true
         }
@@ -86,7 +86,7 @@ final class OutputQueue: Sendable {
   /// Returns true if a write to the descriptor has failed.
   ///
   /// All further output to that descriptor is discarded.
-  func hasFault(_ descriptor: Int32) -> Bool {
+  func hasWriteError(_ descriptor: Int32) -> Bool {
     state.withLock { $0.faults[descriptor] != nil }
   }
 
@@ -94,7 +94,9 @@ final class OutputQueue: Sendable {
     let callers = state.withLock { state in
       state.waiting -= count
       if let fault { state.faults[descriptor] = state.faults[descriptor] ?? fault }
-      guard state.waiting <= Self.roomy else { return [CheckedContinuation<Void, Never>]() }
+      guard state.waiting <= Self.backpressureThreshold else {
+        return [CheckedContinuation<Void, Never>]()
+      }
       defer { state.callers = [:] }
       return Array(state.callers.values)
     }

@@ -5,7 +5,7 @@ import ForgePlanning
 import ForgePorts
 
 /// This clock runs 60 times as fast as real time.
-private struct HastyClock: ForgeClock {
+private struct FastForwardClock: ForgeClock {
   private static let speed = 60
   private let clock = SystemClock()
 
@@ -20,11 +20,11 @@ private struct HastyClock: ForgeClock {
 extension LiveTerminal {
   /// Replays the events of a finished run on the live board, at 60 times the original speed.
   static func play(_ events: [Event], of spec: ClusterSpec, _ plan: Plan) async throws {
-    let clock = HastyClock()
+    let clock = FastForwardClock()
     let terminal = LiveTerminal(
       spec, clock: clock, expected: nil, isColoured: Console.standard.usesColor, isVerbose: false)
     terminal.begin(spec, plan)
-    async let _ = terminal.tickOn()
+    async let _ = terminal.redrawUntilCancelled()
     let began = clock.now
     for event in events {
       try await clock.sleep(until: began.advanced(by: event.elapsed))
@@ -33,7 +33,7 @@ extension LiveTerminal {
   }
 
   /// Redraws the live board periodically until the task is canceled.
-  func tickOn() async {
+  func redrawUntilCancelled() async {
     let clock = SystemClock()
     while (try? await clock.sleep(for: Self.interval)) != nil { tick() }
   }

@@ -47,7 +47,7 @@ struct RunView {
 
   /// Runs the operation to completion and prints its summary.
   func run(_ operation: @escaping RunDelegate.Run) async throws -> RunReport {
-    async let _ = terminal.tickOn()
+    async let _ = terminal.redrawUntilCancelled()
     let report = try await withInterrupts(to: context) {
       try await operation { plan in show(plan) }
     }

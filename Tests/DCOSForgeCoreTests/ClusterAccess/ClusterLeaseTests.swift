@@ -22,12 +22,12 @@ import Testing
 @Suite(.limited(.cpu)) struct ClusterLeaseTests {
   // MARK: Full hypervisor disk
 
-  private func free(
+  private func runSpaceFreeingCommand(
     _ cluster: SimulatedCluster, _ body: @escaping @Sendable () async throws -> Void
   ) throws {
     _ = try Simulation.run(on: cluster) { cluster in
       let lease = ClusterLease(
-        "lab", uuid: "mine", holder: Others.alice(on: cluster).holder, origin: Run.origin,
+        "lab", uuid: "mine", holder: OtherHolders.alice(on: cluster).holder, origin: Run.origin,
         on: cluster.hypervisor, clock: cluster.clock
       ) { _ in }
       try await ClusterLease.hold(
@@ -41,7 +41,7 @@ import Testing
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.next == [.freeHostSpace])
     let holder = Locked<String?>(nil)
-    try free(cluster) {
+    try runSpaceFreeingCommand(cluster) {
       try await cluster.clock.sleep(for: .seconds(100))
       cluster.removeFaults()
       try await cluster.clock.sleep(for: .seconds(3))
@@ -55,12 +55,12 @@ import Testing
   @Test func runWithoutSpaceForLeaseFailsAsLockedWhenAnotherRunHoldsIt() throws {
     let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
     let during = #expect(throws: ForgeError.self) {
-      try free(cluster) {
-        cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+      try runSpaceFreeingCommand(cluster) {
+        cluster.plantLease(OtherHolders.alice(on: cluster), renewing: .seconds(5))
         try await cluster.clock.sleep(for: .seconds(3))
       }
     }
-    let before = #expect(throws: ForgeError.self) { try free(cluster) {} }
+    let before = #expect(throws: ForgeError.self) { try runSpaceFreeingCommand(cluster) {} }
     #expect(during?.category == .locked && before?.category == .locked)
   }
 
@@ -68,7 +68,7 @@ import Testing
 
   @Test func runFailsImmediatelyAndNamesTheLiveLeaseHolder() throws {
     let cluster = SimulatedCluster(seed: 1)
-    cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+    cluster.plantLease(OtherHolders.alice(on: cluster), renewing: .seconds(5))
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.category == .locked && error?.exitStatus == .locked)
     #expect(error?.subject == "lab")
@@ -84,7 +84,7 @@ import Testing
   func liveHolderWithSkewedClockKeepsTheLease(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 2)
     cluster.plantLease(
-      Others.alice(on: cluster, ahead: .seconds(seconds)), renewing: .seconds(5))
+      OtherHolders.alice(on: cluster, ahead: .seconds(seconds)), renewing: .seconds(5))
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.category == .locked)
     #expect(error?.observed.contains("ahead of this clock") == (seconds > 0))
@@ -95,14 +95,14 @@ import Testing
   @Test(arguments: [-3600, -66, 6, 3600])
   func runTakesOverDeadHoldersLeaseAfterTheHeartbeatTimeout(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 3)
-    cluster.plantLease(Others.alice(on: cluster, ahead: .seconds(seconds)))
+    cluster.plantLease(OtherHolders.alice(on: cluster, ahead: .seconds(seconds)))
     let notes = try Run.body(on: cluster) {
-      #expect(cluster.state.now.sinceStart >= ClusterLease.deathLimit)
-      #expect(cluster.state.now.sinceStart < ClusterLease.deathLimit + .seconds(4))
+      #expect(cluster.state.now.sinceStart >= ClusterLease.takeoverDelay)
+      #expect(cluster.state.now.sinceStart < ClusterLease.takeoverDelay + .seconds(4))
       #expect(cluster.state.lease(of: "lab")?.uuid == "mine")
     }
     #expect(notes.count == 2)
-    #expect(notes.first?.contains("waiting up to \(ClusterLease.deathLimit.brief)") == true)
+    #expect(notes.first?.contains("waiting up to \(ClusterLease.takeoverDelay.brief)") == true)
     #expect(notes.last?.hasPrefix("took over the lease from alice@desk, pid 4711") == true)
     #expect(cluster.state.lease(of: "lab") == nil)
   }
@@ -111,20 +111,20 @@ import Testing
   /// is old enough.
   @Test func recentlyDeadHolderBlocksOtherRunsOnlyUntilItsLeaseExpires() throws {
     let cluster = SimulatedCluster(seed: 4)
-    cluster.plantLease(Others.alice(on: cluster))
+    cluster.plantLease(OtherHolders.alice(on: cluster))
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.category == .locked)
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(66)) }
     try Run.body(on: cluster) {}
     // A run that waits for the lease takes it over without a second attempt.
-    cluster.plantLease(Others.alice(on: cluster))
+    cluster.plantLease(OtherHolders.alice(on: cluster))
     try Run.body(on: cluster, waiting: .seconds(70)) {}
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
   @Test func leaseLeftByEarlierRunFromSameOriginIsTakenOverImmediately() throws {
     let cluster = SimulatedCluster(seed: 5)
-    var lease = Others.alice(on: cluster)
+    var lease = OtherHolders.alice(on: cluster)
     lease.origin = Run.origin
     // The heartbeat is recent, which does not matter for a lease from the same origin.
     cluster.plantLease(lease)
@@ -137,7 +137,7 @@ import Testing
 
   @Test func waitingRunAcquiresLeaseSoonAfterHolderReleasesIt() throws {
     let cluster = SimulatedCluster(seed: 6)
-    cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+    cluster.plantLease(OtherHolders.alice(on: cluster), renewing: .seconds(5))
     _ = try Simulation.run(on: cluster) { cluster in
       async let other: Void = {
         try await cluster.clock.sleep(for: .seconds(90))
@@ -153,7 +153,7 @@ import Testing
 
   @Test func waitingRunFailsAsLockedWhenItsTimeoutExpires() throws {
     let cluster = SimulatedCluster(seed: 7)
-    cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+    cluster.plantLease(OtherHolders.alice(on: cluster), renewing: .seconds(5))
     let error = #expect(throws: ForgeError.self) {
       try Run.body(on: cluster, waiting: .seconds(100)) {}
     }
@@ -166,7 +166,7 @@ import Testing
   @Test func exactlyOneOfTwoConcurrentRunsTakesOverAnExpiredLease() throws {
     for seed in 0..<UInt64(Simulated.seeds) {
       let cluster = SimulatedCluster(seed: seed)
-      cluster.plantLease(Others.alice(on: cluster, ahead: .seconds(-100)))
+      cluster.plantLease(OtherHolders.alice(on: cluster, ahead: .seconds(-100)))
       let inside = Locked((now: 0, most: 0, wins: 0))
       _ = try Simulation.run(on: cluster) { cluster in
         await withTaskGroup(of: Void.self) { group in
@@ -205,8 +205,8 @@ import Testing
   @Test func leaseIsRenewedDuringTheRunAndRemovedAfterward() throws {
     let cluster = SimulatedCluster(seed: 9)
     try Run.body(on: cluster) {
-      for beat in 0..<20 {
-        #expect(cluster.state.lease(of: "lab")?.beat == beat)
+      for renewalCount in 0..<20 {
+        #expect(cluster.state.lease(of: "lab")?.renewalCount == renewalCount)
         try await cluster.clock.sleep(for: ClusterLease.renewalInterval + .milliseconds(70))
       }
     }
@@ -253,7 +253,7 @@ import Testing
         async let thief: Void = {
           try await cluster.clock.sleep(for: theft)
           if isTaken {
-            cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+            cluster.plantLease(OtherHolders.alice(on: cluster), renewing: .seconds(5))
           } else {
             try await cluster.hypervisor.removeLease(uuid: "mine")
           }
@@ -279,9 +279,9 @@ import Testing
     let cluster = SimulatedCluster(seed: 13)
     try Run.body(on: cluster) {
       try await cluster.clock.sleep(for: .seconds(12))
-      Run.breakCalls(cluster, count: 8)
+      Run.failNextHypervisorCalls(cluster, count: 8)
       try await cluster.clock.sleep(for: .seconds(60))
-      #expect(try await cluster.hypervisor.lease(of: "lab")?.beat ?? 0 > 10)
+      #expect(try await cluster.hypervisor.lease(of: "lab")?.renewalCount ?? 0 > 10)
     }
     #expect(cluster.state.lease(of: "lab") == nil)
     #expect(Run.leaseEvents(cluster) == ["create-lease", "remove-lease"])
@@ -294,7 +294,7 @@ import Testing
     let error = #expect(throws: ForgeError.self) {
       try Run.body(on: cluster) {
         try await cluster.clock.sleep(for: .seconds(12))
-        Run.breakCalls(cluster, count: 100)
+        Run.failNextHypervisorCalls(cluster, count: 100)
         defer { ended.withLock { $0 = cluster.clock.now.sinceStart } }
         try await cluster.clock.sleep(for: .seconds(3600))
       }
@@ -307,7 +307,7 @@ import Testing
     let renewed = Duration.milliseconds(left.renewed - VirtualClock.calendarStart)
     let stopped = ended.withLock { $0 }
     #expect(stopped >= renewed + .seconds(59))
-    #expect(stopped < renewed + ClusterLease.deathLimit - .seconds(4))
+    #expect(stopped < renewed + ClusterLease.takeoverDelay - .seconds(4))
     state.faults.forEach(cluster.remove)
     try Run.body(on: cluster) {}
     #expect(cluster.state.lease(of: "lab") == nil)
@@ -383,7 +383,7 @@ import Testing
         try await cluster.clock.sleep(for: .seconds(16))
         async let takeover: Void = {
           try await cluster.clock.sleep(for: .milliseconds(16_500))
-          cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+          cluster.plantLease(OtherHolders.alice(on: cluster), renewing: .seconds(5))
         }()
         try await Run.write(cluster)
         try await takeover
@@ -423,13 +423,13 @@ import Testing
       let hypervisors = cluster.hypervisors(of: Samples.spec(on: 2))
       let leases = try hypervisors.names.map { name in
         ClusterLease(
-          "lab", uuid: name, holder: Others.alice(on: cluster).holder, origin: "here",
+          "lab", uuid: name, holder: OtherHolders.alice(on: cluster).holder, origin: "here",
           on: try hypervisors.named(name), clock: cluster.clock
         ) { _ in }
       }
       try await ClusterLease.hold(leases, until: cluster.clock.now) {
         try await cluster.clock.sleep(for: .seconds(38))
-        #expect(cluster.state.lease(of: "lab", on: "hv2")?.beat == 7)
+        #expect(cluster.state.lease(of: "lab", on: "hv2")?.renewalCount == 7)
         _ = try await hypervisors.named("hv2").pools()
         #expect(cluster.clock.now.sinceStart > .seconds(41))
       }
@@ -489,7 +489,7 @@ import Testing
 }
 
 /// Provides leases that are held by someone other than the run under test.
-private enum Others {
+private enum OtherHolders {
   /// Returns the lease of a run on another workstation that has just sent a heartbeat.
   ///
   /// That workstation's clock is fast by `ahead`.
@@ -500,7 +500,7 @@ private enum Others {
       holder: LockHolder(
         user: "alice", host: "desk", pid: 4711, command: "up",
         since: VirtualClock.calendarStart - 3_600_000),
-      origin: "elsewhere", beat: 7, renewed: now + ahead.wholeMilliseconds)
+      origin: "elsewhere", renewalCount: 7, renewed: now + ahead.wholeMilliseconds)
   }
 }
 
@@ -575,7 +575,7 @@ private enum Run {
   }
 
   /// Makes the next `count` hypervisor calls fail with a lost connection.
-  static func breakCalls(_ cluster: SimulatedCluster, count: Int) {
+  static func failNextHypervisorCalls(_ cluster: SimulatedCluster, count: Int) {
     let next = cluster.state.hypervisorCalls + 1
     for number in next..<next + count {
       cluster.plant(.hypervisorCall(number, afterEffect: false))

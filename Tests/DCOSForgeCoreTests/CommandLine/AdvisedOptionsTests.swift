@@ -71,7 +71,7 @@ import Testing
     try await Executable.inDirectory { tool in
       for command in TestSize.every(12, of: Set(commands).sorted()) {
         let line = with(config: "it's $absent.yaml") { command.advised }
-        let output = try await tool.runNamed(in: line).standardOutput
+        let output = try await tool.runScriptWithToolOnPath(in: line).standardOutput
         #expect(
           output.contains("it's $absent.yaml: the cluster file cannot be read"),
           "\(line): \(output)")
@@ -100,7 +100,7 @@ import Testing
       let made = try await tool.run("init", "-c", "my lab.yaml").standardError
       let next = try #require(made.firstMatch(of: /next: (dcosforge .*)/)).1
       #expect(next == "dcosforge validate -c 'my lab.yaml'")
-      #expect(try await tool.runNamed(in: String(next)).succeeded)
+      #expect(try await tool.runScriptWithToolOnPath(in: String(next)).succeeded)
       let empty = try await tool.run("timeline", "--config=my lab.yaml", "--state-dir=-s")
       #expect(empty.standardError.contains("`dcosforge up -c 'my lab.yaml' --state-dir ./-s`"))
       let ssh = try await tool.run("ssh", "-c", "my lab.yaml", "--state-dir", "s", "lxb00[1-2]")

@@ -10,7 +10,7 @@ import Testing
   /// Returns the completions that bash offers for the last word of `line`.
   ///
   /// The generated script in the file `completion` is called the way bash's readline calls it.
-  private func offered(_ line: [String], in tool: Executable) async throws -> [String] {
+  private func completions(_ line: [String], in tool: Executable) async throws -> [String] {
     let script = """
       tool=$1; shift; export DCOSFORGE_STATE_DIR=$PWD/state
       dcosforge() { "$tool" "$@"; }
@@ -35,15 +35,15 @@ import Testing
       try tool.write("version: 1\nnodes: [\(nodes)]\n", to: "north.yaml")
       let script = try await tool.run("--generate-completion-script", "bash")
       try tool.write(script.standardOutput, to: "completion")
-      #expect(try await offered(["exec", "--node", "lxzk"], in: tool).sorted() == Self.masters)
-      #expect(try await offered(["wait", "lxb001,lxzk01"], in: tool) == ["lxb001,lxzk01"])
-      #expect(try await offered(["logs", "-c", "north.yaml", "m"], in: tool) == ["m1"])
+      #expect(try await completions(["exec", "--node", "lxzk"], in: tool).sorted() == Self.masters)
+      #expect(try await completions(["wait", "lxb001,lxzk01"], in: tool) == ["lxb001,lxzk01"])
+      #expect(try await completions(["logs", "-c", "north.yaml", "m"], in: tool) == ["m1"])
       #expect(
-        try await offered(["explain", "no-zookeeper-l"], in: tool) == ["no-zookeeper-leader"])
-      #expect(try await offered(["explain", "master_li"], in: tool) == ["master_list"])
+        try await completions(["explain", "no-zookeeper-l"], in: tool) == ["no-zookeeper-leader"])
+      #expect(try await completions(["explain", "master_li"], in: tool) == ["master_list"])
       #expect(
-        try await offered(["rehearse", "--fault", "never-boots=lxb"], in: tool).count == 3)
-      #expect(try await offered(["timeline", "--run", ""], in: tool).isEmpty)
+        try await completions(["rehearse", "--fault", "never-boots=lxb"], in: tool).count == 3)
+      #expect(try await completions(["timeline", "--run", ""], in: tool).isEmpty)
       let state = tool.directory.appending(path: "state/dcos_gsi")
       try FileManager.default.createDirectory(at: state, withIntermediateDirectories: true)
       try tool.write(
@@ -52,10 +52,10 @@ import Testing
         to: "state/dcos_gsi/journal.ndjson")
       try FileManager.default.setAttributes(
         [.posixPermissions: 0o600], ofItemAtPath: state.path + "/journal.ndjson")
-      #expect(try await offered(["timeline", "--run", ""], in: tool) == ["1"])
+      #expect(try await completions(["timeline", "--run", ""], in: tool) == ["1"])
       // An invalid cluster file produces no completions and no error output.
       try tool.write("version: [", to: "dcosforge.yaml")
-      #expect(try await offered(["exec", "--node", "lxzk"], in: tool).isEmpty)
+      #expect(try await completions(["exec", "--node", "lxzk"], in: tool).isEmpty)
     }
   }
 

@@ -23,7 +23,7 @@ import Testing
     }
     #expect(!sections.isEmpty)
     for section in sections {
-      #expect(try await Self.faults(of: section) == [], "\(page): \(section.prefix(30))")
+      #expect(try await Self.mismatches(of: section) == [], "\(page): \(section.prefix(30))")
     }
   }
 
@@ -32,47 +32,47 @@ import Testing
     "```sh\necho a b\n```\n\n```text\na…c\n```", "```sh\necho a b\n```\n\n```text\n…a\n```",
   ])
   func checkerReportsMissingBlockWrongExitCodeOrWrongOutput(_ page: String) async throws {
-    #expect(try await Self.faults(of: page) != [])
+    #expect(try await Self.mismatches(of: page) != [])
   }
 
   @Test func ellipsisInExpectedOutputMatchesAnyText() async throws {
     let page = "```sh exit=3\necho a b c >&2; exit 3\n```\n\n```text\na…c\n```"
-    #expect(try await Self.faults(of: page) == [])
+    #expect(try await Self.mismatches(of: page) == [])
   }
 
   /// Runs the examples in `page` and describes each difference from the documented result.
-  private static func faults(of page: String) async throws -> [String] {
+  private static func mismatches(of page: String) async throws -> [String] {
     // Every second part is a code block, which consists of its info string followed by its lines.
     let parts = "\n\(page)".components(separatedBy: "\n```")
-    var faults = parts.count < 3 ? ["it has no block"] : []
+    var mismatches = parts.count < 3 ? ["it has no block"] : []
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       var printed: String?
       for part in stride(from: 1, to: parts.count, by: 2).map({ parts[$0] }) {
         let kind = part.prefix { $0 != "\n" }
         let text = String(part.dropFirst(kind.count + 1)) + "\n"
-        if kind == "text", let printed, !shows(printed, text) {
-          faults.append("it prints: \(printed)")
+        if kind == "text", let printed, !matchesPattern(printed, text) {
+          mismatches.append("it prints: \(printed)")
         }
         printed = nil
         if kind == "yaml" {
           let file = String(text.prefix { $0 != "\n" }.dropFirst("# ".count))
           try tool.write((text.contains("\nversion: ") ? "" : tool.read(file)) + text, to: file)
         } else if kind.hasPrefix("sh"), !kind.hasPrefix("sh lab") {
-          let result = try await tool.runNamed(in: text)
+          let result = try await tool.runScriptWithToolOnPath(in: text)
           printed = result.standardOutput
           let wanted = Int32(kind.dropFirst("sh exit=".count)) ?? 0
           if result.status != .exited(wanted) {
-            faults.append("\(result.status): \(text)\(result.standardOutput)")
+            mismatches.append("\(result.status): \(text)\(result.standardOutput)")
           }
         }
       }
     }
-    return faults
+    return mismatches
   }
 
   /// Returns whether `text` matches the pattern `wanted`, in which `…` matches any text.
-  private static func shows(_ text: String, _ wanted: String) -> Bool {
+  private static func matchesPattern(_ text: String, _ wanted: String) -> Bool {
     // A NUL character at both ends anchors the first and last parts of the pattern.
     var rest = "\0\(text)\0"[...]
     return "\0\(wanted)\0".split(separator: "…").allSatisfy { part in

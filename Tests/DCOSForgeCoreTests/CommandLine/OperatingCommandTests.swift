@@ -8,7 +8,7 @@ import Testing
 /// Tests the parts of `ssh`, `exec`, `cp`, `endpoints` and similar commands that need no cluster.
 @Suite(.limited(.io)) struct OperatingCommandTests {
   /// Writes an executable shell script to the `bin` directory.
-  private func program(_ tool: Executable, _ name: String, _ body: String) throws {
+  private func installFakeProgram(_ tool: Executable, _ name: String, _ body: String) throws {
     let directory = tool.directory.appending(path: "bin")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     try LocalProgram.write("#!/bin/sh\n\(body)\n", to: directory.appending(path: name).path)
@@ -55,7 +55,7 @@ import Testing
 
   @Test func sshRunsOpenSSHWithQuotedCommandAndReturnsItsExitCode() async throws {
     try await Executable.inDirectory { tool in
-      try program(tool, "ssh", #"for word; do printf '<%s>\n' "$word"; done; exit 42"#)
+      try installFakeProgram(tool, "ssh", #"for word; do printf '<%s>\n' "$word"; done; exit 42"#)
       let run = try await tool.run(
         ["ssh", "lxb002", "--", "printf", "%s", "it's"], environment: environment(tool))
       #expect(run.status == .exited(42))
@@ -76,7 +76,7 @@ import Testing
   /// The directory named `ssh` comes first in `PATH` and must be skipped.
   @Test func sshRestoresSignalsAndOpenFileLimitBeforeExecutingOpenSSH() async throws {
     try await Executable.inDirectory { tool in
-      try program(
+      try installFakeProgram(
         tool, "ssh", #"/bin/sed -n 's/^SigIgn:.*\(....\)$/\1/p' /proc/self/status; ulimit -Sn"#)
       try FileManager.default.createDirectory(
         at: tool.directory.appending(path: "folder/ssh"), withIntermediateDirectories: true)
@@ -93,7 +93,7 @@ import Testing
   /// A large cluster needs a high limit, because dcosforge opens a connection to each node.
   @Test func commandRaisesSoftOpenFileLimitAtStartup() async throws {
     try await Executable.inDirectory { tool in
-      try program(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")
+      try installFakeProgram(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")
       let run = try await LocalProgram.run(
         ["/bin/sh", "-c", "ulimit -Sn 256; PATH=$PWD/bin exec \"$0\" endpoints", Executable.path],
         directory: tool.directory.path)
@@ -132,14 +132,16 @@ import Testing
     (["frobnicate"], "`dcosforge --help` lists the commands"),
     (["repair", "--auto", "--report"], "already been set"),
   ])
-  func invalidCommandLineExitsWithCode3AndExplainsTheMistake(_ words: [String], _ said: String)
+  func invalidCommandLineExitsWithCode3AndExplainsTheMistake(
+    _ words: [String], _ expectedMessage: String
+  )
     async throws
   {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\n", to: "file.yaml")
       let run = try await tool.run(words, environment: environment(tool))
       #expect(run.status == .exited(3), "\(run)")
-      #expect(run.standardError.contains(said), "\(run.standardError)")
+      #expect(run.standardError.contains(expectedMessage), "\(run.standardError)")
     }
   }
 
@@ -155,11 +157,13 @@ import Testing
 
   @Test func endpointsReportsReachabilityAndOpensTheRespondingDashboard() async throws {
     try await Executable.inDirectory { tool in
-      let unasked = try await tool.run(["endpoints", "--no-check"], environment: environment(tool))
-      #expect(unasked.succeeded && unasked.standardOutput.split(separator: "\n").count == 13)
+      let uninspected = try await tool.run(
+        ["endpoints", "--no-check"], environment: environment(tool))
+      #expect(
+        uninspected.succeeded && uninspected.standardOutput.split(separator: "\n").count == 13)
       let none = try await tool.run(["endpoints"], environment: environment(tool))
       #expect(none.status == .exited(3) && none.standardError.contains("curl cannot be run"))
-      try program(tool, "curl", Self.curl)
+      try installFakeProgram(tool, "curl", Self.curl)
       let listed = try await tool.run(["endpoints"], environment: environment(tool))
       #expect(listed.succeeded)
       let lines = listed.standardOutput.split(separator: "\n")
@@ -168,10 +172,10 @@ import Testing
       let unopened = try await tool.run(["endpoints", "--open"], environment: environment(tool))
       #expect(unopened.status == .exited(3))
       #expect(unopened.standardError.contains("http://10.1.1.50/"))
-      try program(tool, "xdg-open", #"printf 'opened %s\n' "$@""#)
+      try installFakeProgram(tool, "xdg-open", #"printf 'opened %s\n' "$@""#)
       let opened = try await tool.run(["endpoints", "--open"], environment: environment(tool))
       #expect(opened.standardOutput == "opened http://10.1.1.50/\n")
-      try program(tool, "curl", "printf '502'")
+      try installFakeProgram(tool, "curl", "printf '502'")
       let dead = try await tool.run(["endpoints"], environment: environment(tool))
       #expect(dead.status == .exited(5) && dead.standardOutput.contains("no: HTTP 502"))
       let closed = try await tool.run(["endpoints", "--open"], environment: environment(tool))
@@ -183,12 +187,12 @@ import Testing
 
   @Test func dcosCLICommandRunsClusterSetupAgainstTheRespondingMaster() async throws {
     try await Executable.inDirectory { tool in
-      try program(tool, "curl", Self.curl)
+      try installFakeProgram(tool, "curl", Self.curl)
       var environment = environment(tool)
       let missing = try await tool.run(["dcos-cli"], environment: environment)
       #expect(missing.status == .exited(3))
       #expect(missing.standardError.contains("github.com/dcos/dcos-cli"))
-      try program(tool, "dcos", #"printf '<%s>' "$@"; exit 9"#)
+      try installFakeProgram(tool, "dcos", #"printf '<%s>' "$@"; exit 9"#)
       environment["CAPABILITIES"] = "200"
       let open = try await tool.run(["dcos-cli"], environment: environment)
       #expect(open.status == .exited(9))

@@ -83,11 +83,11 @@ import Testing
       queue.write([UInt8](repeating: UInt8(number), count: 100_000), to: pipe.input)
     }
     #expect(!queue.isEmpty)
-    let waiter = Task { await queue.room() }
+    let waiter = Task { await queue.waitForCapacity() }
     waiter.cancel()
     await waiter.value
     let reader = Task { pipe.read(count: 4_000_000) }
-    await queue.room()
+    await queue.waitForCapacity()
     let bytes = await reader.value
     #expect(bytes.count == 4_000_000)
     #expect((0..<40).allSatisfy { bytes[$0 * 100_000 + 99_999] == UInt8($0) })

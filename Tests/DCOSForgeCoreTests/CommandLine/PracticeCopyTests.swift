@@ -55,7 +55,8 @@ import Testing
 
   private func withOriginal(_ body: (Executable) async throws -> Void) async throws {
     try await Executable.inDirectory { tool in
-      _ = try await tool.runNamed(in: "mkdir -p genconf/check_bins; touch genconf/check_bins/disk")
+      _ = try await tool.runScriptWithToolOnPath(
+        in: "mkdir -p genconf/check_bins; touch genconf/check_bins/disk")
       try tool.write(Self.file, to: "dcosforge.yaml")
       try tool.write(Self.config, to: "genconf/cluster.yaml")
       try tool.write("#!/bin/sh\necho original\n", to: "genconf/ip-detect")
@@ -77,7 +78,7 @@ import Testing
     try await withOriginal { tool in
       try tool.write("", to: "dcos_generate_config.sh")
       for (option, isShared) in [("", true), (" --force --dcos-version 2.0.6", false)] {
-        #expect(try await tool.runNamed(in: Self.command + option).succeeded)
+        #expect(try await tool.runScriptWithToolOnPath(in: Self.command + option).succeeded)
         let installer = try spec(tool.read("practice/dcosforge.yaml")).dcos.installer
         #expect(FileManager.default.fileExists(atPath: installer.location) == isShared)
       }
@@ -86,7 +87,7 @@ import Testing
 
   @Test func copyIsValidAndOmitsTheOriginalsAddressesAndCloudSettings() async throws {
     try await withOriginal { tool in
-      let result = try await tool.runNamed(
+      let result = try await tool.runScriptWithToolOnPath(
         in: """
           \(Self.command)
           dcosforge validate -c practice/dcosforge.yaml
@@ -114,9 +115,9 @@ import Testing
 
   @Test func initFromAppliesOptionsAndOverwritesOnlyWithForce() async throws {
     try await withOriginal { tool in
-      let second = try await tool.runNamed(in: "\(Self.command); \(Self.command)")
+      let second = try await tool.runScriptWithToolOnPath(in: "\(Self.command); \(Self.command)")
       #expect(second.status == .exited(ExitStatus.refused.rawValue), "\(second)")
-      let forced = try await tool.runNamed(
+      let forced = try await tool.runScriptWithToolOnPath(
         in: """
           \(Self.command) --force --masters 1 --agents 0 --cidr 192.168.9.0/29
           dcosforge validate -c practice/dcosforge.yaml
@@ -134,7 +135,7 @@ import Testing
   ])
   func initFromNamesInvalidOptionAndWritesNothing(_ option: String) async throws {
     try await withOriginal { tool in
-      let result = try await tool.runNamed(in: "\(Self.command) \(option)")
+      let result = try await tool.runScriptWithToolOnPath(in: "\(Self.command) \(option)")
       #expect(result.status == .exited(3), "\(result)")
       #expect(result.standardOutput.contains(String(option.prefix(6))), "\(result)")
       #expect((try? tool.read("practice/genconf/cluster.yaml")) == nil)
@@ -150,7 +151,7 @@ import Testing
     _ setup: String, _ target: String
   ) async throws {
     try await withOriginal { tool in
-      let result = try await tool.runNamed(
+      let result = try await tool.runScriptWithToolOnPath(
         in: "\(setup); dcosforge init --force --from dcosforge.yaml -c \(target)")
       #expect(result.standardOutput.contains("belongs to the original cluster"), "\(result)")
     }

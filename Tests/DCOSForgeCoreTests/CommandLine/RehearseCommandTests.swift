@@ -39,7 +39,8 @@ import Testing
     try await Executable.inDirectory { tool in
       let faults = (1...3).map { "--fault cloud-init-fails=lxzk0\($0)" }.joined(separator: " ")
       let script = "stty cols 100 rows 40; dcosforge rehearse --watch \(faults)"
-      let shown = try await tool.runNamed(in: "script -qec '\(script)' /dev/null").standardOutput
+      let shown = try await tool.runScriptWithToolOnPath(in: "script -qec '\(script)' /dev/null")
+        .standardOutput
       #expect(shown.ranges(of: "known fault: ").count == 2, "\(shown)")
       #expect(shown.ranges(of: "] FAILED: same as on lxzk0").count == 1)
       #expect(shown.contains("reachable lxzk0[1-3]: "))

@@ -25,7 +25,7 @@ import Testing
     async throws
   {
     try await Executable.inDirectory { tool in
-      let result = try await tool.runNamed(
+      let result = try await tool.runScriptWithToolOnPath(
         in: "dcosforge init \(options); dcosforge validate --strict")
       #expect(result.succeeded && result.standardOutput.contains(summary), "\(result)")
     }
@@ -64,10 +64,10 @@ import Testing
 
   @Test func initAddsTheUsersPublicKeyToAuthorizedKeys() async throws {
     try await Executable.inDirectory { tool in
-      let without = try await tool.runNamed(in: "export HOME=$PWD; dcosforge init")
+      let without = try await tool.runScriptWithToolOnPath(in: "export HOME=$PWD; dcosforge init")
       #expect(without.standardOutput.contains("Found no key in ~/.ssh/id_ed25519.pub"))
       let key = Samples.publicLine(7) + " \"${x}\" #"
-      let with = try await tool.runNamed(
+      let with = try await tool.runScriptWithToolOnPath(
         in: "export HOME=$PWD; mkdir .ssh; echo '\(key)' >.ssh/id_ed25519.pub; "
           + "dcosforge init --force")
       #expect(with.standardOutput.contains("Listed ~/.ssh/id_ed25519.pub"))
@@ -80,7 +80,7 @@ import Testing
   {
     let common = #""schema":1,"elapsed_ms":0,"time":"2024-01-01T00:00:00.000Z""#
     try await Executable.inDirectory { tool in
-      let result = try await tool.runNamed(
+      let result = try await tool.runScriptWithToolOnPath(
         in: """
           export DCOSFORGE_STATE_DIR=$PWD/state; umask 077; mkdir -p state/dcos_gsi
           dcosforge init -c first/dcosforge.yaml

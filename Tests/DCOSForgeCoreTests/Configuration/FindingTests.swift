@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 
 /// Pairs an invalid cluster file with the finding that it must produce.
-struct FaultyFile: Sendable, CustomTestStringConvertible {
+struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
   var id: String
   var text: String
   var line: Int
@@ -22,17 +22,19 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   }
 
   /// Returns a file that has `version: 1` followed by `text`, with the finding expected in line 2.
-  static func below(_ id: String, _ text: String, _ column: Int, hint: String = "") -> FaultyFile {
-    FaultyFile(id, "version: 1\n" + text, 2, column, hint: hint)
+  static func below(_ id: String, _ text: String, _ column: Int, hint: String = "")
+    -> InvalidClusterFile
+  {
+    InvalidClusterFile(id, "version: 1\n" + text, 2, column, hint: hint)
   }
 
   /// Returns a file that has one bootstrap node followed by `entries`, with the finding expected in
   /// line 4.
   static func nodes(_ id: String, _ entries: String, _ column: Int, hint: String = "")
-    -> FaultyFile
+    -> InvalidClusterFile
   {
     let head = "version: 1\nnodes:\n- {names: b, role: bootstrap, address: 10.1.1.2}\n"
-    return FaultyFile(id, head + entries, 4, column, hint: hint)
+    return InvalidClusterFile(id, head + entries, 4, column, hint: hint)
   }
 
   var testDescription: String { "\(id): \(text.prefix(200))" }
@@ -41,19 +43,22 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
 @Suite(.limited(.cpu)) struct FindingTests {
   static let master = "- {names: m, role: master, address: 10.1.1.5}\n"
 
-  static let faults: [FaultyFile] = [
+  static let faults: [InvalidClusterFile] = [
     // These files are not valid YAML.
-    FaultyFile("yaml-syntax", "a: 'b", 1, 6), FaultyFile("yaml-limit", "[[[[" + deep, 1, 65),
-    FaultyFile("undefined-alias", "version: *a", 1, 10),
-    FaultyFile("recursive-alias", "version: &a [*a]", 1, 14),
-    FaultyFile("yaml-encoding", "version: 1\n\u{7}", 2, 1),
+    InvalidClusterFile("yaml-syntax", "a: 'b", 1, 6),
+    InvalidClusterFile("yaml-limit", "[[[[" + deep, 1, 65),
+    InvalidClusterFile("undefined-alias", "version: *a", 1, 10),
+    InvalidClusterFile("recursive-alias", "version: &a [*a]", 1, 14),
+    InvalidClusterFile("yaml-encoding", "version: 1\n\u{7}", 2, 1),
     .below("several-documents", "---\nversion: 1", 1).at(3, 1),
     // These files have missing, unknown or duplicate keys.
-    FaultyFile(
+    InvalidClusterFile(
       "commented-parent", "version: 1\ndcos:\n#ssh:\n  user: a", 4, 3,
       hint: "also uncomment \"ssh:\" in line 3"),
-    FaultyFile("missing-key", "", 1, 1), FaultyFile("missing-key", "cluster: x", 1, 1),
-    FaultyFile("wrong-type", "- 1", 1, 1), FaultyFile("unexpected-tag", "!x {version: 1}", 1, 1),
+    InvalidClusterFile("missing-key", "", 1, 1),
+    InvalidClusterFile("missing-key", "cluster: x", 1, 1),
+    InvalidClusterFile("wrong-type", "- 1", 1, 1),
+    InvalidClusterFile("unexpected-tag", "!x {version: 1}", 1, 1),
     .below("bad-value", "health: {ignore: [job]}", 19, hint: "did you mean jobs?"),
     .below(
       "bad-value", "health: {ignore: [quorum]}", 19,
@@ -157,13 +162,13 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
       "- {names: 'm[1-3]', role: master, address: 10.1.1.5, mac: 52:54:00:00:00:01}", 59),
     .nodes("too-many-nodes", "- {names: 'm[1-8192]', role: master, address: 10.1.1.5}", 11),
     .nodes("bad-value", "- {names: 'm[1-9999]', role: master, address: 10.1.1.5}", 11),
-    FaultyFile(
+    InvalidClusterFile(
       "master-count", "version: 1\nnodes:\n- {names: b, role: bootstrap, address: 10.1.1.2}", 3, 1),
     .nodes("master-count", "- {names: 'm[1-2]', role: master, address: 10.1.1.5}", 1).at(3, 1),
     .nodes("master-count", "- {names: 'm[01-11]', role: master, address: 10.1.1.5}", 1).at(3, 1),
-    FaultyFile("bootstrap-count", "version: 1\nnodes:\n" + master, 3, 1),
+    InvalidClusterFile("bootstrap-count", "version: 1\nnodes:\n" + master, 3, 1),
     .nodes("bootstrap-count", "- {names: b2, role: bootstrap, address: 10.1.1.3}\n" + master, 21),
-    FaultyFile("config-version", "version: 2", 1, 10),
+    InvalidClusterFile("config-version", "version: 2", 1, 10),
     .below("unsupported-release", "dcos: {version: 3.4.0}", 17),
     .below("unsupported-release", "dcos: {version: 1.10.9}", 17),
   ]
@@ -173,7 +178,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   private static let hostKey = HostKey.line(of: Array(repeating: 1, count: 32))
 
   @Test(arguments: faults)
-  func invalidClusterFileProducesErrorAtTheRightLineAndColumn(_ fault: FaultyFile) throws {
+  func invalidClusterFileProducesErrorAtTheRightLineAndColumn(_ fault: InvalidClusterFile) throws {
     let reading = readClusterFile(fault.text)
     #expect(reading.cluster == nil)
     #expect(reading.settings == nil)
@@ -371,7 +376,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   {
     let list = "['pool:web', 'cores:16', 'ratio:0.5', '\(attribute)']"
     let agent = "- {names: a, role: agent, address: 10.1.1.6, attributes: \(list)}"
-    let reading = readClusterFile(FaultyFile.nodes("", Self.master + agent, 0).text)
+    let reading = readClusterFile(InvalidClusterFile.nodes("", Self.master + agent, 0).text)
     #expect(reading.findings.map { $0.hint.contains(hint) } == [true])
     #expect(
       reading.findings.first?.id == (hint == "split it" ? "bad-value" : "unmatched-attribute"))
@@ -385,13 +390,13 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   }
 }
 
-extension FaultyFile {
+extension InvalidClusterFile {
   /// Returns a copy whose finding is expected at the given position.
-  fileprivate func at(_ line: Int, _ column: Int) -> FaultyFile {
-    FaultyFile(id, text, line, column, hint: hint)
+  fileprivate func at(_ line: Int, _ column: Int) -> InvalidClusterFile {
+    InvalidClusterFile(id, text, line, column, hint: hint)
   }
 
-  fileprivate func replacing(_ old: String, _ new: String) -> FaultyFile {
-    FaultyFile(id, text.replacing(old, with: new), line, column, hint: hint)
+  fileprivate func replacing(_ old: String, _ new: String) -> InvalidClusterFile {
+    InvalidClusterFile(id, text.replacing(old, with: new), line, column, hint: hint)
   }
 }

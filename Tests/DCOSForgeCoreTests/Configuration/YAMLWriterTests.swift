@@ -14,27 +14,27 @@ import Testing
 
   /// Represents a YAML node for comparison, ignoring source positions and the quoting style of
   /// strings.
-  private indirect enum Meaning: Hashable {
+  private indirect enum SemanticValue: Hashable {
     case plain(String)
     case string(String)
-    case sequence([Meaning])
-    case mapping([[Meaning]])
+    case sequence([SemanticValue])
+    case mapping([[SemanticValue]])
 
     init(_ node: YAMLNode) {
       switch node.content {
       case .scalar(let text, .plain): self = .plain(text)
       case .scalar(let text, _): self = .string(text)
-      case .sequence(let items): self = .sequence(items.map(Meaning.init))
+      case .sequence(let items): self = .sequence(items.map(SemanticValue.init))
       case .mapping(let pairs):
-        self = .mapping(pairs.map { [Meaning($0.key), Meaning($0.value)] })
+        self = .mapping(pairs.map { [SemanticValue($0.key), SemanticValue($0.value)] })
       }
     }
   }
 
-  private static func readBack(_ text: String) throws -> Meaning {
+  private static func readBack(_ text: String) throws -> SemanticValue {
     let reading = YAMLReader().read(Array(text.utf8), file: "written")
     #expect(reading.fault == nil, "\(text)")
-    return Meaning(try #require(reading.documents.first))
+    return SemanticValue(try #require(reading.documents.first))
   }
 
   @Test func writtenDocumentParsesBackToTheSameValues() throws {
@@ -52,7 +52,7 @@ import Testing
     let node = try #require(
       YAMLReader().read(Array(source.utf8), file: "source").documents.first)
     let text = try #require(YAMLWriter.text(of: node))
-    #expect(try Self.readBack(text) == Meaning(node))
+    #expect(try Self.readBack(text) == SemanticValue(node))
     #expect(text.hasPrefix("bootstrap_url: http://10.1.1.8:8080\noauth_enabled: 'false'\n"))
   }
 
@@ -71,7 +71,8 @@ import Testing
           .mapping([YAMLPair(key: Self.scalar("key"), value: Self.scalar(text, style))]),
           position: Self.here)
         let written = try #require(YAMLWriter.text(of: node))
-        #expect(try Self.readBack(written) == Meaning(node), "\(text.debugDescription) \(written)")
+        #expect(
+          try Self.readBack(written) == SemanticValue(node), "\(text.debugDescription) \(written)")
       }
     }
   }

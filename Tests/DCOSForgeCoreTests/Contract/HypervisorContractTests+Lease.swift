@@ -12,13 +12,13 @@ extension HypervisorContractTests {
       var lease = world.lease("mine")
       for _ in 1...2 {
         #expect(try await world.hypervisor.lease(of: world.tag) == nil)
-        for beat in 0...2 {
-          lease.beat = beat
+        for renewalCount in 0...2 {
+          lease.renewalCount = renewalCount
           try await world.hypervisor.createLease(lease)
           #expect(try await world.hypervisor.lease(of: world.tag) == lease)
         }
-        for beat in 3...5 {
-          lease.beat = beat
+        for renewalCount in 3...5 {
+          lease.renewalCount = renewalCount
           lease.renewed += 5000
           #expect(try await world.hypervisor.renewLease(lease))
           #expect(try await world.hypervisor.lease(of: world.tag) == lease)
@@ -103,7 +103,7 @@ extension HypervisorContractTests {
     async throws
   {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       var domain = world.domain()
       domain.name = Lease.domainName(of: world.tag)
       try await world.hypervisor.defineDomain(domain)
@@ -129,7 +129,7 @@ extension HypervisorContractTests {
       lease.origin = text
       try await world.hypervisor.createLease(lease)
       #expect(try await world.hypervisor.lease(of: world.tag) == lease)
-      lease.beat = 1_000_000_000
+      lease.renewalCount = 1_000_000_000
       #expect(try await world.hypervisor.renewLease(lease))
       #expect(try await world.hypervisor.lease(of: world.tag) == lease)
     }
@@ -169,6 +169,6 @@ extension HypervisorWorld {
       cluster: tag, uuid: uuid(run),
       holder: LockHolder(
         user: "alice", host: "desk", pid: 4711, command: "up", since: 1_772_442_764_120),
-      origin: run, beat: 0, renewed: 1_772_442_764_120)
+      origin: run, renewalCount: 0, renewed: 1_772_442_764_120)
   }
 }

@@ -12,7 +12,7 @@ extension HypervisorContractTests {
   {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let domain = world.domain()
       try await hypervisor.defineDomain(domain)
       let names = { @Sendable in
@@ -27,7 +27,7 @@ extension HypervisorContractTests {
       }
       var metadata = domain.metadata
       metadata.generation = 7
-      metadata.awaitedSnapshot = "b-one"
+      metadata.pendingSnapshotRestore = "b-one"
       metadata.agentID = "a-S1"
       try await hypervisor.setMetadata(metadata, uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.metadata == metadata)
@@ -48,7 +48,7 @@ extension HypervisorContractTests {
   func autostartSurvivesRedefinitionAndSnapshotRevert(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       var domain = world.domain()
       domain.metadata.pending = [.disks, .installation]
       try await hypervisor.defineDomain(domain)
@@ -67,7 +67,7 @@ extension HypervisorContractTests {
   func runningDomainCannotBeSnapshottedOrReverted(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let domain = world.domain()
       try await hypervisor.defineDomain(domain)
       try await hypervisor.shutDownDomain(uuid: domain.uuid, at: 0)

@@ -18,7 +18,7 @@ extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
   func savedDomainIsResumedByStartAndDiscardedByDestroy(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let uuid = world.domain().uuid
       try await world.hypervisor.defineDomain(world.domain())
       for _ in 1...2 {
@@ -38,7 +38,7 @@ extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
   func dataDiskKeepsItsSerialAfterAnExternalSnapshot(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       var wanted = world.domain()
       let disk = DataDisk(mount: "/dcos/volume0", size: .mebibytes(8))
       let uuid = wanted.uuid
@@ -70,7 +70,7 @@ extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
   func downloadVolumeRejectsMissingOrOversizedVolume(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let pool = world.pool().name
       let bytes = Array("<node/>".utf8)
       try await world.hypervisor.uploadVolume(

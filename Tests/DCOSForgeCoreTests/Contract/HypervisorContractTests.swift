@@ -249,7 +249,7 @@ import Testing
   @Test(arguments: HypervisorBackEnd.all)
   func defineStartDestroyAndUndefineDomainAreIdempotent(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let wanted = world.domain()
       for _ in 1...2 { try await world.hypervisor.defineDomain(wanted) }
       let record = try #require(try await world.record(wanted.uuid))
@@ -284,7 +284,7 @@ import Testing
   @Test(arguments: HypervisorBackEnd.all)
   func setMetadataWorksOnRunningAndStoppedDomains(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let wanted = world.domain()
       try await world.hypervisor.defineDomain(wanted)
       var metadata = wanted.metadata
@@ -292,9 +292,9 @@ import Testing
       try await world.hypervisor.setMetadata(metadata, uuid: wanted.uuid)
       #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       try await world.hypervisor.startDomain(uuid: wanted.uuid)
-      metadata.hasAnswered = true
-      metadata.preparesLayer = true
-      metadata.awaitsProof = true
+      metadata.hasCompletedFirstBoot = true
+      metadata.isLayerBuilder = true
+      metadata.awaitsQuorumVerification = true
       for _ in 1...2 { try await world.hypervisor.setMetadata(metadata, uuid: wanted.uuid) }
       #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       try await world.hypervisor.destroyDomain(uuid: wanted.uuid)
@@ -310,7 +310,7 @@ import Testing
     async throws
   {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let wanted = world.domain()
       try await world.hypervisor.defineDomain(wanted)
       for _ in 1...2 {
@@ -338,7 +338,7 @@ import Testing
     _ backEnd: HypervisorBackEnd, _ cluster: String
   ) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       for generation in [1, 2, 7000] {
         let wanted = world.domain(metadata: world.metadata(cluster, generation: generation))
         try await world.hypervisor.defineDomain(wanted)
@@ -350,7 +350,7 @@ import Testing
   @Test(arguments: HypervisorBackEnd.all)
   func domainWithMissingDiskCanBeDefinedButNotStarted(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       try await world.hypervisor.deleteVolume("disk.qcow2", in: world.pool().name)
       try await world.hypervisor.defineDomain(world.domain())
       #expect(try await world.record(world.domain().uuid)?.diskName == "disk.qcow2")
@@ -364,7 +364,7 @@ import Testing
   func resizeDomainUpdatesMetadataAndAttachesNewDataDisk(_ backEnd: HypervisorBackEnd) async throws
   {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       var wanted = world.domain()
       try await world.hypervisor.defineDomain(wanted)
       let devices = try await world.record(wanted.uuid)?.extraDevices
@@ -395,7 +395,7 @@ import Testing
     async throws
   {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       try await world.addForeign()
       let before = try await world.foreign()
       #expect(before.count == 3)
@@ -415,7 +415,7 @@ import Testing
   @Test(arguments: HypervisorBackEnd.all)
   func consoleAllowsOneClientAndEndsWhenTheDomainStops(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let uuid = world.domain().uuid
       await expectRefusal { _ = try await world.hypervisor.openConsole(uuid: uuid) }
       try await world.hypervisor.defineDomain(world.domain())
@@ -445,7 +445,7 @@ import Testing
     try await backEnd.inWorld { world in
       try await world.addForeign()
       let before = try await world.foreign()
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       let wanted = world.domain()
       try await world.hypervisor.defineDomain(wanted)
       try await world.hypervisor.startDomain(uuid: wanted.uuid)
@@ -461,7 +461,7 @@ import Testing
   @Test(arguments: HypervisorBackEnd.all)
   func domainsPoolsAndVolumesAreListedSortedByName(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       for name in ["zeta", "alpha", "mid"] {
         try await world.hypervisor.defineDomain(world.domain(name))
         try await world.hypervisor.ensurePool(world.pool(name))
@@ -480,7 +480,7 @@ import Testing
   @Test(arguments: HypervisorBackEnd.all)
   func fiftyConcurrentCallsAllSucceed(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       try await withThrowingTaskGroup(of: Void.self) { group in
         for number in 0..<50 {
           group.addTask {

@@ -17,9 +17,9 @@ extension RemoteShellBackEnd {
       try await body(
         RemoteShellWorld(
           shell: cluster.shell, endpoint: SmallWorld.endpoint(SmallWorld.node(1)),
-          nowhere: SmallWorld.endpoint(SmallWorld.node(9)),
+          unreachableEndpoint: SmallWorld.endpoint(SmallWorld.node(9)),
           waitForSleep: { try await cluster.clock.sleep(for: .seconds(1)) },
-          cutOff: {
+          breakConnections: {
             try await cluster.hypervisor.destroyDomain(
               uuid: SmallWorld.domain(SmallWorld.node(1)).uuid)
           }))
@@ -30,42 +30,42 @@ extension RemoteShellBackEnd {
 /// Checks that the simulated shell fulfills the ``RemoteShell`` contract.
 @Suite(.limited(.io), .timeLimit(.minutes(5)), .serialized) struct RemoteShellContractTests {
   @Test func commandReturnsExitStatusAndOutput() async throws {
-    try await RemoteShellContract.statusAndOutputComeBack(on: .simulated)
+    try await RemoteShellContract.runReturnsExitStatusAndOutput(on: .simulated)
   }
 
   @Test func commandReadsGivenStandardInputOrEmptyInput() async throws {
-    try await RemoteShellContract.aCommandReadsItsInputOrNone(on: .simulated)
+    try await RemoteShellContract.commandReadsGivenInputOrEmptyInput(on: .simulated)
   }
 
   @Test func connectingToUnresponsiveAddressFailsAsUnreachable() async throws {
-    try await RemoteShellContract.aSilentAddressIsUnreachable(on: .simulated)
+    try await RemoteShellContract.connectReportsSilentAddressAsUnreachable(on: .simulated)
   }
 
   @Test func hostKeyMismatchFailsWithoutRetry() async throws {
-    try await RemoteShellContract.anotherHostKeyIsFinal(on: .simulated)
+    try await RemoteShellContract.wrongHostKeyFailsWithoutRetry(on: .simulated)
   }
 
   @Test func uploadedFileDownloadsUnchanged() async throws {
-    try await RemoteShellContract.filesGoAndComeBack(on: .simulated)
+    try await RemoteShellContract.uploadedFileDownloadsUnchanged(on: .simulated)
   }
 
   @Test func commandsRunConcurrentlyOnOneConnection() async throws {
-    try await RemoteShellContract.commandsRunSideBySide(on: .simulated)
+    try await RemoteShellContract.commandsRunConcurrentlyOnOneConnection(on: .simulated)
   }
 
   @Test func commandThatExceedsItsDeadlineFailsWithTimeout() async throws {
-    try await RemoteShellContract.aDeadlineIsATimeout(on: .simulated)
+    try await RemoteShellContract.slowCommandTimesOutAndConnectionStaysUsable(on: .simulated)
   }
 
   @Test func canceledCommandReturnsImmediately() async throws {
-    try await RemoteShellContract.aCancelledCallEndsAtOnce(on: .simulated)
+    try await RemoteShellContract.cancelingCommandThrowsInterruptedError(on: .simulated)
   }
 
   @Test func brokenConnectionFailsAllLaterCommands() async throws {
-    try await RemoteShellContract.aBrokenConnectionStaysBroken(on: .simulated)
+    try await RemoteShellContract.brokenConnectionFailsAllLaterCommands(on: .simulated)
   }
 
   @Test func closedConnectionRejectsCommands() async throws {
-    try await RemoteShellContract.aClosedConnectionIsBroken(on: .simulated)
+    try await RemoteShellContract.closedConnectionRejectsCommands(on: .simulated)
   }
 }

@@ -32,7 +32,7 @@ import Testing
   @Test(arguments: [NodeRole.master, .agent, .publicAgent])
   func everyUnitOfARoleBelongsToExactlyOneComponent(_ role: NodeRole) throws {
     let all = DCOSUnit.list(for: role, Self.version).map(\.name)
-    let found = try HealthComponent.list(for: role).filter(\.isOfDCOS)
+    let found = try HealthComponent.list(for: role).filter(\.isDCOSService)
       .flatMap { try units($0.rawValue, role) }
     #expect(found.sorted() == all)
     let usual = LogSource.usual(for: role, Self.version).units

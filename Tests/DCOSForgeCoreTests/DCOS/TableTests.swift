@@ -166,7 +166,7 @@ import Testing
     for version in [DCOSVersion(1, 11, 0), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1)] {
       for role in NodeRole.allCases {
         let installed = Set(DCOSUnit.list(for: role, version).map(\.name))
-        for component in HealthComponent.list(for: role) where component.isOfDCOS {
+        for component in HealthComponent.list(for: role) where component.isDCOSService {
           #expect(installed.isSuperset(of: component.units(for: role)), "\(component) \(version)")
         }
       }
@@ -180,8 +180,8 @@ import Testing
       #expect(!DCOSVersion(1, minor, fixed).misreadsDockerVersion)
     }
     #expect(!DCOSVersion(2, 0, 0).misreadsDockerVersion)
-    #expect(DCOSVersion(1, 13, 5).demandsNogroup && !DCOSVersion(1, 13, 6).demandsNogroup)
-    #expect(DCOSVersion(1, 11, 11).demandsNogroup && !DCOSVersion(1, 11, 12).demandsNogroup)
+    #expect(DCOSVersion(1, 13, 5).requiresNogroup && !DCOSVersion(1, 13, 6).requiresNogroup)
+    #expect(DCOSVersion(1, 11, 11).requiresNogroup && !DCOSVersion(1, 11, 12).requiresNogroup)
     let start = [(1, 11, 2), (2, 0, 5), (2, 1, 0), (2, 0, 6), (2, 1, 2), (2, 2, 0)].map {
       DCOSVersion($0.0, $0.1, $0.2).masterStart
     }

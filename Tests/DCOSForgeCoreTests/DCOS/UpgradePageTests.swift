@@ -13,7 +13,7 @@ import Testing
   private func spans(_ releases: [DCOSVersion]) -> String {
     var spans: [ClosedRange<DCOSVersion>] = []
     for release in releases.sorted() {
-      if let last = spans.last, last.upperBound.isOfBranch(release),
+      if let last = spans.last, last.upperBound.hasSameMinorVersion(release),
         last.upperBound.patch + 1 == release.patch
       {
         spans[spans.count - 1] = last.lowerBound...release
@@ -34,8 +34,8 @@ import Testing
         $0 != from && UpgradePaths.isDocumented(from: from, to: $0)
           && UpgradePaths.refusal(from: from, to: $0) == nil
       }
-      let way = UpgradePaths.way(from: from, to: newest)?.dropFirst().map(\.description)
-      let cells = [spans(targets), way?.joined(separator: " → ") ?? ""]
+      let path = UpgradePaths.path(from: from, to: newest)?.dropFirst().map(\.description)
+      let cells = [spans(targets), path?.joined(separator: " → ") ?? ""]
       return "| \(from) | " + cells.map { $0.isEmpty ? "–" : $0 }.joined(separator: " | ") + " |"
     }
     return """

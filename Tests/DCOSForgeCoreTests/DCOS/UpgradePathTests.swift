@@ -9,7 +9,7 @@ import Testing
   ///
   /// Upstream, the last row of the "Patching" table for 1.13 is labeled 1.13.7 a second time. It
   /// appears here as 1.13.9.
-  private static let drawn = """
+  private static let upstreamTables = """
     to 1.11 0 1 2 3 4 5 6 7 8 9 10 11 12 13
     1.11.0  - x x x x x x x x x -  -  -  -
     1.11.1  - - x x x x x x x x x  -  -  -
@@ -132,7 +132,7 @@ import Testing
   private var pairs: Set<String> {
     var pairs = Set(Self.next)
     var targets: [String] = []
-    for line in Self.drawn.split(separator: "\n") {
+    for line in Self.upstreamTables.split(separator: "\n") {
       let words = line.split(separator: " ").map(String.init)
       if words[0] == "to" {
         targets = words.dropFirst(2).map { "\(words[1]).\($0)" }
@@ -161,34 +161,34 @@ import Testing
     }
   }
 
-  private func way(_ from: String, _ to: String) throws -> String? {
+  private func path(_ from: String, _ to: String) throws -> String? {
     let from = try #require(DCOSVersion(from))
     let to = try #require(DCOSVersion(to))
-    return UpgradePaths.way(from: from, to: to)?.map(\.description).joined(separator: " → ")
+    return UpgradePaths.path(from: from, to: to)?.map(\.description).joined(separator: " → ")
   }
 
   @Test func upgradePathUsesFewestIntermediateVersions() throws {
-    #expect(try way("1.11.2", "2.2.1") == "1.11.2 → 1.11.10 → 1.13.6 → 2.0.6 → 2.2.1")
-    #expect(try way("1.12.5", "2.2.1") == "1.12.5 → 1.13.9 → 2.0.6 → 2.2.1")
-    #expect(try way("1.11.2", "1.13.9") == "1.11.2 → 1.11.10 → 1.12.3 → 1.13.9")
-    #expect(try way("2.0.6", "2.2.1") == "2.0.6 → 2.2.1")
-    #expect(try way("2.1.3", "2.1.3") == "2.1.3")
+    #expect(try path("1.11.2", "2.2.1") == "1.11.2 → 1.11.10 → 1.13.6 → 2.0.6 → 2.2.1")
+    #expect(try path("1.12.5", "2.2.1") == "1.12.5 → 1.13.9 → 2.0.6 → 2.2.1")
+    #expect(try path("1.11.2", "1.13.9") == "1.11.2 → 1.11.10 → 1.12.3 → 1.13.9")
+    #expect(try path("2.0.6", "2.2.1") == "2.0.6 → 2.2.1")
+    #expect(try path("2.1.3", "2.1.3") == "2.1.3")
   }
 
   @Test func noUpgradePathExistsForDowngradesOrUnsupportedVersions() throws {
-    #expect(try way("1.12.0", "1.11.13") == nil, "back")
-    #expect(try way("2.1.2", "2.2.1") == nil, "the tables end with 2.1.1")
-    #expect(try way("1.13.7", "1.13.8") == nil, "a broken release")
-    #expect(try way("2.2.1", "2.2.2") == nil, "a release that never was")
+    #expect(try path("1.12.0", "1.11.13") == nil, "back")
+    #expect(try path("2.1.2", "2.2.1") == nil, "the tables end with 2.1.1")
+    #expect(try path("1.13.7", "1.13.8") == nil, "a broken release")
+    #expect(try path("2.2.1", "2.2.2") == nil, "a release that never was")
   }
 
   /// This longer path skips 1.13.0 to 1.13.8, and DC/OS's tables allow each of its steps.
   @Test func longerPathThatSkipsProblematicReleasesIsDocumentedAtEveryStep() {
-    let way = [
+    let path = [
       DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4), DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5),
       DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6), DCOSVersion(2, 2, 1),
     ]
-    for (from, to) in zip(way, way.dropFirst()) {
+    for (from, to) in zip(path, path.dropFirst()) {
       #expect(UpgradePaths.isDocumented(from: from, to: to), "\(from) → \(to)")
       #expect(UpgradePaths.refusal(from: from, to: to) == nil)
     }
@@ -201,9 +201,9 @@ import Testing
     ]
     for from in UpgradePaths.releases {
       for to in UpgradePaths.releases {
-        guard let way = UpgradePaths.way(from: from, to: to) else { continue }
-        #expect(way.first == from && way.last == to)
-        #expect(way.dropFirst().dropLast().allSatisfy { !avoided.contains($0) }, "\(way)")
+        guard let path = UpgradePaths.path(from: from, to: to) else { continue }
+        #expect(path.first == from && path.last == to)
+        #expect(path.dropFirst().dropLast().allSatisfy { !avoided.contains($0) }, "\(path)")
       }
     }
     #expect(

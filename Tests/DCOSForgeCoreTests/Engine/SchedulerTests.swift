@@ -101,7 +101,7 @@ import Testing
 
   @Test func stepAllowedToExceedPreparationLimitStartsWithoutAFreeSlot() {
     var steps = ["lxb001", "lxb002", "lxzk01"].map { step(StepID(.machine, Samples.name($0))) }
-    steps[2].mayExceedPreparations = true
+    steps[2].mayExceedPreparationLimit = true
     let plan = Plan(steps: steps)
     var limits = ParallelSpec()
     limits.preparations = 1

@@ -18,7 +18,7 @@ import Testing
     #expect(evaluated.verdict == .accepted && evaluated.findings == [])
   }
 
-  struct Planted: Sendable, CustomTestStringConvertible {
+  struct ParameterCase: Sendable, CustomTestStringConvertible {
     var name: String
     var value: String
     var id: String?
@@ -33,67 +33,72 @@ import Testing
     }
   }
 
-  static let planted: [Planted] = [
-    Planted("telemety_enabled", "false", "unknown-parameter"),
-    Planted("log_directory", "/x", "ignored-parameter"),
-    Planted("network_cni_root_dir_persist", "true", "ignored-parameter"),
-    Planted("calico_enabled", "true", "other-release"),
-    Planted("ssh_port", "22", "ssh-installer", "2.0.0"),
-    Planted("dcos_net_push_ops_timeout", "1000", "other-release"),
-    Planted("calico_enabled", "true", nil, "2.1.2"),
-    Planted("exhibitor_zk_path", "/x", "unused-parameter"),
-    Planted("agent_list", "[10.1.1.13]", "ssh-installer"),
-    Planted("bootstrap_id", "x", "internal-parameter"),
-    Planted("mesos_log_retention_mb", "02000", "yaml-notation"),
-    Planted("cluster_name", "on", "yaml-notation"),
-    Planted("mesos_log_retention_mb", "'1024'", nil), Planted("check_time", "on", nil),
-    Planted("gc_delay", "banana", "bad-duration"), Planted("gc_delay", "2 days", "bad-duration"),
-    Planted("gc_delay", "2days", nil), Planted("mesos_recovery_timeout", "24hrs x", "bad-duration"),
-    Planted("docker_stop_timeout", "1.5mins", nil),
-    Planted("docker_remove_delay", "1h", "bad-duration"),
-    Planted("mesos_container_log_sink", "syslog", "unknown-log-sink"),
-    Planted("mesos_container_log_sink", "fluentbit", "unknown-log-sink"),
-    Planted("mesos_container_log_sink", "fluentbit", nil, "1.13.0"),
-    Planted("rexray_config_preset", "gce", "unknown-rexray-preset"),
-    Planted("rexray_config_preset", "aws", nil),
-    Planted("marathon_gpu_scheduling_behavior", "x", "unknown-gpu-behavior", "1.13.0"),
-    Planted("cluster_name", "''", "odd-cluster-name"),
-    Planted("cluster_name", "\"'a' b\"", "odd-cluster-name"),
-    Planted("cluster_name", "'a\\b'", "odd-cluster-name"),
-    Planted("cluster_name", "'a '", "odd-cluster-name"),
-    Planted("cluster_name", "\"\\u00fc\"", "odd-cluster-name"),
-    Planted("cluster_name", "DC/OS", nil), Planted("cluster_name", "'it''s: (a) @ $b #1'", nil),
-    Planted("cluster_name", "a b", nil), Planted("cluster_name", "\"a\\nb\"", "generation-fails"),
-    Planted("bootstrap_url", "\"http://10.1.1.8:8080\\n\"", "generation-fails"),
-    Planted("exhibitor_tls_required", "true", "generation-fails", "2.0.0"),
-    Planted("exhibitor_tls_required", "false", nil, "2.0.0"),
-    Planted("calico_vxlan_vni", "1024", "vxlan-clash", "2.2.1"),
-    Planted("calico_vxlan_vni", "1025", nil, "2.2.1"),
-    Planted("oauth_enabled", "true", "dead-login"),
-    Planted("telemetry_enabled", "true", "dead-telemetry"),
-    Planted("bootstrap_url", "10.1.1.8:8080", "bootstrap-url-scheme"),
-    Planted("bootstrap_url", "file:///x", "bootstrap-url-file"),
-    Planted("bootstrap_url", "http://10.1.1.8:99999", "bootstrap-url-port"),
-    Planted("bootstrap_url", "http://10.1.1.49:80", "bootstrap-is-master"),
-    Planted("resolvers", "[]", "no-resolvers"),
-    Planted("resolvers", "[8.8.8.8, 8.8.4.4, 1.1.1.1, 9.9.9.9]", "too-many-resolvers"),
-    Planted("resolvers", "[8.8.8.8, 8.8.4.4, 1.1.1.1]", nil),
-    Planted("resolvers", "['10.1.1.1:5353']", "resolver-port"),
-    Planted("resolvers", "['10.1.1.1:53']", nil),
-    Planted("resolvers", "[198.51.100.1]", "resolver-loop"),
-    Planted("resolvers", "[10.1.1.49]", "resolver-is-node"),
-    Planted("master_list", "[9.1.1.1]", "network-overlap"),
-    Planted("master_list", "[172.17.0.9]", nil),
-    Planted("master_list", "[172.29.0.9]", "network-overlap", "2.1.2"),
-    Planted("master_list", "[172.29.0.9]", nil),
-    Planted("dcos_ucr_default_bridge_subnet", "10.1.0.0/16", "network-overlap"),
-    Planted("bootstrap_url", "http://172.31.254.9:80", "network-overlap"),
-    Planted("resolvers", "[9.9.9.9]", "network-overlap"),
-    Planted("resolvers", "[11.1.1.1]", "network-overlap"),
+  static let parameterCases: [ParameterCase] = [
+    ParameterCase("telemety_enabled", "false", "unknown-parameter"),
+    ParameterCase("log_directory", "/x", "ignored-parameter"),
+    ParameterCase("network_cni_root_dir_persist", "true", "ignored-parameter"),
+    ParameterCase("calico_enabled", "true", "other-release"),
+    ParameterCase("ssh_port", "22", "ssh-installer", "2.0.0"),
+    ParameterCase("dcos_net_push_ops_timeout", "1000", "other-release"),
+    ParameterCase("calico_enabled", "true", nil, "2.1.2"),
+    ParameterCase("exhibitor_zk_path", "/x", "unused-parameter"),
+    ParameterCase("agent_list", "[10.1.1.13]", "ssh-installer"),
+    ParameterCase("bootstrap_id", "x", "internal-parameter"),
+    ParameterCase("mesos_log_retention_mb", "02000", "yaml-notation"),
+    ParameterCase("cluster_name", "on", "yaml-notation"),
+    ParameterCase("mesos_log_retention_mb", "'1024'", nil), ParameterCase("check_time", "on", nil),
+    ParameterCase("gc_delay", "banana", "bad-duration"),
+    ParameterCase("gc_delay", "2 days", "bad-duration"),
+    ParameterCase("gc_delay", "2days", nil),
+    ParameterCase("mesos_recovery_timeout", "24hrs x", "bad-duration"),
+    ParameterCase("docker_stop_timeout", "1.5mins", nil),
+    ParameterCase("docker_remove_delay", "1h", "bad-duration"),
+    ParameterCase("mesos_container_log_sink", "syslog", "unknown-log-sink"),
+    ParameterCase("mesos_container_log_sink", "fluentbit", "unknown-log-sink"),
+    ParameterCase("mesos_container_log_sink", "fluentbit", nil, "1.13.0"),
+    ParameterCase("rexray_config_preset", "gce", "unknown-rexray-preset"),
+    ParameterCase("rexray_config_preset", "aws", nil),
+    ParameterCase("marathon_gpu_scheduling_behavior", "x", "unknown-gpu-behavior", "1.13.0"),
+    ParameterCase("cluster_name", "''", "odd-cluster-name"),
+    ParameterCase("cluster_name", "\"'a' b\"", "odd-cluster-name"),
+    ParameterCase("cluster_name", "'a\\b'", "odd-cluster-name"),
+    ParameterCase("cluster_name", "'a '", "odd-cluster-name"),
+    ParameterCase("cluster_name", "\"\\u00fc\"", "odd-cluster-name"),
+    ParameterCase("cluster_name", "DC/OS", nil),
+    ParameterCase("cluster_name", "'it''s: (a) @ $b #1'", nil),
+    ParameterCase("cluster_name", "a b", nil),
+    ParameterCase("cluster_name", "\"a\\nb\"", "generation-fails"),
+    ParameterCase("bootstrap_url", "\"http://10.1.1.8:8080\\n\"", "generation-fails"),
+    ParameterCase("exhibitor_tls_required", "true", "generation-fails", "2.0.0"),
+    ParameterCase("exhibitor_tls_required", "false", nil, "2.0.0"),
+    ParameterCase("calico_vxlan_vni", "1024", "vxlan-clash", "2.2.1"),
+    ParameterCase("calico_vxlan_vni", "1025", nil, "2.2.1"),
+    ParameterCase("oauth_enabled", "true", "dead-login"),
+    ParameterCase("telemetry_enabled", "true", "dead-telemetry"),
+    ParameterCase("bootstrap_url", "10.1.1.8:8080", "bootstrap-url-scheme"),
+    ParameterCase("bootstrap_url", "file:///x", "bootstrap-url-file"),
+    ParameterCase("bootstrap_url", "http://10.1.1.8:99999", "bootstrap-url-port"),
+    ParameterCase("bootstrap_url", "http://10.1.1.49:80", "bootstrap-is-master"),
+    ParameterCase("resolvers", "[]", "no-resolvers"),
+    ParameterCase("resolvers", "[8.8.8.8, 8.8.4.4, 1.1.1.1, 9.9.9.9]", "too-many-resolvers"),
+    ParameterCase("resolvers", "[8.8.8.8, 8.8.4.4, 1.1.1.1]", nil),
+    ParameterCase("resolvers", "['10.1.1.1:5353']", "resolver-port"),
+    ParameterCase("resolvers", "['10.1.1.1:53']", nil),
+    ParameterCase("resolvers", "[198.51.100.1]", "resolver-loop"),
+    ParameterCase("resolvers", "[10.1.1.49]", "resolver-is-node"),
+    ParameterCase("master_list", "[9.1.1.1]", "network-overlap"),
+    ParameterCase("master_list", "[172.17.0.9]", nil),
+    ParameterCase("master_list", "[172.29.0.9]", "network-overlap", "2.1.2"),
+    ParameterCase("master_list", "[172.29.0.9]", nil),
+    ParameterCase("dcos_ucr_default_bridge_subnet", "10.1.0.0/16", "network-overlap"),
+    ParameterCase("bootstrap_url", "http://172.31.254.9:80", "network-overlap"),
+    ParameterCase("resolvers", "[9.9.9.9]", "network-overlap"),
+    ParameterCase("resolvers", "[11.1.1.1]", "network-overlap"),
   ]
 
-  @Test(arguments: planted) func parameterValueThatDCOSAcceptsProducesTheExpectedFindingOrNone(
-    _ plant: Planted
+  @Test(arguments: parameterCases)
+  func parameterValueThatDCOSAcceptsProducesTheExpectedFindingOrNone(
+    _ plant: ParameterCase
   ) {
     let evaluated = Genconf.evaluate(Genconf.file([(plant.name, plant.value)]), plant.version)
     #expect(evaluated.verdict == .accepted, "\(evaluated.findings)")
@@ -184,8 +189,9 @@ import Testing
         processorSeconds {
           findings = Genconf.evaluate(config).findings.filter { $0.id == "unknown-parameter" }
         })
-      #expect(findings.count == GenconfReview.maximumOfAKind + 1)
-      #expect(findings.last?.message == "\(count - GenconfReview.maximumOfAKind) more of this kind")
+      #expect(findings.count == GenconfReview.maximumFindingsPerID + 1)
+      #expect(
+        findings.last?.message == "\(count - GenconfReview.maximumFindingsPerID) more of this kind")
     }
     if TestSize.isLarge { #expect(times[1] < times[0] * 8, "\(times)") }
   }

@@ -9,7 +9,7 @@ import Testing
 /// Compares the evaluator's verdicts with those recorded from the real configuration code of each
 /// DC/OS release.
 @Suite(.limited(.cpu)) struct GenconfSampleTests {
-  struct Answer: Decodable {
+  struct RecordedVerdict: Decodable {
     var versions: [String]
     var verdict: String
     var keys: [String]
@@ -22,7 +22,7 @@ import Testing
     // swift-format-ignore: AlwaysUseLowerCamelCase
     var ip_detect_missing: Bool
     var config: String
-    var verdicts: [Answer]
+    var verdicts: [RecordedVerdict]
   }
 
   struct Sample: Decodable {

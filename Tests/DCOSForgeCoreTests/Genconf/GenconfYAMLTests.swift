@@ -109,7 +109,7 @@ import Testing
 
   @Test func deeplyNestedJSONFailsWithRecursionLimitError() {
     let deep = String(repeating: "[", count: 2000) + String(repeating: "]", count: 2000)
-    #expect(throws: PythonJSON.Fault.tooDeep) { try PythonJSON.load(deep) }
+    #expect(throws: PythonJSON.ParseError.tooDeep) { try PythonJSON.load(deep) }
   }
 
   // MARK: Networks and keys

@@ -17,7 +17,7 @@ import Testing
 /// runner of DC/OS 2.2.1.
 @Suite(.limited(.cpu)) struct DaemonAnswerTests {
   private static let unit = "dcos-exhibitor.service"
-  private static let refused = ZooKeeperAnswer.unreachable("connection refused")
+  private static let refused = ZooKeeperResponse.unreachable("connection refused")
 
   @Test(arguments: [
     (0, false, 10, FaultCode.exhibitorStarting), (1, true, 40, .exhibitorStarting),
@@ -112,7 +112,7 @@ import Testing
 
 extension Fault {
   static func zooKeeperRefuses(on master: NodeName) -> Fault {
-    let answer = ZooKeeperAnswer.Record(server: "", status: 1, error: "Connection refused")
+    let answer = ZooKeeperResponse.Record(server: "", status: 1, error: "Connection refused")
     return .reports(
       master, record: "zookeeper", json: String(NodeReport.line("zookeeper", answer).dropLast()))
   }

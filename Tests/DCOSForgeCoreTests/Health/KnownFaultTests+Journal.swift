@@ -10,7 +10,7 @@ import Testing
 
 /// Tests which systemd journal lines identify a known fault.
 extension KnownFaultTests {
-  static let journalPlants: [(id: String, plant: Plant)] = [
+  static let journalInjections: [(id: String, plant: FaultInjection)] = [
     (
       "net-ipv6-off",
       logs(

@@ -7,7 +7,7 @@
 
 /// Provides the known faults that upgrades cause, with the messages that the affected programs log.
 extension KnownFaultTests {
-  static let upgradePlants: [(id: String, plant: Plant)] = [
+  static let upgradeInjections: [(id: String, plant: FaultInjection)] = [
     (
       "master-waits-for-all",
       logs(
@@ -76,7 +76,7 @@ extension KnownFaultTests {
   ]
 
   /// Returns the installation error of a node whose setup journal ends with `line`.
-  private static func setUp(_ line: String) -> Plant {
+  private static func setUp(_ line: String) -> FaultInjection {
     let text = InstallReport.text(
       .init(state: "failed", status: 1, dcos: "installing", roles: "slave", journal: line))
     do throws(ForgeError) {

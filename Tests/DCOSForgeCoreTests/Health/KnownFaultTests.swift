@@ -20,7 +20,7 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// Describes how a test injects a known fault.
-enum Plant: Sendable {
+enum FaultInjection: Sendable {
   /// Injects faults into a running simulated cluster, and optionally adds a line to a node's
   /// journal.
   case faults([Fault], journal: (unit: String, text: String)? = nil)
@@ -45,29 +45,31 @@ enum Plant: Sendable {
     .reports(node, record: kind, json: String(NodeReport.line(kind, record).dropLast()))
   }
 
-  private static func reports(_ node: NodeName, _ kind: String, _ text: String) -> Plant {
+  private static func reports(_ node: NodeName, _ kind: String, _ text: String) -> FaultInjection {
     .faults([reports(node, kind, HealthReport.OutcomeRecord(text: text))])
   }
 
-  private static func unit(_ node: NodeName, _ name: String, _ state: String) -> Plant {
+  private static func unit(_ node: NodeName, _ name: String, _ state: String) -> FaultInjection {
     reports(node, "units", "Id=\(name)\nLoadState=loaded\nActiveState=\(state)\nSubState=x\n")
   }
 
-  private static func answers(_ node: NodeName, _ kind: HealthProbe.Kind, _ text: String) -> Plant {
+  private static func answers(_ node: NodeName, _ kind: HealthProbe.Kind, _ text: String)
+    -> FaultInjection
+  {
     .faults([
       reports(
         node, "probe",
-        HealthReport.ProbeRecord(name: kind, reading: HTTPReading(url: "", text: text)))
+        HealthReport.ProbeRecord(name: kind, reading: HTTPResult(url: "", text: text)))
     ])
   }
 
   static func logs(
     _ component: HealthComponent, _ unit: String, _ text: String, on node: NodeName = master
-  ) -> Plant {
+  ) -> FaultInjection {
     .faults([.componentFails(node, component)], journal: (unit, text))
   }
 
-  private static func ssh(_ error: (NodeEndpoint) -> ForgeError) -> Plant {
+  private static func ssh(_ error: (NodeEndpoint) -> ForgeError) -> FaultInjection {
     let endpoint = NodeEndpoint(
       node: agent, address: Samples.address("10.1.1.13"), port: 22, user: "root",
       hostKey: [UInt8](repeating: 1, count: 32))
@@ -75,35 +77,35 @@ enum Plant: Sendable {
     return .seen { $0.seen[agent]?.reading = .failure(error) }
   }
 
-  private static func machine(_ state: NodeObservation.Machine) -> Plant {
+  private static func machine(_ state: NodeObservation.Machine) -> FaultInjection {
     .seen { sample in
       sample.kill(agent.description)
       sample.seen[agent]?.machine = state
     }
   }
 
-  private static func prerequisite(_ item: String, _ detail: String) -> Plant {
+  private static func prerequisite(_ item: String, _ detail: String) -> FaultInjection {
     let report = PrerequisiteRecord(
       item: item, state: .failed, detail: detail, cause: item == "docker" ? "yum" : nil)
     return .error(
       PrepareReport(items: [report]).failure(on: agent) ?? ForgeError(.internalFault, "no failure"))
   }
 
-  private static func libvirt(_ message: String) -> Plant {
+  private static func libvirt(_ message: String) -> FaultInjection {
     .error(ForgeError(.hypervisor, "cannot start the network", observed: message))
   }
 
   /// Returns a workstation error whose text also matches the sign of a different known fault.
   private static func local(_ category: ForgeError.Category, _ text: String, _ code: FaultCode)
-    -> Plant
+    -> FaultInjection
   {
     .error(ForgeError(category, "failed", observed: text, code: code))
   }
 
   /// Together with `messages.tsv`, this list must cover every known fault.
-  static let plants = builtPlants + journalPlants + upgradePlants
+  static let injections = generalInjections + journalInjections + upgradeInjections
 
-  private static let builtPlants: [(id: String, plant: Plant)] = [
+  private static let generalInjections: [(id: String, plant: FaultInjection)] = [
     // These faults concern VMs, addresses and SSH access.
     (
       "machine-gone",
@@ -167,13 +169,13 @@ enum Plant: Sendable {
     ("login-refused", ssh { SSHErrors.loginRefused($0, fingerprint: "SHA256:x") }),
     (
       "sshd-stopped",
-      ssh { SSHErrors.cannotConnect($0, SSHFault(code: 111, text: "Connection refused")) }
+      ssh { SSHErrors.cannotConnect($0, SSHLibraryError(code: 111, text: "Connection refused")) }
     ),
     (
       "not-ssh",
       ssh {
         SSHErrors.handshakeFailed(
-          $0, SSHFault(code: -1, text: ""), head: Array("HTTP/1.1 400\r\n".utf8))
+          $0, SSHLibraryError(code: -1, text: ""), head: Array("HTTP/1.1 400\r\n".utf8))
       }
     ),
     ("ssh-throttled", ssh { SSHErrors.throttled($0) }),
@@ -275,7 +277,7 @@ enum Plant: Sendable {
       .seen { sample in
         sample.change("lxzk02") { reading in
           reading.zooKeeper = .notServing
-          reading.knocks = [
+          reading.failedPortProbes = [
             .init(server: "10.1.1.49", port: 2181, status: 0),
             .init(server: "10.1.1.49", port: 3888, status: 124),
           ]
@@ -305,10 +307,11 @@ enum Plant: Sendable {
       "two-zookeeper-leaders",
       .faults([
         reports(
-          master, "zookeeper", ZooKeeperAnswer.Record(server: "10.1.1.50", text: "Mode: leader\n")),
+          master, "zookeeper", ZooKeeperResponse.Record(server: "10.1.1.50", text: "Mode: leader\n")
+        ),
         reports(
           Samples.name("lxzk01"), "zookeeper",
-          ZooKeeperAnswer.Record(server: "10.1.1.49", text: "Mode: leader\n")),
+          ZooKeeperResponse.Record(server: "10.1.1.49", text: "Mode: leader\n")),
       ])
     ),
     (
@@ -316,7 +319,7 @@ enum Plant: Sendable {
       .faults([
         reports(
           master, "zookeeper",
-          ZooKeeperAnswer.Record(
+          ZooKeeperResponse.Record(
             server: "10.1.1.50", text: "This ZooKeeper instance is not currently serving requests"))
       ])
     ),
@@ -429,7 +432,7 @@ enum Plant: Sendable {
     ),
   ]
 
-  private static func thrown(_ body: () throws -> Void) -> Plant {
+  private static func thrown(_ body: () throws -> Void) -> FaultInjection {
     do { try body() } catch let error as ForgeError { return .error(error) } catch {}
     return .error(ForgeError(.internalFault, "no failure"))
   }
@@ -437,7 +440,7 @@ enum Plant: Sendable {
   private static let installation = Blueprint(Samples.wanted())
     .installation(Samples.spec.nodes[4], installer: Samples.sum)
 
-  private static func install(_ state: String) -> Plant {
+  private static func install(_ state: String) -> FaultInjection {
     let text = InstallReport.text(.init(state: state, dcos: "absent", roles: ""))
     let result = CommandResult(status: .exited(0), standardOutput: text)
     return thrown { _ = try InstallReport(result, for: installation, on: agent) }
@@ -456,15 +459,15 @@ enum Plant: Sendable {
     return report?.records.compactMap(\.failure).first ?? ForgeError(.internalFault, "no failure")
   }
 
-  @Test(arguments: plants.indices)
+  @Test(arguments: injections.indices)
   func injectedFaultIsRecognizedAsTheExpectedKnownFault(_ index: Int) throws {
-    let (id, plant) = Self.plants[index]
+    let (id, plant) = Self.injections[index]
     let found: KnownFault?
     switch plant {
     case .error(let error): found = KnownFaults.of(error)
-    case .seen(let spoil):
+    case .seen(let alter):
       var sample = HealthSample()
-      spoil(&sample)
+      alter(&sample)
       found = Self.recognised(in: sample.health)
     case .faults(let faults, let journal):
       found = try diagnose { cluster in
@@ -517,7 +520,7 @@ enum Plant: Sendable {
   @Test func everyKnownFaultHasATestCaseAndACompleteDescription() throws {
     let ids = KnownFaults.all.map(\.id)
     #expect(ids.count >= 40 && Set(ids).count == ids.count)
-    let planted = Self.plants.map(\.id) + (try Self.messages().map { $0[0] })
+    let planted = Self.injections.map(\.id) + (try Self.messages().map { $0[0] })
     #expect(Set(ids).symmetricDifference(planted) == ["none"])
     for fault in KnownFaults.all {
       #expect(fault.id.allSatisfy { $0.isLowercase || $0.isNumber || $0 == "-" }, "\(fault.id)")
@@ -530,11 +533,11 @@ enum Plant: Sendable {
   }
 
   @Test func healthyClusterAndInternalErrorMatchNoKnownFault() throws {
-    #expect(try diagnoseWell() == nil)
+    #expect(try diagnoseHealthyCluster() == nil)
     #expect(KnownFaults.of(ForgeError(.internalFault, "a checksum is no checksum")) == nil)
   }
 
-  private func diagnoseWell() throws -> String? {
+  private func diagnoseHealthyCluster() throws -> String? {
     let cluster = try SimulatedCluster.installed()
     return try Simulation.run(on: cluster) { cluster in
       let diagnosis = await Self.diagnosis(of: cluster)

@@ -19,7 +19,7 @@ import Testing
   private func sample(_ printed: [String: String]) -> HealthSample {
     var sample = HealthSample()
     for (name, text) in printed {
-      let echoes = text.split(separator: "\n").compactMap(HealthReport.Echo.init)
+      let echoes = text.split(separator: "\n").compactMap(HealthReport.PingReply.init)
       sample.change(name) { $0.echoes = echoes }
     }
     return sample

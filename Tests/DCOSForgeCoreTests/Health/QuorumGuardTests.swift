@@ -103,7 +103,7 @@ import Testing
   /// metadata.
   @Test func ensembleMayBeServingIfAnyMasterSeesAServingServer() {
     let masters = Samples.spec.nodes(.master)
-    func round(_ answer: ZooKeeperAnswer) -> QuorumRound {
+    func round(_ answer: ZooKeeperResponse) -> QuorumRound {
       QuorumRound([
         masters[0].name: .success(
           QuorumReport(
@@ -120,16 +120,16 @@ import Testing
 
   @Test func reportOfTheMasterBeingWipedIsIgnoredWhenDeterminingStandings() {
     let masters = Samples.spec.nodes(.master)
-    func reading(_ index: Int, _ modes: [ZooKeeperAnswer]) -> QuorumReport {
+    func reading(_ index: Int, _ modes: [ZooKeeperResponse]) -> QuorumReport {
       QuorumReport(
         observer: masters[index].address,
         servers: Dictionary(uniqueKeysWithValues: zip(masters.map(\.address), modes)),
         exhibitor: .failed("not asked"))
     }
-    let well: [ZooKeeperAnswer] = [
+    let well: [ZooKeeperResponse] = [
       .serving(.leader, zxid: ""), .serving(.follower, zxid: ""), .unreachable("blocked"),
     ]
-    let blind = [ZooKeeperAnswer](repeating: .unreachable("blocked"), count: 3)
+    let blind = [ZooKeeperResponse](repeating: .unreachable("blocked"), count: 3)
     let round = QuorumRound([
       masters[0].name: .success(reading(0, well)), masters[1].name: .success(reading(1, well)),
       masters[2].name: .success(reading(2, blind)),

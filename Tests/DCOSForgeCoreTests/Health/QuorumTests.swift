@@ -22,8 +22,8 @@ import Testing
     """
 
   @Test func onlyACompleteSrvrResponseYieldsAServerMode() {
-    func answer(_ text: String, status: Int = 0, error: String = "") -> ZooKeeperAnswer {
-      ZooKeeperAnswer(.init(server: "10.1.1.49", status: status, text: text, error: error))
+    func answer(_ text: String, status: Int = 0, error: String = "") -> ZooKeeperResponse {
+      ZooKeeperResponse(.init(server: "10.1.1.49", status: status, text: text, error: error))
     }
     #expect(answer(Self.srvr) == .serving(.follower, zxid: "0x100000003"))
     #expect(
@@ -49,16 +49,16 @@ import Testing
       #"[{"code":3,"description":"serving","hostname":"10.1.1.50","isLeader":true},"#
       + #"{"code":1,"hostname":"10.1.1.49"}]"#
     #expect(
-      ExhibitorAnswer(HTTPReading(url: "x", text: text))
+      ExhibitorResponse(HTTPResult(url: "x", text: text))
         == .servers([
           .init(hostname: "10.1.1.49", code: 1, description: "code 1", isLeader: false),
           .init(hostname: "10.1.1.50", code: 3, description: "serving", isLeader: true),
         ]))
     for reading in [
-      HTTPReading(status: 7, http: 0, url: "x"), HTTPReading(http: 500, url: "x"),
-      HTTPReading(url: "x", text: "<html>"), HTTPReading(url: "x", text: #"{"a":1}"#),
+      HTTPResult(status: 7, http: 0, url: "x"), HTTPResult(http: 500, url: "x"),
+      HTTPResult(url: "x", text: "<html>"), HTTPResult(url: "x", text: #"{"a":1}"#),
     ] {
-      guard case .failed = ExhibitorAnswer(reading) else {
+      guard case .failed = ExhibitorResponse(reading) else {
         Issue.record("\(reading) was taken for an answer")
         continue
       }
@@ -68,8 +68,9 @@ import Testing
   @Test func quorumReportParsesServersAndRejectsTruncatedOutput() throws {
     var lines = NodeReport.line("observer", QuorumReport.ObserverRecord(address: "10.1.1.49"))
     lines += NodeReport.line(
-      "zookeeper", ZooKeeperAnswer.Record(server: "10.1.1.49", text: Self.srvr))
-    lines += NodeReport.line("zookeeper", ZooKeeperAnswer.Record(server: "10.1.1.50", status: 124))
+      "zookeeper", ZooKeeperResponse.Record(server: "10.1.1.49", text: Self.srvr))
+    lines += NodeReport.line(
+      "zookeeper", ZooKeeperResponse.Record(server: "10.1.1.50", status: 124))
     let reading = try QuorumReport(
       CommandResult(status: .exited(0), standardOutput: lines + NodeReport.end),
       on: Samples.name("lxzk01"))
@@ -95,11 +96,11 @@ struct QuorumSample {
         address: Samples.must(IPv4Address("10.1.1.\(49 + index)")))
     }
     for master in masters {
-      var servers: [IPv4Address: ZooKeeperAnswer] = [:]
-      var listed: [ExhibitorAnswer.Server] = []
+      var servers: [IPv4Address: ZooKeeperResponse] = [:]
+      var listed: [ExhibitorResponse.Server] = []
       for (index, server) in masters.enumerated() {
-        let ensembleMode: ZooKeeperAnswer.Mode = index == leader ? .leader : .follower
-        let mode: ZooKeeperAnswer.Mode = count == 1 ? .standalone : ensembleMode
+        let ensembleMode: ZooKeeperResponse.Mode = index == leader ? .leader : .follower
+        let mode: ZooKeeperResponse.Mode = count == 1 ? .standalone : ensembleMode
         servers[server.address] = .serving(mode, zxid: "0x1")
         listed.append(
           .init(
@@ -121,13 +122,13 @@ struct QuorumSample {
     round.readings[name] = .success(reading)
   }
 
-  mutating func set(_ answer: ZooKeeperAnswer, of server: Int, seenBy observers: [Int]) {
+  mutating func set(_ answer: ZooKeeperResponse, of server: Int, seenBy observers: [Int]) {
     let address = masters[server].address
     for observer in observers { change(observer) { $0.servers[address] = answer } }
   }
 
   mutating func exhibitor(
-    of observer: Int, _ body: (inout [ExhibitorAnswer.Server]) -> Void
+    of observer: Int, _ body: (inout [ExhibitorResponse.Server]) -> Void
   ) {
     change(observer) { reading in
       guard case .servers(var servers) = reading.exhibitor else {
@@ -186,10 +187,10 @@ struct QuorumSample {
   /// The other two masters have not formed a quorum yet, and every master sees both of them
   /// waiting.
   @Test(arguments: [
-    (ZooKeeperAnswer.notServing, "running without"), (.refused, "unreachable on port 2181 (conn"),
+    (ZooKeeperResponse.notServing, "running without"), (.refused, "unreachable on port 2181 (conn"),
   ])
   func blockedMasterIsListedBeforeMastersThatWaitForAQuorum(
-    _ answer: ZooKeeperAnswer, _ seen: String
+    _ answer: ZooKeeperResponse, _ seen: String
   ) {
     var sample = QuorumSample()
     for waiting in [0, 2] { sample.set(answer, of: waiting, seenBy: [0, 1, 2]) }
@@ -246,9 +247,9 @@ struct QuorumSample {
         }
       ))
     flaws.append(("Exhibitor: two lead", { $0.exhibitor(of: 2) { $0[0].isLeader = true } }))
-    for (name, spoil) in flaws {
+    for (name, alter) in flaws {
       var sample = QuorumSample()
-      spoil(&sample)
+      alter(&sample)
       #expect(!sample.reasons.isEmpty, "\(name)")
     }
   }
@@ -279,20 +280,20 @@ struct QuorumSample {
     for _ in 0..<3_000 {
       var sample = QuorumSample(
         masters: [1, 3, 5][random.below(3)], leader: 0)
-      for _ in 0..<random.below(4) where sample.isComplete { spoil(&sample, &random) }
+      for _ in 0..<random.below(4) where sample.isComplete { alter(&sample, &random) }
       let isProved = sample.reasons.isEmpty
-      #expect(isProved == holds(sample))
+      #expect(isProved == satisfiesQuorumDefinition(sample))
       if isProved { proved += 1 }
     }
     // The random rounds must produce both outcomes often.
     #expect((300...2_700).contains(proved))
   }
 
-  private func spoil(_ sample: inout QuorumSample, _ random: inout SeededNumbers) {
+  private func alter(_ sample: inout QuorumSample, _ random: inout SeededNumbers) {
     let count = sample.masters.count
     let observer = random.below(count)
     let server = random.below(count)
-    let answers: [ZooKeeperAnswer] = [
+    let answers: [ZooKeeperResponse] = [
       .serving(.leader, zxid: "0x2"), .serving(.follower, zxid: "0x2"),
       .serving(.standalone, zxid: "0x2"), .notServing, .unreachable("x"), .garbled("x"),
     ]
@@ -329,7 +330,7 @@ struct QuorumSample {
 
   /// Returns whether the quorum is verified, using an implementation that is independent of
   /// ``QuorumEvaluation``.
-  private func holds(_ sample: QuorumSample) -> Bool {
+  private func satisfiesQuorumDefinition(_ sample: QuorumSample) -> Bool {
     let addresses = sample.masters.map(\.address)
     var leaders: [String] = []
     for master in sample.masters {

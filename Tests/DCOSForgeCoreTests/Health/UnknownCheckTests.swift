@@ -45,14 +45,14 @@ import Testing
   }
 
   @Test(arguments: [true, false]) func localCurlErrorMakesTheVerdictUnknownAndIsQuoted(
-    isWhole: Bool
+    isComplete: Bool
   ) {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {
       $0.status = 23
       $0.error = "write error"
     }
-    sample.change("lxzk01") { $0.isWhole = isWhole }
+    sample.change("lxzk01") { $0.isComplete = isComplete }
     #expect(sample.health.verdict == .unknown)
     #expect(sample.health.summary.hasSuffix("curl failed with status 23: write error"))
   }

@@ -28,7 +28,7 @@ import Testing
   // MARK: Verdicts
 
   /// Describes what `status` gets wrong about `fault`, or returns nil if `status` is right.
-  private func miss(_ fault: Fault, on site: SettledCluster) throws -> String? {
+  private func statusMistake(_ fault: Fault, on site: SettledCluster) throws -> String? {
     let bench = site.copy([fault])
     try bench.idle(seconds: 120)
     let world = bench.cluster.state
@@ -71,7 +71,8 @@ import Testing
     }
     // The stride is coprime to the lengths of the port lists, so the sample covers different ports.
     faults = TestSize.every(5, of: faults)
-    #expect(try faults.compactMap { try miss($0, on: site) } == [], "of \(faults.count) faults")
+    #expect(
+      try faults.compactMap { try statusMistake($0, on: site) } == [], "of \(faults.count) faults")
   }
 
   @Test(arguments: ["1.11", "2.2"]) func statusReportsFailingExecutorsAndAHungInstaller(
@@ -79,7 +80,8 @@ import Testing
   ) throws {
     let site = try SettledCluster.of(release)
     let faults = site.agents.map(Fault.executorsFail) + [.installerHangs]
-    #expect(try faults.compactMap { try miss($0, on: site) } == [], "of \(faults.count) faults")
+    #expect(
+      try faults.compactMap { try statusMistake($0, on: site) } == [], "of \(faults.count) faults")
   }
 
   @Test(arguments: ["1.11", "2.2"]) func statusStaysHealthyWhenOnlyUnneededPathsAreBlocked(
@@ -190,7 +192,8 @@ import Testing
     let wanted = bench.wanted
     let changes = bench.cluster.state.changes
     let report = try Simulation.run(on: bench.cluster) {
-      try await Repair(wanted, context: $0.context(of: wanted.spec)).run(delegate: Unattended())
+      try await Repair(wanted, context: $0.context(of: wanted.spec)).run(
+        delegate: UnattendedDelegate())
     }.value
     #expect((report?.status ?? .success) == .success)
     #expect(bench.cluster.read(\.changes) == changes)

@@ -13,10 +13,10 @@ import Testing
       <machine>pc-q35-7.2</machine><arch>x86_64</arch></domainCapabilities>
       """
     }
-    #expect(KVMProof.offersKVM(capabilities("kvm")))
-    #expect(!KVMProof.offersKVM(capabilities("qemu")))
-    #expect(!KVMProof.offersKVM(""))
-    #expect(!KVMProof.offersKVM("<capabilities><domain>kvm</domain></capabilities>"))
+    #expect(KVMCheck.offersKVM(capabilities("kvm")))
+    #expect(!KVMCheck.offersKVM(capabilities("qemu")))
+    #expect(!KVMCheck.offersKVM(""))
+    #expect(!KVMCheck.offersKVM("<capabilities><domain>kvm</domain></capabilities>"))
   }
 
   private func cpu(_ features: String) -> String {
@@ -31,7 +31,7 @@ import Testing
     ("<feature name='vme'/><feature name='hypervisor'/>", false), ("", false),
   ])
   func cpuSupportsVirtualizationOnlyWithEnabledVMXOrSVM(_ features: String, _ virtualises: Bool) {
-    #expect(KVMProof.virtualises(cpu: cpu(features)) == virtualises)
+    #expect(KVMCheck.virtualises(cpu: cpu(features)) == virtualises)
   }
 
   @Test func hostCPUIsReadFromTheHostElementOfCapabilities() throws {
@@ -40,10 +40,10 @@ import Testing
       <feature name='svm'/></cpu></host>\
       <guest><cpu><feature name='vmx'/></cpu></guest></capabilities>
       """
-    let cpu = try #require(KVMProof.hostCPU(in: capabilities))
+    let cpu = try #require(KVMCheck.hostCPU(in: capabilities))
     #expect(cpu.contains("EPYC") && cpu.contains("svm") && !cpu.contains("vmx"))
-    #expect(KVMProof.virtualises(cpu: cpu))
-    #expect(KVMProof.hostCPU(in: "<capabilities><host/></capabilities>") == nil)
+    #expect(KVMCheck.virtualises(cpu: cpu))
+    #expect(KVMCheck.hostCPU(in: "<capabilities><host/></capabilities>") == nil)
   }
 
   /// libvirt's test driver offers no KVM, even if the host that runs the tests has it.

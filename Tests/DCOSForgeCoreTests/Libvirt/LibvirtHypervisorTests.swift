@@ -20,7 +20,7 @@ import Testing
 /// ``HypervisorContractTests``.
 @Suite(.limited(.io)) struct LibvirtHypervisorTests {
   private func definition(_ world: HypervisorWorld) async throws -> DomainDefinition {
-    try await world.makeGround()
+    try await world.createDomainPrerequisites()
     try await world.hypervisor.defineDomain(world.domain())
     return world.domain()
   }
@@ -43,7 +43,7 @@ import Testing
   @Test func connectingToUnresponsiveLibvirtTimesOut() throws {
     let silent = try Listener()
     defer { silent.close() }
-    do throws(LibvirtFault) {
+    do throws(LibvirtError) {
       _ = try ConnectHandle(uri: "qemu+tcp://127.0.0.1:\(silent.port)/system", limit: 1)
       Issue.record("it connected")
     } catch {
@@ -89,7 +89,7 @@ import Testing
         """)
     }
     let contents = try await hypervisor.poolContents(uuid: world.pool().uuid)
-    #expect(contents?.volumes == [] && contents?.torn == ["seed.iso"])
+    #expect(contents?.volumes == [] && contents?.partialVolumes == ["seed.iso"])
     try await hypervisor.createVolume(HypervisorWorld.seed, in: pool)
     #expect(try await world.volumes() == ["seed.iso"])
     // A process that is killed before it creates the volume leaves only the marker.
@@ -119,7 +119,7 @@ import Testing
     await #expect(throws: ForgeError.self) { try await hypervisor.createVolume(disk, in: pool) }
     let contents = try await hypervisor.poolContents(uuid: world.pool().uuid)
     #expect(contents?.volumes == [disk.name])
-    #expect(contents?.torn == [])
+    #expect(contents?.partialVolumes == [])
   }
 
   @Test func destroyCleansInactivePoolAtAnOldPathAndKeepsUnmanagedVolumes() async throws {
@@ -130,8 +130,9 @@ import Testing
     try await hypervisor.ensurePool(pool)
     let name = pool.name
     // The pool gets one unmanaged file and the leftovers of a killed upload.
-    let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1).seed
-    let planted = ["report.partial", torn, "\(torn).partial"]
+    let partialVolumes = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1)
+      .seed
+    let planted = ["report.partial", partialVolumes, "\(partialVolumes).partial"]
     try await hypervisor.perform("plant", on: "volumes") { connection in
       guard let pool = try connection.pool(name: name) else {
         Issue.record("the pool \(name) is missing")
@@ -177,7 +178,7 @@ import Testing
   func everyVariantOfDomainXMLPassesSchemaValidation(_ usesKVM: Bool) async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
-    try await world.makeGround()
+    try await world.createDomainPrerequisites()
     var domain = world.domain()
     domain.usesKVM = usesKVM
     for attachment in [domain.attachment, .bridge("br0")] {
@@ -195,7 +196,7 @@ import Testing
 
   @Test func slowLibvirtCallsRunConcurrently() async throws {
     let hypervisor = LibvirtHypervisor(uri: "test:///default", connections: 4)
-    let active = Tally()
+    let active = ConcurrencyCounter()
     try await withThrowingTaskGroup(of: Void.self) { group in
       for _ in 1...4 {
         group.addTask {
@@ -214,7 +215,7 @@ import Testing
 
   /// Returns the domains that the hypervisor lists while another call hangs, or nil if listing them
   /// fails.
-  private func domainsBesideAHungCall(callLimit seconds: Int) async -> [DomainRecord]? {
+  private func domainsDuringHungCall(callLimit seconds: Int) async -> [DomainRecord]? {
     let hypervisor = LibvirtHypervisor(uri: "test:///default", callLimit: .seconds(seconds))
     let end = DispatchSemaphore(value: 0)
     defer { end.signal() }
@@ -227,17 +228,17 @@ import Testing
 
   @Test(.timeLimit(.minutes(5))) func hungCallTimesOutWithoutBlockingLaterCalls() async throws {
     let domains = try await withGrowingTimeout(from: 2) { (seconds: Int) async -> [DomainRecord]? in
-      await domainsBesideAHungCall(callLimit: seconds)
+      await domainsDuringHungCall(callLimit: seconds)
     } until: {
       $0 != nil
     }
     let domain = domains?.first { $0.name == "test" }
-    #expect(domain?.state == .running && domain?.unmarkedMemory == .gibibytes(8))
+    #expect(domain?.state == .running && domain?.unmanagedDomainMemory == .gibibytes(8))
   }
 }
 
 /// Counts the calls that are running and remembers the highest count.
-private final class Tally: Sendable {
+private final class ConcurrencyCounter: Sendable {
   private let counts = Locked((now: 0, most: 0))
 
   func begin() { counts.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) } }

@@ -117,7 +117,7 @@ import Testing
       cluster: "dcos_gsi", uuid: "a3a1f7de-7a30-4d0c-9f3c-0f4b2a7a4c11",
       holder: LockHolder(
         user: "alice", host: "desk", pid: 4711, command: "up", since: 1_772_442_764_120),
-      origin: "here", beat: 3, renewed: 1_772_442_779_120)
+      origin: "here", renewalCount: 3, renewed: 1_772_442_779_120)
     let machine = try #require(
       LeaseXML.Machine(
         """
@@ -205,7 +205,7 @@ import Testing
     let read = try #require(DomainXML.metadata(in: DomainXML.metadataXML(definition.metadata)))
     #expect(read == definition.metadata)
     #expect(read.parts[.hostKey].flatMap(HostKey.publicKey) == key)
-    #expect(read.awaitsProof)
+    #expect(read.awaitsQuorumVerification)
   }
 
   @Test func metadataWithMissingOrInvalidAttributeIsRejected() {
@@ -217,7 +217,7 @@ import Testing
     let metadata = DomainXML.metadata(in: whole)
     #expect(metadata?.node == Samples.name("n"))
     #expect(metadata?.parts == [.userKey: "f00"])
-    #expect(metadata?.awaitsProof == false, "what older machines do not say")
+    #expect(metadata?.awaitsQuorumVerification == false, "what older machines do not say")
     for part in [
       "cluster='c'", "node='n'", "role='agent'", "address='10.1.1.13'", "generation='1'",
     ] {
@@ -237,7 +237,7 @@ import Testing
     let lease = Lease(
       cluster: "c", uuid: "u",
       holder: LockHolder(user: "a", host: "h", pid: 11, command: "up", since: 12),
-      origin: "o", beat: 13, renewed: 14)
+      origin: "o", renewalCount: 13, renewed: 14)
     let whole = LeaseXML.metadata(lease)
     #expect(LeaseXML.lease(in: whole, uuid: "u") == lease)
     for number in ["11", "12", "13", "14"] {

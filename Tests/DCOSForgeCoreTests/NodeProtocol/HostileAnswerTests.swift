@@ -22,7 +22,7 @@ import Testing
       // The output limit for workload definitions is ten times this cap, and `ReadScriptTests`
       // covers it.
       let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 5000
-      for answer in HostileAnswer.allCases {
+      for answer in HostileResponse.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)
         var result = CommandResult(
           status: .exited(0), standardOutput: String(decoding: output, as: UTF8.self),

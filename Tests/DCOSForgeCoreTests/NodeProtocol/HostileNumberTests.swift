@@ -40,7 +40,7 @@ import Testing
     name: SmallWorld.node(2).name, role: .master, address: SmallWorld.node(2).address)
   private static let boot = NodeSpec(
     name: SmallWorld.node(1).name, role: .bootstrap, address: SmallWorld.node(1).address)
-  private static let well = HealthSample()
+  private static let healthySample = HealthSample()
 
   // MARK: Sample outputs
 
@@ -56,12 +56,12 @@ import Testing
       try await Cluster.install(5, cluster)
       _ = try await Cluster.wait(cluster) { !$0.ensemble.registered.isEmpty }
       samples += try await run(
-        ofAgents.map { .ask($0, at: SmallWorld.node(5).address) }, on: SmallWorld.node(5), 5,
+        agentQuestions.map { .ask($0, at: SmallWorld.node(5).address) }, on: SmallWorld.node(5), 5,
         cluster)
-      samples += try await run(onBoot, on: boot, 1, cluster)
-      samples += try await run(onMaster, on: master, 2, cluster)
+      samples += try await run(bootstrapTasks, on: boot, 1, cluster)
+      samples += try await run(masterTasks, on: master, 2, cluster)
       return samples
-    }.value + handmade
+    }.value + handwrittenSamples
   }
 
   private static func run(
@@ -79,7 +79,7 @@ import Testing
     role: .agent, version: Cluster.version, bootstrapURL: Cluster.url,
     installer: Cluster.served, inputs: "x 1")
 
-  private static let onBoot: [NodeTask] = [
+  private static let bootstrapTasks: [NodeTask] = [
     .shell("echo 1 2 3"), .awaitCloudInit, .clock,
     .checksum(path: "/root/dcos/genconf/config.yaml"),
     .generate(
@@ -104,7 +104,7 @@ import Testing
         sum: Cluster.served.description)
     ])
 
-  private static let onMaster: [NodeTask] =
+  private static let masterTasks: [NodeTask] =
     [
       .prepare(Preparation(role: .master, version: Cluster.version, packages: PackageSpec())),
       .detectIP(script: "#!/bin/sh"), .reachPeers([Samples.address("10.1.1.9")]),
@@ -123,7 +123,7 @@ import Testing
       .collectEvidence(
         EvidenceRequest(role: .master, version: Cluster.version, address: master.address)),
     ]
-    + ClusterQuestion.allCases.filter { !ofAgents.contains($0) }.map {
+    + ClusterQuery.allCases.filter { !agentQuestions.contains($0) }.map {
       .ask($0, at: master.address)
     }
     // These tasks run last, because they remove the agent and stop DC/OS.
@@ -136,12 +136,12 @@ import Testing
       .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
     ]
 
-  private static let ofAgents: [ClusterQuestion] = [.agentState]
+  private static let agentQuestions: [ClusterQuery] = [.agentState]
 
-  private static let handmade: [Sample] = {
+  private static let handwrittenSamples: [Sample] = {
     let node = Samples.spec.nodes(.master)[0]
     let request = HealthRequest(role: .master, address: node.address)
-    let health = HealthSample.output(node, well.version, leads: true).standardOutput
+    let health = HealthSample.output(node, healthySample.version, leads: true).standardOutput
     let knock = HealthReport.PortProbeRecord(server: "10.1.1.50", port: 2888, status: 124)
     let rules = HealthReport.OutcomeRecord(text: "-A INPUT -p tcp --dport 2888:3888 -j DROP\n")
     let logs =
@@ -150,7 +150,7 @@ import Testing
       + #"{"record":"source","name":"journal","status":0}"# + "\n"
       + "2024-01-01T00:00:00.123456789Z GET\n"
       + #"{"record":"source","name":"container","status":0}"# + "\n" + NodeReport.end
-    let services = HTTPReading(
+    let services = HTTPResult(
       url: "http://10.1.1.51:5050/x",
       text: #"{"slaves":[],"frameworks":[{"id":"a","name":"b","TASK_RUNNING":2,"#
         + #""TASK_STAGING":1,"used_resources":{"cpus":0.3,"mem":64,"disk":0.0}}]}"#)
@@ -162,12 +162,12 @@ import Testing
         task: .readLogs(LogRequest(units: ["u"], container: "web")), node: node, output: logs),
       Sample(
         task: .ask(.services, at: node.address), node: node,
-        output: ClusterQuestion.text([
-          (.summary, services), (.master, HTTPReading(url: services.url)),
+        output: ClusterQuery.text([
+          (.summary, services), (.master, HTTPResult(url: services.url)),
         ])),
       Sample(
         task: .trial(TrialRequest(.check, run: "up-1", at: node.address)), node: node,
-        output: TrialReport.text(HTTPReading(http: 403, url: services.url, text: "no"))),
+        output: TrialReport.text(HTTPResult(http: 403, url: services.url, text: "no"))),
       Sample(
         task: .stagePackages(url: Cluster.url), node: node,
         output: StageReport(.failed, detail: "no").text),
@@ -223,7 +223,7 @@ import Testing
     case .detectIP(let script):
       let report = try DetectIPReport(result, on: name)
       return shown(report.failure(of: script, on: node, genconf: "g"))
-        + clean([report.slowness ?? ""])
+        + clean([report.slownessWarning ?? ""])
     case .reachPeers: return shown(try ReachReport(result, on: name).failure(on: name, to: [node]))
     case .checksum: _ = ChecksumReport(result)
     case .generate: return shown(try GenerateReport(result, on: name).failure(on: name))
@@ -291,7 +291,7 @@ import Testing
   }
 
   private static func shown(_ reading: HealthReport) throws -> [String] {
-    var sample = well
+    var sample = healthySample
     sample.seen[Samples.name("lxzk01")]?.reading = .success(reading)
     let health = sample.health
     let diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
@@ -317,7 +317,7 @@ import Testing
   }
 
   private static func shown(
-    _ result: CommandResult, _ question: ClusterQuestion, _ node: NodeSpec
+    _ result: CommandResult, _ question: ClusterQuery, _ node: NodeSpec
   ) throws -> [String] {
     switch question {
     case .nodes:
@@ -375,9 +375,10 @@ import Testing
         #expect(error is ForgeError, "\(sample.task.kind): \(error)")
         // For these tasks, only a value with quotes may cause an error, because quotes inside a
         // JSON string break the whole record.
-        let costsOnlyItself = [TaskKind.readHealth, .facts, .readLogs].contains(sample.task.kind)
+        let toleratesInvalidNumbers = [TaskKind.readHealth, .facts, .readLogs].contains(
+          sample.task.kind)
         #expect(
-          !costsOnlyItself || Self.wild[wild].contains(UInt8(ascii: "\"")),
+          !toleratesInvalidNumbers || Self.wild[wild].contains(UInt8(ascii: "\"")),
           "\(error): \(String(decoding: changed, as: UTF8.self))")
       }
     }

@@ -19,12 +19,13 @@ import Testing
 @Suite(.limited(.cpu)) struct HostileTextTests {
   /// This text contains color sequences, a single-character CSI, bidirectional overrides, and
   /// control characters such as CR and BEL.
-  private static let plant = "\u{1B}[31m\u{1B}[5m\u{9B}31m\u{202E}\u{2066}\r\u{7}\0\u{7F}"
+  private static let controlCharacters =
+    "\u{1B}[31m\u{1B}[5m\u{9B}31m\u{202E}\u{2066}\r\u{7}\0\u{7F}"
 
-  /// This is ``plant`` escaped for a JSON string.
+  /// This is ``controlCharacters`` escaped for a JSON string.
   private static let escaped =
     #"\u001b[31m\u001b[5m\u009b31m\u202e\u2066\r\u0007\u0000\u007f"#
-  /// This is ``plant`` escaped twice, for JSON that is embedded in a JSON string.
+  /// This is ``controlCharacters`` escaped twice, for JSON that is embedded in a JSON string.
   private static let nested = escaped.replacing("\\", with: #"\\"#)
 
   /// Describes text to insert at a byte offset of the output.
@@ -46,7 +47,7 @@ import Testing
       if line.first == UInt8(ascii: "{") {
         places += placesInJSON(Array(line)).map { Place(offset: start + $0.offset, text: $0.text) }
       } else {
-        places.append(Place(offset: start + line.count, text: plant))
+        places.append(Place(offset: start + line.count, text: controlCharacters))
       }
       start += line.count + 1
     }
@@ -128,14 +129,14 @@ import Testing
   }
 
   /// dcosforge emits these escape sequences itself, so they are allowed.
-  private static let ours = ["0", "1", "2", "31", "32", "33", "34", "35", "36", "96"]
+  private static let ownEscapeSequences = ["0", "1", "2", "31", "32", "33", "34", "35", "36", "96"]
     .map { "\u{1B}[\($0)m" }
 
   /// Expects that `texts` contain no terminal control characters, and returns whether any character
   /// was replaced or escaped.
   private func check(_ texts: [String], _ what: String) -> Bool {
     for text in texts {
-      let rest = Self.ours.reduce(text) { $0.replacing($1, with: "") }
+      let rest = Self.ownEscapeSequences.reduce(text) { $0.replacing($1, with: "") }
       let bad = rest.unicodeScalars.first {
         $0 != "\n" && $0 != "\t" && $0.properties.generalCategory == .control
           || ["\u{202E}", "\u{2066}"].contains($0)
@@ -187,7 +188,8 @@ import Testing
     var reached: Set<TaskKind> = []
     for sample in try HostileNumberTests.samples() {
       let result = CommandResult(
-        status: .exited(1), standardOutput: Self.plant, standardError: "a\(Self.plant)\nb")
+        status: .exited(1), standardOutput: Self.controlCharacters,
+        standardError: "a\(Self.controlCharacters)\nb")
       if check(try shown(sample, result), "\(sample.task.kind)") {
         reached.insert(sample.task.kind)
       }

@@ -143,10 +143,10 @@ import Testing
       #"{"slaves":[{"id":"S1","hostname":"10.1.1.13","attributes":{"public_ip":1e400,"x":1e400}}],"#
       + #""frameworks":[{"id":"a","name":"b","TASK_RUNNING":9223372036854775807,"#
       + #""TASK_STAGING":1,"used_resources":{"cpus":"NaN","mem":1e300,"disk":64}}]}"#
-    let reading = HTTPReading(url: "http://10.1.1.51:5050/x", text: text)
+    let reading = HTTPResult(url: "http://10.1.1.51:5050/x", text: text)
     let result = CommandResult(
       status: .exited(0),
-      standardOutput: ClusterQuestion.text([(.summary, reading), (.master, reading)]))
+      standardOutput: ClusterQuery.text([(.summary, reading), (.master, reading)]))
     let listing = try ServicesReport(result, on: Self.node)
     #expect(listing.services.map(\.disk) == [64] && listing.services.map(\.tasks) == [nil])
     #expect(
@@ -154,7 +154,7 @@ import Testing
         "b", "False", "?", "?", "?", "64.0", "a",
       ])
     let metrics = MesosMetrics(
-      HTTPReading(
+      HTTPResult(
         url: "", text: #"{"master/slaves_inactive":1e300,"a":"NaN","b":1e400,"master/elected":1.0}"#
       ))
     #expect(metrics?.isElected == true && metrics?.inactiveAgents == 0)

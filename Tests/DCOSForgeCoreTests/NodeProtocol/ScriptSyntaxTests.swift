@@ -31,7 +31,7 @@ import Testing
     packages.repositories = [.init(id: "lab", baseURL: "file:///srv/rpm", checksSignatures: false)]
     packages.dockerVersion = "20.10.24"
     let version = DCOSVersion(1, 11, 13)
-    let serving = Serving(
+    let serving = NginxSettings(
       directory: "/root/dcos", image: "nginx:lab", archive: nil,
       address: Samples.address("10.1.1.8"), port: 8080)
     let upgrade = Upgrade(
@@ -50,7 +50,7 @@ import Testing
       ("time-client", .configureTime(TimeSettings(servers: ["10.1.1.8"]))),
       (
         "time-server",
-        .configureTime(TimeSettings(servers: [], servesTo: IPv4Network("10.1.1.0/24")))
+        .configureTime(TimeSettings(servers: [], clientNetwork: IPv4Network("10.1.1.0/24")))
       ),
       (
         "generate", .generate(.init(directory: "/root/dcos", installer: Samples.sum, inputs: "abc"))
@@ -70,7 +70,7 @@ import Testing
     tasks += maintenance
     let trial = TrialRequest(.delete(["it's"]), run: "up-1", at: Samples.address("10.1.1.49"))
     tasks.append(("trial", .trial(trial)))
-    for question in ClusterQuestion.allCases {
+    for question in ClusterQuery.allCases {
       tasks.append(
         ("ask-\(question.rawValue)", .ask(question, at: Samples.address("10.1.1.49"))))
     }

@@ -14,7 +14,7 @@ import Testing
     { $0.installer.damage = damage },
     { $0.installer.publishedVersion = DCOSVersion(2, 2, 1) },
     { $0.installer.isEnterprise = true },
-    { $0.bootFaults = [damage] },
+    { $0.bootFileErrors = [damage] },
     {
       $0.nginxArchive = LocalArtifact(bytes: [1])
       $0.nginxArchive?.tags = ["httpd:2"]

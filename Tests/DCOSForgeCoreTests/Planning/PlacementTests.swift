@@ -10,11 +10,11 @@ import Testing
 /// These tests cover how VMs are assigned to hypervisors.
 @Suite(.limited(.cpu)) struct PlacementTests {
   private func placed(
-    _ spec: ClusterSpec, standing: [NodeName: String] = [:], room: Int64 = 128
+    _ spec: ClusterSpec, fixedHypervisors: [NodeName: String] = [:], room: Int64 = 128
   ) -> [String: Set<String>] {
     let rooms = Dictionary(
       uniqueKeysWithValues: spec.hypervisors.map { ($0.name, ByteCount.gibibytes(room)) })
-    let placement = Placement(spec, standing: standing, room: rooms)
+    let placement = Placement(spec, fixedHypervisors: fixedHypervisors, room: rooms)
     return Dictionary(grouping: spec.nodes) { placement[$0.name] }
       .mapValues { Set($0.map(\.name.description)) }
   }
@@ -30,13 +30,13 @@ import Testing
 
   @Test func addingANodeDoesNotMoveExistingVMs() {
     var spec = Samples.spec(on: 3)
-    let before = Placement(spec, standing: [:], room: [:])
+    let before = Placement(spec, fixedHypervisors: [:], room: [:])
     spec.nodes.append(
       NodeSpec(
         name: Samples.name("lxb004"), role: .agent, address: Samples.address("10.1.1.16")))
-    let standing = Dictionary(
+    let fixedHypervisors = Dictionary(
       uniqueKeysWithValues: Samples.spec.nodes.map { ($0.name, before[$0.name]) })
-    let after = Placement(spec, standing: standing, room: [:])
+    let after = Placement(spec, fixedHypervisors: fixedHypervisors, room: [:])
     for node in Samples.spec.nodes { #expect(after[node.name] == before[node.name]) }
   }
 
@@ -68,7 +68,7 @@ import Testing
       let spec = Samples.spec(on: count)
       let rooms = Dictionary(
         uniqueKeysWithValues: spec.hypervisors.map { ($0.name, ByteCount.gibibytes(room)) })
-      return Placement(spec, standing: [:], room: rooms).survival(of: spec)
+      return Placement(spec, fixedHypervisors: [:], room: rooms).survival(of: spec)
     }
     #expect(survival(1) == nil)
     #expect(
@@ -136,7 +136,7 @@ import Testing
     host.memory = .gibibytes(64)
     host.freeMemory = .gibibytes(1)
     var other = DomainRecord(name: "other", uuid: "1", state: .running, metadata: nil)
-    other.unmarkedMemory = .gibibytes(24)
+    other.unmanagedDomainMemory = .gibibytes(24)
     let own = Samples.complete().domains
     #expect(
       Placement.room(for: Samples.spec, on: ["": host], own + [other]) == ["": .gibibytes(40)])

@@ -36,7 +36,7 @@ import Testing
     wanted.spec.time.servers = [.bootstrap]
     wanted.spec.nodes[6].address = Samples.address("10.1.6.1")
     let settings = Blueprint(wanted).timeSettings(wanted.spec.nodes[0])
-    #expect(settings.servesTo == IPv4Network("10.1.0.0/21"))
+    #expect(settings.clientNetwork == IPv4Network("10.1.0.0/21"))
   }
 
   @Test func planForAnEmptyHypervisorContainsEveryStep() {
@@ -134,7 +134,7 @@ import Testing
   @Test func quorumGateIsPlannedWhileAnyMasterHasNotPassedIt() {
     var observed = Samples.complete()
     #expect(step(plan(observed), .quorum) == nil)
-    observed.only.domains[2].metadata?.awaitsProof = true
+    observed.only.domains[2].metadata?.awaitsQuorumVerification = true
     #expect(plan(observed).steps.map(\.id.kind) == [.quorum, .health])
   }
 
@@ -143,15 +143,15 @@ import Testing
   @Test func mastersCountAsAnEnsembleUnlessAllAreKnownToAwaitTheGate() {
     let blueprint = Blueprint(Samples.wanted())
     var domains = Samples.complete().domains
-    #expect(blueprint.mayBeEnsemble(among: domains, volumes: []))
-    for index in 1...3 { domains[index].metadata?.awaitsProof = true }
-    #expect(!blueprint.mayBeEnsemble(among: domains, volumes: []))
-    domains[3].metadata?.awaitsProof = false
-    #expect(blueprint.mayBeEnsemble(among: domains, volumes: []))
+    #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
+    for index in 1...3 { domains[index].metadata?.awaitsQuorumVerification = true }
+    #expect(!blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
+    domains[3].metadata?.awaitsQuorumVerification = false
+    #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
     domains.remove(at: 3)
-    #expect(!blueprint.mayBeEnsemble(among: domains, volumes: Samples.volumes("lxb001")))
-    #expect(blueprint.mayBeEnsemble(among: domains, volumes: Samples.volumes("lxzk03")))
-    #expect(blueprint.mayBeEnsemble(among: domains, volumes: nil), "the pool does not run")
+    #expect(!blueprint.mayHaveFormedEnsemble(among: domains, volumes: Samples.volumes("lxb001")))
+    #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: Samples.volumes("lxzk03")))
+    #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: nil), "the pool does not run")
   }
 
   @Test func everyStepIsListedAfterItsDependencies() {
@@ -188,10 +188,10 @@ import Testing
   func vmInterruptedDuringItsFirstBootIsRecreated(_ state: DomainRecord.State) throws {
     var observed = Samples.complete()
     observed.only.domains[5].state = state
-    observed.only.domains[5].metadata?.hasAnswered = false
+    observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
     observed.nodes[Samples.name("lxb002")] = nil
     let disk = observed.only.domains[5].diskName
-    observed.only.poolContents?.volumes.removeAll { Blueprint.isBase($0) || $0 == disk }
+    observed.only.poolContents?.volumes.removeAll { Blueprint.isBaseImage($0) || $0 == disk }
     let plan = self.plan(observed)
     let machine = try #require(step(plan, .machine, "lxb002"))
     #expect(machine.reason == "first boot was interrupted")
@@ -203,7 +203,7 @@ import Testing
   /// would be lost.
   @Test func firstResponseIsRecordedInMetadataBeforeAnythingIsInstalled() throws {
     var observed = Samples.complete()
-    observed.only.domains[5].metadata?.hasAnswered = false
+    observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
     let plan = self.plan(observed)
     #expect(plan.steps.map(\.id) == [StepID(.reachable, Samples.name("lxb002")), StepID(.health)])
   }
@@ -401,15 +401,17 @@ import Testing
       (false, true, "S1", true),
     ] as [(Bool, Bool, String?, Bool)])
   func wipeDrainsOnlyAnAgentThatMayHaveRegistered(
-    hasAnswered: Bool, hadQuorum: Bool, id: String?, isDrained: Bool
+    hasCompletedFirstBoot: Bool, hadQuorum: Bool, id: String?, isDrained: Bool
   ) {
     var wanted = Samples.wanted()
     let agent = Samples.name("lxb001")
     var observed = Samples.complete(wanted).recordingWipe(of: [agent])
     wanted.keys.hosts[agent]?.generation = 2
-    for master in 1...3 { observed.only.domains[master].metadata?.awaitsProof = !hadQuorum }
+    for master in 1...3 {
+      observed.only.domains[master].metadata?.awaitsQuorumVerification = !hadQuorum
+    }
     observed.only.domains[4].metadata?.pending.insert(.installation)
-    observed.only.domains[4].metadata?.hasAnswered = hasAnswered
+    observed.only.domains[4].metadata?.hasCompletedFirstBoot = hasCompletedFirstBoot
     observed.only.domains[4].metadata?.agentID = id
     let steps = Planner(wanted, observed: observed, wiped: [agent]).plan().steps.map(\.id)
     #expect(steps.contains(StepID(.remove, agent)))

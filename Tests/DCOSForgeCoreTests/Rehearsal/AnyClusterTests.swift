@@ -49,24 +49,24 @@ import Testing
   }
 
   @Test func stopKilledWhileAHypervisorIsUnreachableViolatesNoInvariant() {
-    let run = stop(cutShort: .killAtChange(1))
+    let run = stop(interruptedBy: .killAtChange(1))
     #expect(run.violation == nil && run.commandRuns[0].outcome == "was killed")
   }
 
   @Test func stopSkipsTheAgentsOfAnUnreachableHypervisor() {
-    let run = stop(cutShort: nil)
+    let run = stop(interruptedBy: nil)
     #expect(run.violation == nil && run.commandRuns[0].changes > 0)
     #expect(run.commandRuns[0].outcome.contains("no reachable hypervisor has the VM"))
   }
 
-  private func stop(cutShort: Scenario.Interruption?) -> SimulationRun {
+  private func stop(interruptedBy: Scenario.Interruption?) -> SimulationRun {
     var spec = Samples.cluster(masters: 3, agents: 2, publicAgents: 0)
     spec.spread(over: 3)
     spec.nodes[spec.nodes.count - 1].hypervisor = "hv1"
     return Rehearsal(spec).simulate(
       Scenario(
         seed: 1, .power(.stop, spec.nodes.map(\.name)), of: .healthy,
-        faults: FaultPlan([.hypervisorSilent("hv1")]), interruption: cutShort))
+        faults: FaultPlan([.hypervisorSilent("hv1")]), interruption: interruptedBy))
   }
 
   @Test func masterWhoseFirstInstallFailsIsReplacedDespiteAnExistingMaster() {

@@ -42,7 +42,7 @@ import Testing
     /// These commands write a journal and run commands on nodes.
     static let journaled: [Self] = [.up, .wipe, .repair, .upgrade]
     /// These commands create volumes.
-    static let making: [Self] = [.up, .wipe]
+    static let creatingVolumes: [Self] = [.up, .wipe]
 
     func scenario(
       faults: FaultPlan = .none, _ interruption: Scenario.Interruption? = nil
@@ -67,7 +67,7 @@ import Testing
     }
 
     /// The fault-free run must reach these counts, so that no set of cases shrinks unnoticed.
-    var least: (calls: Int, changes: Int, records: Int, awaits: Int) {
+    var minimumCounts: (calls: Int, changes: Int, records: Int, awaits: Int) {
       switch self {
       case .up: (200, 50, 40, 1800)
       case .wipe: (180, 50, 40, 1800)
@@ -80,7 +80,7 @@ import Testing
     /// This is the fault-free run, which determines the size of each set of cases.
     var reference: SimulationDriver {
       var driver = ExhaustiveTests.driver(scenario())
-      driver.oneRun()
+      driver.runScenarioCommand()
       return driver
     }
   }
@@ -89,7 +89,7 @@ import Testing
     SimulationDriver(rehearsal, scenario, healthyCluster)
   }
 
-  private func tryAll(
+  private func expectRecovery(
     _ set: String, _ scenarios: [Scenario], _ location: SourceLocation = #_sourceLocation
   ) {
     let step = TestSize.isExhaustive ? 1 : max(1, scenarios.count / Self.sample)
@@ -115,14 +115,14 @@ import Testing
 
   @Test(arguments: Subject.allCases) func faultFreeReferenceRunSucceeds(subject: Subject) {
     let simulationRun = subject.reference.simulationRun
-    #expect(simulationRun.violation == nil && simulationRun.commandRuns.map(\.isWell) == [true])
+    #expect(simulationRun.violation == nil && simulationRun.commandRuns.map(\.succeeded) == [true])
   }
 
   @Test(arguments: Subject.allCases, [false, true])
   func clusterRecoversAfterAnyHypervisorCallFails(subject: Subject, afterEffect: Bool) {
     let calls = subject.reference.cluster.state.hypervisorCalls
-    #expect(calls >= subject.least.calls)
-    tryAll(
+    #expect(calls >= subject.minimumCounts.calls)
+    expectRecovery(
       "\(subject): a hypervisor call fails \(afterEffect ? "after" : "before") its effect",
       (1...calls).map {
         subject.scenario(faults: [.hypervisorCall($0, afterEffect: afterEffect)])
@@ -138,27 +138,28 @@ import Testing
       }
     }
     #expect(scenarios.count > 30)
-    tryAll("\(subject): a command or transfer drops", scenarios)
+    expectRecovery("\(subject): a command or transfer drops", scenarios)
   }
 
-  @Test(arguments: Subject.making) func clusterRecoversAfterTheDiskIsFullAtAnyVolumeCreation(
+  @Test(arguments: Subject.creatingVolumes)
+  func clusterRecoversAfterTheDiskIsFullAtAnyVolumeCreation(
     subject: Subject
   ) {
     let volumes = subject.reference.cluster.state.volumesMade
     #expect(volumes > 1)
-    tryAll(
+    expectRecovery(
       "\(subject): the disk is full",
       (1...volumes).map { subject.scenario(faults: [.diskFull(atVolume: $0)]) })
   }
 
   /// Both commands build a prepared layer and stage packages, so the power cuts also hit those
   /// steps.
-  @Test(arguments: Subject.making, ["lxzk01", "lxzk02", "lxb001"])
+  @Test(arguments: Subject.creatingVolumes, ["lxzk01", "lxzk02", "lxb001"])
   func clusterRecoversAfterANodeLosesPowerAtAnyTime(subject: Subject, node: String) throws {
     let run = try #require(subject.reference.simulationRun.commandRuns.first)
     let kinds = Set(run.report?.records.map(\.step.id.kind) ?? [])
     #expect(kinds.isSuperset(of: [.preparedLayer, .stagePackages]))
-    tryAll(
+    expectRecovery(
       "\(subject): \(node) loses its power",
       (0..<100).map {
         subject.scenario(faults: [.powersOff(Samples.name(node), at: run.elapsed * $0 / 100)])
@@ -166,7 +167,7 @@ import Testing
   }
 
   @Test func wipeRecoversWhenAnotherMasterLosesPowerAroundTheQuorumGuard() {
-    tryAll(
+    expectRecovery(
       "wipe: a master loses its power around the guard",
       stride(from: 8000, to: 16_000, by: 250).map {
         Subject.wipe.scenario(faults: [.powersOff(Samples.name("lxzk02"), at: .milliseconds($0))])
@@ -177,8 +178,8 @@ import Testing
     subject: Subject
   ) throws {
     let changes = try #require(subject.reference.simulationRun.commandRuns.first?.changes)
-    #expect(changes >= subject.least.changes)
-    tryAll(
+    #expect(changes >= subject.minimumCounts.changes)
+    expectRecovery(
       "\(subject): a kill after a change",
       (1...changes).map { subject.scenario(.killAtChange($0)) })
   }
@@ -187,27 +188,29 @@ import Testing
     subject: Subject
   ) throws {
     let jobs = try #require(subject.reference.simulationRun.commandRuns.first?.jobs)
-    #expect(jobs >= subject.least.awaits)
-    tryAll("\(subject): a kill at an await", (1...jobs).map { subject.scenario(.killAtJob($0)) })
+    #expect(jobs >= subject.minimumCounts.awaits)
+    expectRecovery(
+      "\(subject): a kill at an await", (1...jobs).map { subject.scenario(.killAtJob($0)) })
   }
 
   @Test(arguments: Subject.journaled) func clusterRecoversAfterARunIsKilledAtAnyJournalRecord(
     subject: Subject
   ) throws {
-    tryAll("\(subject): a kill after a record", try atEveryRecord(subject) { .killAtRecord($0) })
+    expectRecovery(
+      "\(subject): a kill after a record", try atEveryRecord(subject) { .killAtRecord($0) })
   }
 
   @Test(arguments: Subject.journaled) func clusterRecoversAfterAFirstCtrlCAtAnyJournalRecord(
     subject: Subject
   ) throws {
-    tryAll(
+    expectRecovery(
       "\(subject): the first Ctrl-C at a record", try atEveryRecord(subject) { .stopAtRecord($0) })
   }
 
   @Test(arguments: Subject.journaled) func clusterRecoversAfterASecondCtrlCAtAnyJournalRecord(
     subject: Subject
   ) throws {
-    tryAll(
+    expectRecovery(
       "\(subject): the second Ctrl-C at a record",
       try atEveryRecord(subject) { .cancelAtRecord($0) })
   }
@@ -216,7 +219,7 @@ import Testing
     _ subject: Subject, _ interruption: (Int) -> Scenario.Interruption
   ) throws -> [Scenario] {
     let records = try #require(subject.reference.simulationRun.commandRuns.first?.records)
-    #expect(records >= subject.least.records)
+    #expect(records >= subject.minimumCounts.records)
     return (1...records).map { subject.scenario(interruption($0)) }
   }
 }
@@ -233,7 +236,7 @@ extension SimulationDriver {
       if case .threw(let error)? = simulationRun.commandRuns.last?.ending,
         error.code == .majorityLost
       {
-        repair(cutShort: nil)
+        repair(interruptedBy: nil)
       }
     }
     if !isUp { upWithoutFaults() }

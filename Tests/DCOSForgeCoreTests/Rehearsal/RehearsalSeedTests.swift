@@ -25,7 +25,7 @@ import Testing
         seed: 1019, .wipe(all, rejoins: false), of: .healthy, interruption: .cancelAtRecord(4)))
     #expect(simulationRun.violation == nil)
     #expect(simulationRun.commandRuns.first?.changes == all.count, "only the records")
-    #expect(simulationRun.commandRuns[1].isWell)
+    #expect(simulationRun.commandRuns[1].succeeded)
   }
 
   /// The bootstrap node loses power in the second between a master's check of the served files and
@@ -43,7 +43,7 @@ import Testing
       }
       return nil
     }
-    undisturbed.oneRun()
+    undisturbed.runScenarioCommand()
     let times = starts.withLock { $0 }
     for master in masters {
       let start = try #require(times[master])
@@ -58,7 +58,7 @@ import Testing
           }
           return nil
         }
-        driver.wholeRun()
+        driver.runWholeScenario()
         #expect(driver.simulationRun.violation == nil, "at \(time)")
         #expect(isHit.withLock { $0 }, "\(time) misses the window of \(master)")
       }
@@ -84,7 +84,7 @@ import Testing
       seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: end - .seconds(1))])
     for run in [rehearsal.trial(scenario), rehearsal.simulate(scenario)] {
       #expect(run.violation == nil)
-      #expect(run.commandRuns.prefix(2).map(\.isWell) == [true, true])
+      #expect(run.commandRuns.prefix(2).map(\.succeeded) == [true, true])
       #expect(run.commandRuns[1].changes > 0)
     }
   }
@@ -162,7 +162,7 @@ import Testing
       rehearsal.healthyCluster())
     driver.cluster.powerOff(Samples.name("a3"))
     driver.keepsEvents = true
-    driver.oneRun()
+    driver.runScenarioCommand()
     var started: [StepKind] = []
     for case .stepStarted(let id, _, _, _) in driver.simulationRun.events.map(\.kind) {
       started.append(id.kind)

@@ -28,7 +28,7 @@ import Testing
   @Test func faultFreeUpSucceedsAndASecondUpChangesNothing() throws {
     let simulationRun = Simulated.rehearsal.trial(Scenario(seed: 1))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
-    #expect(simulationRun.commandRuns.map(\.isWell) == [true, true])
+    #expect(simulationRun.commandRuns.map(\.succeeded) == [true, true])
     #expect(simulationRun.commandRuns.last?.changes == 0)
   }
 
@@ -63,7 +63,7 @@ import Testing
     let simulationRun = Simulated.rehearsal.simulate(Scenario(seed: 5, act, of: .healthy))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
     #expect(simulationRun.scenario.beginning == .healthy)
-    #expect(simulationRun.commandRuns.allSatisfy { $0.isWell })
+    #expect(simulationRun.commandRuns.allSatisfy { $0.succeeded })
     let first = try #require(simulationRun.commandRuns.first)
     if case .wipe = act { #expect(first.changes > 5) } else { #expect(first.changes == 0) }
   }
@@ -99,7 +99,7 @@ import Testing
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(seed: 5, .repair, of: .healthy, faults: [fault]))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
-    #expect(simulationRun.commandRuns.first?.isWell == true)
+    #expect(simulationRun.commandRuns.first?.succeeded == true)
     #expect(simulationRun.commandRuns.first?.changes == 1, "started, nothing else")
   }
 
@@ -108,8 +108,8 @@ import Testing
     let simulationRun = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault]))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
     #expect(simulationRun.commandRuns.count == 2)
-    #expect(simulationRun.commandRuns.first?.isWell == false)
-    #expect(simulationRun.commandRuns.last?.isWell == true)
+    #expect(simulationRun.commandRuns.first?.succeeded == false)
+    #expect(simulationRun.commandRuns.last?.succeeded == true)
   }
 
   @Test(arguments: ["lxzk02@9m", "lxb002@100s", "lxb002@20s"])
@@ -131,13 +131,13 @@ import Testing
       return
     }
     #expect(simulationRun.commandRuns.first?.changes == 60)
-    #expect(simulationRun.commandRuns.last?.isWell == true)
+    #expect(simulationRun.commandRuns.last?.succeeded == true)
   }
 
   @Test func rehearsalReportsAViolationWhenTheClusterNeverConverges() throws {
     var driver = SimulationDriver(
       Simulated.rehearsal, Scenario(seed: 1, faults: [.neverBoots(Samples.name("lxb001"))]))
-    driver.wholeRun()
+    driver.runWholeScenario()
     #expect(
       driver.simulationRun.violation?.hasPrefix("convergence: ") == true,
       "\(driver.simulationRun.violation ?? "")")
@@ -193,7 +193,7 @@ import Testing
     let summary = await Simulated.rehearsal.simulate(seeds: 1...3)
     let command: @Sendable (UInt64) -> String = { "dcosforge rehearse --seed \($0)" }
     let record = SeedSummaryRecord(summary, command: command)
-    #expect(record.simulationRuns == 3 && record.well == summary.wellCount)
+    #expect(record.simulationRuns == 3 && record.well == summary.passedCount)
     #expect(record.healthyAfterMilliseconds["healthy"]?["p50"] ?? 0 > 0)
     #expect(SeedSummaryText(summary, command: command).lines.count >= 3)
     let median = try #require(summary.timeToHealthy(percentile: 50, from: .healthy))

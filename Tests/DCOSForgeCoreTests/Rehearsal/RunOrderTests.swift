@@ -18,7 +18,7 @@ import Testing
 @Suite(.limited(.cpu)) struct RunOrderTests {
   private func up(_ spec: ClusterSpec, seed: UInt64) throws -> RunReport {
     var driver = SimulationDriver(Rehearsal(spec), Scenario(seed: seed))
-    driver.oneRun()
+    driver.runScenarioCommand()
     let run = driver.simulationRun
     #expect(run.violation == nil, "\(run.violation ?? "")")
     let report = try #require(run.commandRuns.first?.report)
@@ -86,8 +86,8 @@ import Testing
       name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)
     let report = try Simulated.up(on: SimulatedCluster(seed: 1, host: host)).report
     #expect(report.status == .success)
-    let preparing = report.records.filter { $0.step.id.kind.row.prepares }
-    let exceeding = preparing.map(\.step).filter(\.mayExceedPreparations).map(\.id)
+    let preparing = report.records.filter { $0.step.id.kind.row.usesPreparationSlot }
+    let exceeding = preparing.map(\.step).filter(\.mayExceedPreparationLimit).map(\.id)
     #expect(
       Set(exceeding.map(\.description)) == [
         "generate lxcm02", "serve lxcm02", "machine lxzk01", "machine lxzk02", "machine lxzk03",

@@ -16,10 +16,10 @@ import Testing
 /// nodes.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
-  func plannerHandlesVeryLargeClusters(isThere: Bool, hosts: Int) {
+  func plannerHandlesVeryLargeClusters(isInstalled: Bool, hosts: Int) {
     let count = TestSize.isLarge ? 5000 : 300
-    let steps = planningWork(count, isThere: isThere, on: hosts)()
-    let minimum = isThere ? 1 : 8 * count
+    let steps = makePlanningBenchmark(count, isInstalled: isInstalled, on: hosts)()
+    let minimum = isInstalled ? 1 : 8 * count
     #expect(steps >= minimum)
   }
 

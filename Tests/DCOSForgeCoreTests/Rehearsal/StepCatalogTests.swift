@@ -54,7 +54,7 @@ import Testing
       case .each: other == StepID(kind, step.node)
       }
     case .all(let kind, of: let nodes), .some(let kind, of: let nodes, _):
-      other.kind == kind && other.node.flatMap { roles[$0] }.map(nodes.contain) == true
+      other.kind == kind && other.node.flatMap { roles[$0] }.map(nodes.includes) == true
     case .rejoinGates: RejoinGates.kinds.contains(other.kind)
     case .everything(but: let kinds):
       other.kind != step.kind && !kinds.contains(other.kind)
@@ -73,7 +73,7 @@ import Testing
         case .once: step.id.node == nil && step.id.hypervisor == nil
         case .eachHypervisor: step.id.node == nil
         case .each(.departed): step.id.node.map { roles[$0] == nil } == true
-        case .each(let nodes): step.id.node.flatMap { roles[$0] }.map(nodes.contain) == true
+        case .each(let nodes): step.id.node.flatMap { roles[$0] }.map(nodes.includes) == true
         }
       if !isPlaced { found.append("\(step.id) is planned for what its row does not name") }
       for (waits, ids) in [(row.requires, step.requires), (row.after, step.after)] {
@@ -106,13 +106,13 @@ import Testing
     var smaller = Samples.wanted(spec)
     smaller.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     var wiped = Samples.wanted(spec)
-    let going = ["lxcm02", "lxzk02", "lxb001", "lxb002"].map(Samples.name)
-    for name in going { wiped.keys.hosts[name]?.generation = 2 }
+    let wipedNodes = ["lxcm02", "lxzk02", "lxb001", "lxb002"].map(Samples.name)
+    for name in wipedNodes { wiped.keys.hosts[name]?.generation = 2 }
     let complete = Samples.complete(Samples.wanted(spec))
     let wiping = spec.nodes.map(\.name)
     func wipe(_ observed: ObservedCluster, rejoins: Bool = true, force: Bool = false) -> Planner {
       Planner(
-        wiped, observed: observed.recordingWipe(of: going),
+        wiped, observed: observed.recordingWipe(of: wipedNodes),
         wiped: wiping, rejoins: rejoins, force: force)
     }
     var stopped = complete
@@ -189,10 +189,10 @@ import Testing
   /// a layer on two hypervisors.
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
-    let going = ["lxcm02", "lxb001"].map(Samples.name)
+    let wipedNodes = ["lxcm02", "lxb001"].map(Samples.name)
     var wiped = large
-    var observed = Samples.complete(large).recordingWipe(of: going)
-    for name in going {
+    var observed = Samples.complete(large).recordingWipe(of: wipedNodes)
+    for name in wipedNodes {
       wiped.keys.hosts[name]?.generation = 2
       observed.nodes[name] = nil
     }
@@ -200,7 +200,7 @@ import Testing
     crowded.parallel.preparations = 1
     return [
       (large.spec, Planner(large, observed: Samples.empty).plan()),
-      (large.spec, Planner(wiped, observed: observed, wiped: going, force: true).plan()),
+      (large.spec, Planner(wiped, observed: observed, wiped: wipedNodes, force: true).plan()),
       (crowded, Planner(Samples.wanted(crowded), observed: Samples.empty(on: 2)).plan()),
     ]
   }
@@ -269,7 +269,7 @@ import Testing
       failed.nodes[Samples.spec.nodes[index].name] = nil
     }
     var restoring = Restoration(
-      BackupArchive(path: "", file: .unneeded, clusterID: "", release: ""))
+      BackupArchive(path: "", file: .placeholder, clusterID: "", release: ""))
     restoring.stores = BackupStore.allCases
     var copy = Problem(.replicatedLogLost, on: Samples.name("lxzk01"), seen: "", .copyLog)
     copy.recipients = [Samples.name("lxzk02")]

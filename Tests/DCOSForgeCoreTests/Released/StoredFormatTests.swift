@@ -145,7 +145,8 @@ private struct StoredCluster: Sendable {
   }
 
   func up() throws -> ForgeModel.ExitStatus {
-    try run { try await Workflow(Request(), $0, context: $1).run(delegate: Unattended()) }.status
+    try run { try await Workflow(Request(), $0, context: $1).run(delegate: UnattendedDelegate()) }
+      .status
   }
 
   func destroy(killAtChanges: Int? = nil) throws {
@@ -262,7 +263,7 @@ private struct StoredCluster: Sendable {
     }
     let before = stored.volumes
     let report = try stored.run { wanted, context in
-      let delegate = Unattended(renewKeys: { (generations) throws(ForgeError) in
+      let delegate = UnattendedDelegate(renewKeys: { (generations) throws(ForgeError) in
         try stored.directory.retire(generations)
         return try stored.directory.keys(for: wanted.spec).all
       })

@@ -22,11 +22,11 @@ import Testing
   @Test func tableShowsWhetherEachEndpointIsReachable() throws {
     let readings = endpoints.enumerated().map { index, endpoint in
       switch index {
-      case 0: HTTPReading(http: 200, url: endpoint.url)
-      case 1: HTTPReading(http: 401, url: endpoint.url)
-      case 2: HTTPReading(http: 502, url: endpoint.url)
-      case 4: HTTPReading(http: 400, url: endpoint.url)
-      default: HTTPReading(status: 28, http: 0, url: endpoint.url)
+      case 0: HTTPResult(http: 200, url: endpoint.url)
+      case 1: HTTPResult(http: 401, url: endpoint.url)
+      case 2: HTTPResult(http: 502, url: endpoint.url)
+      case 4: HTTPResult(http: 400, url: endpoint.url)
+      default: HTTPResult(status: 28, http: 0, url: endpoint.url)
       }
     }
     let text = EndpointText(endpoints, readings)
@@ -42,16 +42,16 @@ import Testing
     let record = text.record(cluster: "c")
     #expect(record.endpoints.prefix(4).map(\.answers) == [true, true, false, false])
     #expect(record.endpoints.prefix(4).map(\.http) == [200, 401, 502, nil])
-    let unasked = EndpointText(endpoints, [])
-    #expect(unasked.lines[0] == "SERVICE    NODE    URL")
-    #expect(unasked.record(cluster: "c").endpoints.allSatisfy { $0.answers == nil })
+    let uninspected = EndpointText(endpoints, [])
+    #expect(uninspected.lines[0] == "SERVICE    NODE    URL")
+    #expect(uninspected.record(cluster: "c").endpoints.allSatisfy { $0.answers == nil })
   }
 
   @Test func dcosCLISetupUsesHTTPSOnlyWhenLoginIsEnabled() {
-    let open = DCOSCLISetup(dashboard: "http://10.1.1.49/", wantsLogin: false, options: [])
+    let open = DCOSCLISetup(dashboard: "http://10.1.1.49/", requiresLogin: false, options: [])
     #expect(open.words == ["dcos", "cluster", "setup", "http://10.1.1.49"] && open.notes.isEmpty)
     let login = DCOSCLISetup(
-      dashboard: "http://10.1.1.49/", wantsLogin: true, options: ["--username=a b"])
+      dashboard: "http://10.1.1.49/", requiresLogin: true, options: ["--username=a b"])
     #expect(
       login.words
         == ["dcos", "cluster", "setup", "https://10.1.1.49", "--insecure", "--username=a b"])

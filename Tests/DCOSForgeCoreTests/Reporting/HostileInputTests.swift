@@ -12,7 +12,7 @@ import Testing
 /// For any input, it must finish quickly and return either a cluster or an error with a source
 /// position.
 @Suite(.limited(.cpu)) struct HostileInputTests {
-  private func survive(_ bytes: [UInt8], isShown: Bool = true) -> Bool {
+  private func readsSafely(_ bytes: [UInt8], isShown: Bool = true) -> Bool {
     let reading = ClusterFileReader(environment: ["A": "x"])
       .read(bytes, file: "f", baseDirectory: "/")
     let shown =
@@ -45,7 +45,7 @@ import Testing
       for _ in 0..<generator.index(below: 12) {
         text += Self.words[generator.index(below: Self.words.count)]
       }
-      if !survive(Array(text.utf8), isShown: number % 10 == 0) {
+      if !readsSafely(Array(text.utf8), isShown: number % 10 == 0) {
         Issue.record("\(number): \(text.debugDescription)")
       }
     }
@@ -68,7 +68,7 @@ import Testing
           bytes.insert(contentsOf: Array(word.utf8), at: start)
         }
       }
-      #expect(survive(bytes), "\(number): \(String(decoding: bytes, as: UTF8.self))")
+      #expect(readsSafely(bytes), "\(number): \(String(decoding: bytes, as: UTF8.self))")
     }
   }
 
@@ -81,7 +81,7 @@ import Testing
       let bytes = (0..<generator.index(below: 60)).map { _ in
         UInt8(truncatingIfNeeded: generator.next())
       }
-      #expect(survive(bytes), "\(number): \(bytes)")
+      #expect(readsSafely(bytes), "\(number): \(bytes)")
     }
   }
 
@@ -95,7 +95,7 @@ import Testing
   func readerHandlesPathologicalRepetitions(_ unit: String) {
     for head in ["", "version: 1\nnodes:\n", "cluster: "] {
       let count = ((TestSize.isLarge ? 60_000 : 10_000) - head.utf8.count) / unit.utf8.count
-      #expect(survive(Array((head + String(repeating: unit, count: count)).utf8)))
+      #expect(readsSafely(Array((head + String(repeating: unit, count: count)).utf8)))
     }
   }
 
@@ -120,8 +120,8 @@ import Testing
     let entries = (0..<5000).map {
       "- {names: 'n\($0)x[1-4000]', role: agent, address: 10.1.1.9}\n"
     }
-    #expect(survive(Array(("version: 1\nnodes:\n" + entries.joined()).utf8)))
+    #expect(readsSafely(Array(("version: 1\nnodes:\n" + entries.joined()).utf8)))
     let long = "version: 1\nnodes:\n- {names: '" + String(repeating: "[1]", count: 90_000) + "'}"
-    #expect(survive(Array(long.utf8)))
+    #expect(readsSafely(Array(long.utf8)))
   }
 }

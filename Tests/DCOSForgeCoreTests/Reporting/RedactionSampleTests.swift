@@ -16,10 +16,10 @@ import Testing
     let kept = try String(contentsOfFile: Self.path, encoding: .utf8)
     let samples = kept.split(separator: "\n\n").map { sample in
       let lines = sample.split(separator: "\n")
-      return (come: text(lines, "- "), shown: text(lines, "+ "))
+      return (input: text(lines, "- "), shown: text(lines, "+ "))
     }
     #expect(samples.count > 260)
-    for sample in samples { #expect(Redaction().text(sample.come) == sample.shown) }
+    for sample in samples { #expect(Redaction().text(sample.input) == sample.shown) }
   }
 
   private func text(_ lines: [Substring], _ sign: String) -> String {

@@ -9,12 +9,12 @@ import Testing
 
 /// These tests redact long, adversarial texts, because anyone may write to a log.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
-  @Test(arguments: RedactionShapes.all.indices) func secretBeforeALongAdversarialTextIsRedacted(
+  @Test(arguments: RedactionWorstCases.all.indices) func secretBeforeALongAdversarialTextIsRedacted(
     _ index: Int
   )
     throws
   {
-    let shape = RedactionShapes.all[index]
+    let shape = RedactionWorstCases.all[index]
     let key = try KeyPair.generate(comment: "c").privateKeyFile
     let body = String(
       repeating: shape.part, count: (TestSize.isLarge ? 1 << 17 : 1 << 14) / shape.part.utf8.count)

@@ -33,7 +33,9 @@ import Testing
     let (report, events) = try Simulated.up(on: cluster)
     let summary = RunSummary(Samples.spec, report).lines
     var filter = PlainFilter(Samples.spec)
-    let plain = events.flatMap { PlainText(nodes: []).lines($0, sameAs: filter.firstToTell($0)) }
+    let plain = events.flatMap {
+      PlainText(nodes: []).lines($0, sameAs: filter.nodeThatFirstReported($0))
+    }
     let records = events.map { EventRecord($0).json }.filter { $0.contains(#""outcome":"failed""#) }
     let told = [summary, plain, records].map { $0.count { $0.contains("clock not synchronized") } }
     #expect(told == [1, 1, 3])

@@ -15,13 +15,15 @@ import Testing
   @Test(arguments: [EMFILE, ENFILE]) func runningOutOfFileDescriptorsIsReportedAsALocalError(
     _ code: Int32
   ) {
-    let error = SSHErrors.cannotConnect(Self.endpoint, SSHFault(code: code, text: "Too many"))
+    let error = SSHErrors.cannotConnect(
+      Self.endpoint, SSHLibraryError(code: code, text: "Too many"))
     #expect(error.category == .internalFault && error.advice.contains("ulimit"))
     #expect(!error.advice.contains("firewall") && error.observed == "Too many")
   }
 
   @Test func refusedConnectionIsReportedAsAnUnreachableNode() {
-    let error = SSHErrors.cannotConnect(Self.endpoint, SSHFault(code: ECONNREFUSED, text: "no"))
+    let error = SSHErrors.cannotConnect(
+      Self.endpoint, SSHLibraryError(code: ECONNREFUSED, text: "no"))
     #expect(error.category == .unreachable && error.advice.contains("firewall"))
   }
 }

@@ -148,16 +148,16 @@ import Testing
     let upgrade = Upgrade(bootstrapURL: "", inputs: "version 1.11.0", scripts: [])
     world.machines[disk]?.upgrade = (upgrade, world.now)
     #expect(
-      state.upgradeOrder(master.name, world)
+      state.checkUpgradeOrder(master.name, world)
         == "upgrade: lxzk01 gets DC/OS 1.11.0 although a master has led with 1.11.2")
   }
 
   @Test func leavingAnAgentDrainedIsAViolation() throws {
     var world = try complete().cluster.state
     let state = InvariantState(Self.spec, secret: Self.secret)
-    #expect(state.mixture(world) == nil)
+    #expect(state.checkNodesUniform(world) == nil)
     world.ensemble.drained = [try #require(Self.spec.nodes(.agent).first?.address)]
-    #expect(state.mixture(world)?.hasSuffix(" is drained") == true)
+    #expect(state.checkNodesUniform(world)?.hasSuffix(" is drained") == true)
   }
 
   @Test func usingAnInstallerThatTheBootstrapNodeDoesNotServeIsAViolation() throws {
@@ -180,7 +180,7 @@ import Testing
     let event = try Self.agentInstallation(world)
     #expect(state.open(["seen"], world) == nil)
     let second = try uuid("lxzk02")
-    world.domains[second]?.record.metadata?.awaitsProof = true
+    world.domains[second]?.record.metadata?.awaitsQuorumVerification = true
     #expect(state.evaluate(event, world)?.hasSuffix("lxzk02 is marked as unverified") == true)
   }
 

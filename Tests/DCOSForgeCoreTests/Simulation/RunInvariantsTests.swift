@@ -221,7 +221,7 @@ import Testing
     let mine = Lease(
       cluster: Samples.spec.name, uuid: "mine",
       holder: LockHolder(user: "u", host: "h", pid: 1, command: "up", since: 0), origin: "o",
-      beat: 0, renewed: 0)
+      renewalCount: 0, renewed: 0)
     func makePool() throws {
       _ = try Simulation.run(on: cluster) { cluster in
         try await cluster.hypervisor.ensurePool(

@@ -82,7 +82,7 @@ import Testing
       let ready = try await Self.facts(1, cluster)
       #expect(ready.generated == "f")
       #expect(ready.served == Cluster.served)
-      #expect(ready.prerequisites.allSatisfy { !$0.isToDo })
+      #expect(ready.prerequisites.allSatisfy { !$0.needsFix })
       let served = try FetchReport(
         try await Cluster.run(.fetchServed(url: Cluster.url), 2, cluster), url: Cluster.url,
         on: Self.masters[0].name)

@@ -11,7 +11,7 @@ import Testing
 
 /// These tests cover detecting the format of an image, installer or archive from its first bytes.
 @Suite(.limited(.cpu)) struct FileFormatTests {
-  struct Wrong: Sendable {
+  struct WrongFormatCase: Sendable {
     var artifact: Artifact
     var content: [UInt8]
     var form: FileFormat
@@ -44,32 +44,37 @@ import Testing
   private static let bootSector = changed(text("", at: 511), at: 510, to: 0x55).dropLast() + [0xAA]
 
   static let wrong = [
-    Wrong(.image, [], .empty, "copy the file again"),
-    Wrong(.installer, [UInt8](repeating: 0, count: 100_000), .zeros, "copy the file again"),
-    Wrong(.image, changed(SampleFiles.qcow2, at: 15, to: 104), .dependentImage, "qemu-img convert"),
-    Wrong(.image, changed(SampleFiles.qcow2, at: 79, to: 4), .dependentImage, "qemu-img convert"),
-    Wrong(
+    WrongFormatCase(.image, [], .empty, "copy the file again"),
+    WrongFormatCase(
+      .installer, [UInt8](repeating: 0, count: 100_000), .zeros, "copy the file again"),
+    WrongFormatCase(
+      .image, changed(SampleFiles.qcow2, at: 15, to: 104), .dependentImage, "qemu-img convert"),
+    WrongFormatCase(
+      .image, changed(SampleFiles.qcow2, at: 79, to: 4), .dependentImage, "qemu-img convert"),
+    WrongFormatCase(
       .installer, SampleFiles.qcow2, .qcow2, "check which file dcos.installer.source points to"),
-    Wrong(.image, Array(bootSector), .disk, "qemu-img convert -O qcow2"),
-    Wrong(.image, text("EFI PART", at: 512), .disk, "qemu-img convert -O qcow2"),
-    Wrong(.image, text("KDMV"), .disk, "qemu-img convert -O qcow2"),
-    Wrong(.image, text("CD001", at: 32_769), .disc, "use a cloud image"),
-    Wrong(.image, xz, .xz, "`xz -d <FILE >NEW` and set image.source to the result"),
-    Wrong(.installer, gzip, .gzip, "`gzip -d <FILE >NEW`"),
-    Wrong(.image, text("BZh9"), .bzip2, "`bzip2 -d <FILE >NEW`"),
-    Wrong(.nginxArchive, [0x28, 0xB5, 0x2F, 0xFD], .zstd, "`zstd -d <FILE >NEW`"),
-    Wrong(.image, text("PK\u{3}\u{4}"), .zip, "`unzip FILE`"),
-    Wrong(.image, text("ustar", at: 257, fill: 65), .tar, "`tar -xf FILE`"),
-    Wrong(.image, changed(SampleFiles.qcow2, at: 7, to: 1), .disk, "qemu-img convert"),
-    Wrong(.image, text(SampleFiles.installer), .installer, "check which file image.source"),
-    Wrong(.installer, text("#!/bin/bash\nexit 0\n"), .script, "check which file"),
-    Wrong(.installer, text("#!/bin/bash\r\n#EOF#\r\narchive"), .script, "in binary mode"),
-    Wrong(.nginxArchive, page, .markup, "download it from its direct URL"),
-    Wrong(.installer, text("<html><body>404"), .markup, "download it from its direct URL"),
-    Wrong(
+    WrongFormatCase(.image, Array(bootSector), .disk, "qemu-img convert -O qcow2"),
+    WrongFormatCase(.image, text("EFI PART", at: 512), .disk, "qemu-img convert -O qcow2"),
+    WrongFormatCase(.image, text("KDMV"), .disk, "qemu-img convert -O qcow2"),
+    WrongFormatCase(.image, text("CD001", at: 32_769), .disc, "use a cloud image"),
+    WrongFormatCase(.image, xz, .xz, "`xz -d <FILE >NEW` and set image.source to the result"),
+    WrongFormatCase(.installer, gzip, .gzip, "`gzip -d <FILE >NEW`"),
+    WrongFormatCase(.image, text("BZh9"), .bzip2, "`bzip2 -d <FILE >NEW`"),
+    WrongFormatCase(.nginxArchive, [0x28, 0xB5, 0x2F, 0xFD], .zstd, "`zstd -d <FILE >NEW`"),
+    WrongFormatCase(.image, text("PK\u{3}\u{4}"), .zip, "`unzip FILE`"),
+    WrongFormatCase(.image, text("ustar", at: 257, fill: 65), .tar, "`tar -xf FILE`"),
+    WrongFormatCase(.image, changed(SampleFiles.qcow2, at: 7, to: 1), .disk, "qemu-img convert"),
+    WrongFormatCase(
+      .image, text(SampleFiles.installer), .installer, "check which file image.source"),
+    WrongFormatCase(.installer, text("#!/bin/bash\nexit 0\n"), .script, "check which file"),
+    WrongFormatCase(.installer, text("#!/bin/bash\r\n#EOF#\r\narchive"), .script, "in binary mode"),
+    WrongFormatCase(.nginxArchive, page, .markup, "download it from its direct URL"),
+    WrongFormatCase(
+      .installer, text("<html><body>404"), .markup, "download it from its direct URL"),
+    WrongFormatCase(
       .image, text("version https://git-lfs.github.com/spec/v1\noid sha256:0\n"), .pointer,
       "git lfs pull"),
-    Wrong(.installer, text("not found\n"), .unknown, "check which file"),
+    WrongFormatCase(.installer, text("not found\n"), .unknown, "check which file"),
   ]
 
   private func fetch(_ artifact: Artifact, _ content: [UInt8]) async throws -> LocalArtifact {
@@ -80,7 +85,8 @@ import Testing
   }
 
   @Test(arguments: wrong)
-  func fileOfTheWrongFormatIsRejectedWithItsFormatAndARemedy(_ wrong: Wrong) async throws {
+  func fileOfTheWrongFormatIsRejectedWithItsFormatAndARemedy(_ wrong: WrongFormatCase) async throws
+  {
     let error = await #expect(throws: ForgeError.self) {
       _ = try await fetch(wrong.artifact, wrong.content)
     }

@@ -175,7 +175,9 @@ import Testing
   private static let cpio =
     cpioEntry("init", size: 400) + cpioEntry("TRAILER!!!") + repeatElement(0, count: 1000)
 
-  private func bootFaults(kernel: [UInt8] = kernel + repeatElement(0, count: 512), initrd: [UInt8])
+  private func bootFileErrors(
+    kernel: [UInt8] = kernel + repeatElement(0, count: 512), initrd: [UInt8]
+  )
     async throws -> [String]
   {
     var spec = Samples.spec
@@ -190,21 +192,23 @@ import Testing
   @Test func truncatedInitrdIsDetected() async throws {
     let compressed = try await archive("-czf")
     for initrd in [Self.cpio, compressed, Self.cpio + compressed] {
-      #expect(try await bootFaults(initrd: initrd) == [])
+      #expect(try await bootFileErrors(initrd: initrd) == [])
     }
     let cut = [300, 560, 630].map { Array(Self.cpio.prefix($0)) }
     for initrd in cut + [compressed.dropLast(20), Self.cpio + compressed.dropLast(20)] {
-      #expect(try await bootFaults(initrd: initrd) == ["image.initrd is truncated"])
+      #expect(try await bootFileErrors(initrd: initrd) == ["image.initrd is truncated"])
     }
   }
 
   @Test func swappedKernelAndInitrdOrAnArm64KernelAreDetected() async throws {
-    let swapped = try await bootFaults(kernel: Self.cpio, initrd: Self.kernel)
+    let swapped = try await bootFileErrors(kernel: Self.cpio, initrd: Self.kernel)
     #expect(swapped.first?.hasPrefix("image.kernel is an initrd") == true)
     #expect(swapped.last == "image.initrd is a kernel")
     let arm = Array(repeatElement(1, count: 0x38)) + "ARM".utf8 + [0x64]
     #expect(
-      try await bootFaults(kernel: arm, initrd: Self.cpio) == ["image.kernel is an arm64 kernel"])
+      try await bootFileErrors(kernel: arm, initrd: Self.cpio) == [
+        "image.kernel is an arm64 kernel"
+      ])
   }
 
   @Test func kernelAndInitrdAreCheckedOnlyForALocalHypervisor() async throws {

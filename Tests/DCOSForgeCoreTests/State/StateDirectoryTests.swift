@@ -103,21 +103,21 @@ import Testing
   @Test func readingExistingKeysWritesNothingToTheDirectory() throws {
     let scratch = try Scratch()
     let first = try directory(scratch).keys(for: spec).all.hosts
-    let before = try stamps(scratch.path)
+    let before = try fileStamps(scratch.path)
     #expect(try directory(scratch).keys(for: spec).all.hosts == first)
-    #expect(try stamps(scratch.path) == before)
+    #expect(try fileStamps(scratch.path) == before)
   }
 
   /// Returns each file's inode number and modification time, which change when the file is written.
-  private func stamps(_ path: String) throws -> [String: [AnyHashable]] {
-    var stamps: [String: [AnyHashable]] = [:]
+  private func fileStamps(_ path: String) throws -> [String: [AnyHashable]] {
+    var fileStamps: [String: [AnyHashable]] = [:]
     for name in try FileManager.default.subpathsOfDirectory(atPath: path) {
       let attributes = try FileManager.default.attributesOfItem(atPath: path + "/" + name)
       let inode = try #require(attributes[.systemFileNumber] as? UInt64)
       let changed = try #require(attributes[.modificationDate] as? Date)
-      stamps[name] = [inode, changed]
+      fileStamps[name] = [inode, changed]
     }
-    return stamps
+    return fileStamps
   }
 
   @Test(arguments: PlantedFile.allCases.filter { $0 != .foreign }, PlantedFile.names)
@@ -181,7 +181,7 @@ import Testing
       #expect(keys.hosts == before.filter { $0.key != node })
     }
     #expect(throws: ForgeError.self) { try directory.retire([node: 1]) }
-    try directory.removeGarbled(of: spec.nodes)
+    try directory.removeCorruptFiles(of: spec.nodes)
     #expect(try directory.keys(for: spec).all.hosts == before)
   }
 

@@ -37,7 +37,7 @@ import Testing
       case .markGone: .markGone([])
       case .eraseDisks: .eraseDisks(guarding: [])
       case .upgradeGate: .upgradeGate(leaving: [], excused: [])
-      case .generate: .generate(witnesses: [], upgradesFrom: [])
+      case .generate: .generate(referenceNodes: [], upgradesFrom: [])
       case .upgradeMasters: .upgradeMasters(from: [])
       case .health: .health(excluded: [])
       default: Planner(Samples.wanted(), observed: Samples.empty).step.arguments(of: id.kind)

@@ -121,7 +121,7 @@ extension ForbiddenCode {
         "Sources/DCOSForge/Terminal/Console.swift", "DispatchQueue",
         because: "a read from the terminal blocks"),
       Exception(
-        "Sources/DCOSForge/Terminal/Keys.swift", "DispatchQueue",
+        "Sources/DCOSForge/Terminal/KeyboardInput.swift", "DispatchQueue",
         because: "a read from the terminal blocks"),
     ])
 

@@ -37,7 +37,7 @@ struct Declaration {
 /// This scanner finds declarations in a list of tokens by pattern matching, without fully parsing
 /// Swift.
 struct DeclarationFinder {
-  private static let starters: Set<String> = [
+  private static let declarationStarters: Set<String> = [
     "func", "var", "let", "init", "deinit", "subscript", "case", "struct", "class", "enum", "actor",
     "protocol", "extension", "typealias", "associatedtype", "static", "package", "public",
     "private", "fileprivate", "internal", "mutating", "nonisolated", "@", "#", "}",
@@ -52,7 +52,7 @@ struct DeclarationFinder {
   ///
   /// An entry is the index of the enclosing declaration, or nil if the brace does not open a
   /// declaration's body.
-  private var around: [Int?] = []
+  private var enclosingDeclarations: [Int?] = []
 
   static func declarations(in tokens: [Token]) -> [Declaration] {
     var finder = DeclarationFinder(tokens: tokens)
@@ -66,8 +66,8 @@ struct DeclarationFinder {
     for index in tokens.indices {
       let token = tokens[index]
       if token.kind == .symbol {
-        if token.text == "{" { around.append(bodies[index]) }
-        if token.text == "}", let ended = around.popLast() ?? nil {
+        if token.text == "{" { enclosingDeclarations.append(bodies[index]) }
+        if token.text == "}", let ended = enclosingDeclarations.popLast() ?? nil {
           found[ended].body = found[ended].body.lowerBound..<(index + 1)
         }
       } else if token.kind == .word, let keyword = Declaration.Keyword(rawValue: token.text) {
@@ -81,7 +81,7 @@ struct DeclarationFinder {
   }
 
   private var owner: Declaration.Owner {
-    guard let innermost = around.last else { return .file }
+    guard let innermost = enclosingDeclarations.last else { return .file }
     guard let innermost, found[innermost].keyword.isType else { return .code }
     return .type(innermost)
   }
@@ -105,17 +105,17 @@ struct DeclarationFinder {
       else { return }
     }
     let named = keyword != .`init` && keyword != .subscript && keyword != .deinit
-    let opener = opener(of: keyword, from: next)
-    if let opener { bodies[opener] = found.count }
+    let openingBrace = openingBrace(of: keyword, from: next)
+    if let openingBrace { bodies[openingBrace] = found.count }
     found.append(
       Declaration(
         keyword: keyword, name: named ? follower.text : keyword.rawValue, line: tokens[index].line,
-        token: index, owner: owner, body: (opener ?? 0)..<(opener ?? 0)))
+        token: index, owner: owner, body: (openingBrace ?? 0)..<(openingBrace ?? 0)))
   }
 
   /// Returns the token index of the brace that opens the declaration's body, or nil if there is no
   /// body.
-  private func opener(of keyword: Declaration.Keyword, from start: Int) -> Int? {
+  private func openingBrace(of keyword: Declaration.Keyword, from start: Int) -> Int? {
     guard keyword != .let, keyword != .typealias, keyword != .associatedtype else { return nil }
     var depth = 0
     var index = start
@@ -130,7 +130,7 @@ struct DeclarationFinder {
       if depth == 0, token.kind != .string {
         if token.text == "{" { return index }
         if token.text == "}" { return nil }
-        if startsLine, Self.starters.contains(token.text) { return nil }
+        if startsLine, Self.declarationStarters.contains(token.text) { return nil }
         if keyword == .var, startsLine || token.text == "=" || token.text == ";" { return nil }
       }
       index += 1

@@ -11,13 +11,14 @@ struct Token: Hashable {
   /// Line numbers start at 1.
   var line: Int
   /// This is true if whitespace or a comment precedes the token.
-  var isSpaced = false
+  var followsWhitespace = false
 
   /// Returns true if the token has the same kind and text as `pattern`.
   ///
   /// With `spaced`, the two must also agree on whether whitespace precedes them.
   func matches(_ pattern: Token, spaced: Bool) -> Bool {
-    kind == pattern.kind && text == pattern.text && (!spaced || isSpaced == pattern.isSpaced)
+    kind == pattern.kind && text == pattern.text
+      && (!spaced || followsWhitespace == pattern.followsWhitespace)
   }
 }
 
@@ -89,7 +90,7 @@ struct SwiftLexer {
   }
 
   private mutating func append(_ kind: Token.Kind, _ text: String, from start: Int) {
-    tokens.append(Token(kind: kind, text: text, line: line, isSpaced: start > end))
+    tokens.append(Token(kind: kind, text: text, line: line, followsWhitespace: start > end))
     end = position
   }
 

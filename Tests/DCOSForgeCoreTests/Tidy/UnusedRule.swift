@@ -29,7 +29,7 @@ enum UnusedRule {
     let tests = used(unused.keys, in: repository.swift(under: "Tests"))
     let inTests = unused.filter { tests.contains($0.key) && usedByTests[$0.key] == nil }
     let nowhere = unused.filter { !tests.contains($0.key) }
-    let idle =
+    let unneededExceptions =
       usedElsewhere.filter { unused[$0.key] == nil }
       + usedByTests.filter { unused[$0.key] == nil || !tests.contains($0.key) }
     let found =
@@ -37,7 +37,7 @@ enum UnusedRule {
       + inTests.filter { usedElsewhere[$0.key] == nil }.flatMap(\.value).map {
         TidyFinding(path: $0.path, line: $0.line, message: "\($0.message) outside Tests")
       }
-      + idle.map {
+      + unneededExceptions.map {
         TidyFinding(path: "Sources", line: 1, message: "\($0.key) needs no exception: \($0.value)")
       }
     return found.sorted { $0.description < $1.description }
@@ -48,7 +48,7 @@ enum UnusedRule {
     let files = repository.swift(under: "Sources")
     var found: [String: [TidyFinding]] = [:]
     for file in files {
-      for declaration in file.declarations where counts(declaration, in: file) {
+      for declaration in file.declarations where isChecked(declaration, in: file) {
         found[declaration.name, default: []].append(
           TidyFinding(
             path: file.path, line: declaration.line,
@@ -67,7 +67,7 @@ enum UnusedRule {
     let names = Set(names)
     var used: Set<String> = []
     for file in files {
-      let own = Dictionary(grouping: file.declarations.filter(named), by: \.name)
+      let own = Dictionary(grouping: file.declarations.filter(hasName), by: \.name)
       for (name, places) in file.words where names.contains(name) && !used.contains(name) {
         let own = own[name] ?? []
         let isUsed = places.contains { place in
@@ -92,18 +92,18 @@ enum UnusedRule {
     return !isLabel && !isWritten && !isCopied
   }
 
-  private static func named(_ declaration: Declaration) -> Bool {
+  private static func hasName(_ declaration: Declaration) -> Bool {
     ![.`init`, .deinit, .subscript].contains(declaration.keyword)
   }
 
-  private static func counts(_ declaration: Declaration, in file: SourceFile) -> Bool {
-    guard named(declaration), declaration.keyword != .extension, declaration.owner != .code,
+  private static func isChecked(_ declaration: Declaration, in file: SourceFile) -> Bool {
+    guard hasName(declaration), declaration.keyword != .extension, declaration.owner != .code,
       declaration.name.first.map({ $0.isLetter || $0 == "_" }) == true
     else { return false }
     guard case .type(let type) = declaration.owner else { return true }
     let head = file.declarations[type].head(in: file.tokens)
     switch declaration.keyword {
-    case .case: return head.isDisjoint(with: casesFromElsewhere)
+    case .case: return head.isDisjoint(with: typesThatProduceCases)
     case .var, .let: return head.isDisjoint(with: ["Encodable", "Decodable", "Codable"])
     default: return true
     }
@@ -111,7 +111,7 @@ enum UnusedRule {
 
   /// An enum with one of these raw types or protocols can produce its cases without any code naming
   /// them.
-  private static let casesFromElsewhere: Set<String> = [
+  private static let typesThatProduceCases: Set<String> = [
     "String", "Int", "Int32", "UInt8", "UInt32", "CodingKey", "CaseIterable",
   ]
 }

@@ -20,14 +20,14 @@ import Testing
       let program = tool.directory.appending(path: "genconf/ip-detect").path(percentEncoded: false)
       #expect(FileManager.default.isExecutableFile(atPath: program))
       #expect(try await tool.run("validate", "--strict").succeeded)
-      let offline = try await tool.runAlone("plan", "--state-dir", "state")
+      let offline = try await tool.runWithoutNetwork("plan", "--state-dir", "state")
       #expect(offline.status == .exited(4))
       #expect(!offline.standardError.contains("download"), "\(offline.standardError)")
       let file = try String(
         contentsOf: tool.directory.appending(path: "dcosforge.yaml"), encoding: .utf8)
       try tool.write(
         file.replacing("qemu:///system", with: "test:///default"), to: "dcosforge.yaml")
-      let plan = try await tool.runAlone("plan", "--state-dir", "state")
+      let plan = try await tool.runWithoutNetwork("plan", "--state-dir", "state")
       #expect(plan.status == .exited(3))
       #expect(plan.standardError.contains("CentOS-7-x86_64-GenericCloud"))
       #expect(plan.standardError.contains("down downloads.dcos.io; put a copy at /"))

@@ -12,7 +12,8 @@ import Testing
 @Suite(.limited(.io)) struct FileLookupTests {
   @Test(.needs(.namespaces)) func execWithoutClusterFileSaysItUsesBuiltInCluster() async throws {
     try await Executable.inDirectory { tool in
-      let result = try await tool.runAlone("exec", "--state-dir", "state", "--all", "--", "true")
+      let result = try await tool.runWithoutNetwork(
+        "exec", "--state-dir", "state", "--all", "--", "true")
       #expect(result.standardError.contains("using the built-in cluster dcos_gsi"))
     }
   }
@@ -28,7 +29,7 @@ import Testing
         image: {source: image}
         dcos: {installer: {source: installer}}
         """, to: "dcosforge.yaml")
-      let plan = try await tool.runAlone("plan", "--state-dir", "state")
+      let plan = try await tool.runWithoutNetwork("plan", "--state-dir", "state")
       #expect(plan.status == .exited(8))
       #expect(plan.standardOutput.contains("is already used by storage pool default-pool"))
       #expect(plan.standardOutput.split(separator: "\n").last?.hasPrefix("Refused") == true)

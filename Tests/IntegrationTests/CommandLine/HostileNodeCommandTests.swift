@@ -24,7 +24,7 @@ struct HostileNodeCommandTests {
   /// A silent node is excluded because `logs` would wait for its whole timeout.
   ///
   /// `HostileJournalTests` covers that case with a virtual clock.
-  private static let journals = HostileAnswer.allCases.filter { $0 != .silence }
+  private static let journals = HostileResponse.allCases.filter { $0 != .silence }
 
   private static let file = """
     version: 1
@@ -74,7 +74,7 @@ struct HostileNodeCommandTests {
     """
 
   /// The healthy node prints this response, which is valid both as command output and as a journal.
-  private static let well = """
+  private static let healthyResponse = """
     echo '{"record":"journal","now":1704067200}'
     echo '{"__CURSOR":"a","__REALTIME_TIMESTAMP":"1704067200123457","MESSAGE":"all is well"}'
     echo '{"record":"source","name":"journal","status":0}'
@@ -95,8 +95,8 @@ struct HostileNodeCommandTests {
     try await Executable.inDirectory { tool in
       try tool.write(Self.file, to: "dcosforge.yaml")
       try tool.write(HostileNode.text(answer), to: "hostile")
-      try tool.write(HostileNode.text(Self.well), to: "well")
-      let result = try await tool.runScriptAlone(
+      try tool.write(HostileNode.text(Self.healthyResponse), to: "well")
+      let result = try await tool.runScriptWithoutNetwork(
         Self.script, [hostile.0, hostile.1, Self.measure] + words)
       let peak = try #require(Int(try tool.read("peak")), "\(result)")
       let files = try FileManager.default.contentsOfDirectory(atPath: tool.directory.path)
@@ -117,7 +117,7 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? journals : [.endless])
-  func logsShowsHealthyNodeAndReportsHostileNode(_ answer: HostileAnswer) async throws {
+  func logsShowsHealthyNodeAndReportsHostileNode(_ answer: HostileResponse) async throws {
     let run = try await run(["logs", "lxb00[1-2]"], answer.script)
     #expect(run.result.standardOutput.contains("all is well"), "\(run.result.standardError)")
     #expect(run.result.standardError.contains("lxb001"), "\(run.result.standardError)")
@@ -134,8 +134,8 @@ struct HostileNodeCommandTests {
     #expect(!run.files.contains { $0.contains("here") }, "\(run.files)")
   }
 
-  @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.manyRecords])
-  func statusStillReportsWhenNodeSendsHostileResponse(_ answer: HostileAnswer) async throws {
+  @Test(arguments: TestSize.isLarge ? HostileResponse.allCases : [.manyRecords])
+  func statusStillReportsWhenNodeSendsHostileResponse(_ answer: HostileResponse) async throws {
     let run = try await run(["status", "-o", "json"], answer.script)
     #expect(run.result.standardOutput.contains("lxb001"), "\(run.result)")
     #expect([.exited(11), .exited(12)].contains(run.result.status), "\(run.result.status)")
@@ -158,7 +158,7 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? journals : [.manyRecords])
-  func logsBundleIsCreatedDespiteHostileNode(_ answer: HostileAnswer) async throws {
+  func logsBundleIsCreatedDespiteHostileNode(_ answer: HostileResponse) async throws {
     let run = try await run(["logs", "--bundle", "e.tar.gz"], answer.script)
     #expect(run.result.succeeded, "\(run.result.standardError)")
     #expect(run.files.contains("e.tar.gz"))

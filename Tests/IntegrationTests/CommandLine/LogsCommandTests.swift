@@ -17,7 +17,7 @@ import Testing
       _ = try await tool.run(
         "destroy", "--state-dir", "s", "-c", "-",
         input: "{version: 1, cluster: north, hypervisor: {uri: 'test:///default'}}")
-      let result = try await tool.runAlone("logs", "--state-dir", "s", "lxzk0[1-2]")
+      let result = try await tool.runWithoutNetwork("logs", "--state-dir", "s", "lxzk0[1-2]")
       #expect(result.status == .exited(5))
       #expect(result.standardError.hasPrefix("error: lxzk0[1-2]: cannot connect to ADDRESS:22\n"))
     }
@@ -34,7 +34,8 @@ import Testing
       try tool.write(
         SampleFiles.unreachableCluster + "# password: hunter2\n# http://h/i?sig=hunter3\n",
         to: "dcosforge.yaml")
-      let result = try await tool.runAlone("logs", "--state-dir", "s", "--bundle", "e.tar.gz")
+      let result = try await tool.runWithoutNetwork(
+        "logs", "--state-dir", "s", "--bundle", "e.tar.gz")
       #expect(result.succeeded, "\(result.standardError)")
       #expect(
         result.standardOutput.hasPrefix("e.tar.gz: 2 files, 9 items missing or incomplete"))
@@ -71,11 +72,11 @@ import Testing
       try tool.write(
         SampleFiles.unreachableCluster.replacingOccurrences(of: "nowhere/at/all", with: "default"),
         to: "here.yaml")
-      let unfinished = try await tool.runAlone("up", "-c", "here.yaml", "--state-dir", "s")
+      let unfinished = try await tool.runWithoutNetwork("up", "-c", "here.yaml", "--state-dir", "s")
       #expect(unfinished.status == .exited(3))
       #expect(!unfinished.standardError.contains("Evidence"))
       try tool.writeArtifacts()
-      let result = try await tool.runAlone("up", "--state-dir", "s")
+      let result = try await tool.runWithoutNetwork("up", "--state-dir", "s")
       #expect(result.status == .exited(4), "\(result.standardError)")
       let names = try FileManager.default.contentsOfDirectory(
         atPath: tool.directory.appending(path: "s/north/evidence").path())

@@ -11,7 +11,8 @@ import Testing
   @Test(.needs(.namespaces)) func readOnlyCommandsDoNotCreateStateDirectory() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
-      let status = try await tool.runAlone("status", "--node-timeout", "1s", "--state-dir", "state")
+      let status = try await tool.runWithoutNetwork(
+        "status", "--node-timeout", "1s", "--state-dir", "state")
       #expect(status.status == .exited(11), "\(status)")
       #expect(try await tool.run("ssh", "--config", "--state-dir", "state").succeeded)
       let nameless = try await tool.run("status", "--state-dir", "")
@@ -31,10 +32,10 @@ import Testing
         "version: 1\nsizes: {default: {vcpus: 1}}\nssh: {user: default}\n", to: "dcosforge.yaml")
       let ssh = try await tool.run("ssh", "--config", "--state-dir", "state")
       #expect(ssh.succeeded && !ssh.standardError.contains("[reserved-user]"))
-      let plan = try await tool.runAlone("plan", "--state-dir", "state")
+      let plan = try await tool.runWithoutNetwork("plan", "--state-dir", "state")
       #expect(plan.standardError.contains("[reserved-user]"))
       #expect(!plan.standardError.contains("[single-vcpu]"))
-      let doctor = try await tool.runAlone("doctor", "--state-dir", "state")
+      let doctor = try await tool.runWithoutNetwork("doctor", "--state-dir", "state")
       #expect(doctor.standardError.contains("[single-vcpu]"))
     }
   }
@@ -42,7 +43,7 @@ import Testing
   @Test(.needs(.namespaces)) func repairWarnsButSucceedsWhenImageIsMissing() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
-      let result = try await tool.runAlone("repair", "--state-dir", "state")
+      let result = try await tool.runWithoutNetwork("repair", "--state-dir", "state")
       #expect(result.succeeded && result.standardError.contains("image was not found"), "\(result)")
     }
   }
@@ -59,7 +60,7 @@ import Testing
         "$1" destroy --yes --state-dir s
         ! "$1" up --state-dir s
         """
-      let result = try await tool.runScriptAlone(script, [])
+      let result = try await tool.runScriptWithoutNetwork(script, [])
       #expect(result.succeeded && result.standardError.contains("dcosforge disks"), "\(result)")
     }
   }

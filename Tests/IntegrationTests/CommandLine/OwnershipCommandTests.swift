@@ -17,7 +17,7 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     let domains = Samples.spec.nodes.map { node in
       var metadata = blueprint.metadata(node)
-      metadata.hasAnswered = true
+      metadata.hasCompletedFirstBoot = true
       let xml = DomainXML.metadataXML(metadata).replacing(/<(\/?)/) { "<\($0.1)f:" }
         .replacing("<f:node ", with: "<f:node xmlns:f='urn:dcosforge:mark:1' ")
       return """
@@ -37,7 +37,7 @@ import Testing
         ! grep -rs 'PRIVATE KEY' state
         echo $status
         """
-      text = try await tool.runScriptAlone(script, []).standardOutput
+      text = try await tool.runScriptWithoutNetwork(script, []).standardOutput
     }
     #expect(!text.contains(/PRIVATE KEY|dcosforge (wipe|destroy)|expected key/), "\(text)")
     return (text, String(text.split(separator: "\n").last ?? ""))

@@ -30,7 +30,7 @@ import Testing
         nodes:
 
         """ + nodes.joined(), to: "dcosforge.yaml")
-      let result = try await tool.runAlone("plan", "--state-dir", "state")
+      let result = try await tool.runWithoutNetwork("plan", "--state-dir", "state")
       #expect(result.status == .exited(ExitStatus.unreachable.rawValue), "\(result)")
       #expect(result.standardOutput.contains("Unreachable: boot, one, two."), "\(result)")
     }

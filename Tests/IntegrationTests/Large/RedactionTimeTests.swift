@@ -10,9 +10,10 @@ import Testing
 /// Redaction must take linear time on any input, because logs can contain untrusted text.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
   @Test(
-    .enabled(if: TestSize.isLarge, "slow: make test-long"), arguments: RedactionShapes.all.indices)
+    .enabled(if: TestSize.isLarge, "slow: make test-long"),
+    arguments: RedactionWorstCases.all.indices)
   func redactionTimeIsLinearForWorstCaseInput(_ index: Int) throws {
-    let shape = RedactionShapes.all[index]
+    let shape = RedactionWorstCases.all[index]
     let key = try KeyPair.generate(comment: "c").privateKeyFile
     let times = Self.times(Redaction(privateKeys: [key])) { bytes in
       shape.head + String(repeating: shape.part, count: bytes / shape.part.utf8.count)

@@ -25,9 +25,9 @@ import Testing
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"),
     arguments: [(false, 1), (true, 1), (false, 50)])
-  func planningTimeIsLinearInNumberOfNodes(isThere: Bool, hosts: Int) {
-    let few = seconds(of: planningWork(500, isThere: isThere, on: hosts))
-    let many = seconds(of: planningWork(5000, isThere: isThere, on: hosts))
+  func planningTimeIsLinearInNumberOfNodes(isInstalled: Bool, hosts: Int) {
+    let few = seconds(of: makePlanningBenchmark(500, isInstalled: isInstalled, on: hosts))
+    let many = seconds(of: makePlanningBenchmark(5000, isInstalled: isInstalled, on: hosts))
     print("a plan of 500 nodes on \(hosts) hosts: \(few) s, of 5000: \(many) s")
     #expect(many < 20 * few, "\(few) s, \(many) s")
   }

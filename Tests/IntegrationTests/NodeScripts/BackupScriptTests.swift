@@ -33,7 +33,7 @@ import Testing
     let live = Workloads(apps: Array(#"{"apps":[]}"#.utf8), pods: nil, groups: nil, jobs: nil)
     #expect(live.differences(from: archive.workloads).contains("app /web: restored"))
 
-    _ = try await box.backUp { $0.removes = true }
+    _ = try await box.backUp { $0.onlyRemovesArchive = true }
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))
   }
 
@@ -41,7 +41,7 @@ import Testing
     for name in ["backup/a", "backup-scratch.Ab3dE9/a", "backup.before/a", "backup.tar.xz"] {
       try node.write("var/lib/dcosforge/\(name)", "data")
     }
-    _ = try await box.backUp { $0.removes = true }
+    _ = try await box.backUp { $0.onlyRemovesArchive = true }
     #expect(try box.names(in: "var/lib/dcosforge").sorted() == ["backup.before", "backup.tar.xz"])
   }
 

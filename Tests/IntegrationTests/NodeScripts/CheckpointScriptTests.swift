@@ -9,7 +9,7 @@ import Testing
 /// `lab/run previous-release` also runs these scripts against real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct CheckpointScriptTests {
   private static let work = "var/lib/mesos/slave"
-  private static let carried = [
+  private static let preservedPaths = [
     "\(work)/meta/boot_id", "\(work)/meta/resources/resources.info",
     "\(work)/meta/slaves/S1/slave.info", "var/lib/dcos/mesos-resources",
   ]
@@ -24,7 +24,9 @@ import Testing
     node = try NodeSandbox()
     try node.link(["find", "stat", "sync"])
     try node.unit("dcos-mesos-slave", active: "active")
-    for path in Self.carried + Self.dropped + ["dcos/volume0/data"] { try node.write(path, path) }
+    for path in Self.preservedPaths + Self.dropped + ["dcos/volume0/data"] {
+      try node.write(path, path)
+    }
   }
 
   private func run(_ part: MesosRepair, after command: String = "") async throws -> CommandResult {
@@ -41,15 +43,15 @@ import Testing
     for path in ["var/lib/mesos", "var/lib/dcos"] { try node.remove(path) }
     try node.write("opt/mesosphere/packages/old", "")
     #expect(try await run(Self.restore).succeeded)
-    for path in Self.carried { #expect(node.read(path) == path) }
+    for path in Self.preservedPaths { #expect(node.read(path) == path) }
     for path in Self.dropped + ["opt/mesosphere/packages/old"] { #expect(node.read(path) == nil) }
     #expect(node.read("var/lib/dcos/mesos-slave-common") == "OWN=1\n")
     let check = "cd /\(Self.work) && ls meta/slaves/latest/slave.info 'volumes/roles/db/a b#1'"
     #expect(try await node.run(check).succeeded)
 
-    try node.write(Self.carried[1], "newer")
+    try node.write(Self.preservedPaths[1], "newer")
     #expect(try await run(Self.restore).succeeded)
-    #expect(node.read(Self.carried[1]) == "newer")
+    #expect(node.read(Self.preservedPaths[1]) == "newer")
   }
 
   @Test func resumeRestartsAgentThatWasStoppedForSaving() async throws {

@@ -50,9 +50,9 @@ import Testing
     try sandbox.write("var/stub/entries", "\(entries)\n")
     let result = try await sandbox.run(
       NodeTask.readLogs(LogRequest(units: ["a.service"], lines: lines)).script)
-    let (found, reading) = LogReport.entries(in: result.standardOutput, of: Preparing.node)
+    let (found, reading) = LogReport.entries(in: result.standardOutput, of: PrepareFixtures.node)
     #expect(found.compactMap { Int($0.message) } == Array((1...entries).suffix(lines)))
-    #expect(reading.isWhole && !reading.isCut && reading.faults.isEmpty)
+    #expect(reading.isComplete && !reading.isTruncated && reading.faults.isEmpty)
   }
 
   // MARK: curl
@@ -103,15 +103,15 @@ import Testing
   }
 
   private static func sandbox(_ id: String, _ version: String) throws -> NodeSandbox {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.write("etc/os-release", "ID=\"\(id)\"\nVERSION_ID=\"\(version)\"\n")
     return sandbox
   }
 
   @Test func prepareWaitsWhileYum3IsLocked() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.write("var/stub/yum-faults", "lock3\nlock3\n")
-    #expect(try await Preparing.prepare(sandbox)["docker"]?.state == .fixed)
+    #expect(try await PrepareFixtures.prepare(sandbox)["docker"]?.state == .fixed)
     #expect(try !sandbox.takeCalls().contains { $0.contains("expire-cache") })
   }
 
@@ -122,9 +122,9 @@ import Testing
   func prepareInstallsPinnedDockerVersionWithOneYumCall(_ pin: String, _ installed: String)
     async throws
   {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     let preparation = try Self.preparation("packages: {docker: {version: '\(pin)'}}")
-    #expect(try await Preparing.prepare(sandbox, preparation)["docker"]?.state == .fixed)
+    #expect(try await PrepareFixtures.prepare(sandbox, preparation)["docker"]?.state == .fixed)
     #expect(sandbox.read("var/stub/rpm/docker-ce") == installed + "\n")
     #expect(try sandbox.takeCalls().count { $0.hasPrefix("yum") } == 1)
   }
@@ -161,7 +161,7 @@ import Testing
     let own = "[site]\nbaseurl=http://mirror.example.com/centos/7/\n"
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
     try sandbox.write("etc/yum.repos.d/site.repo", own)
-    _ = try await Preparing.prepare(sandbox, Self.preparation(""))
+    _ = try await PrepareFixtures.prepare(sandbox, Self.preparation(""))
     let lines = sandbox.read("etc/yum.repos.d/CentOS-Base.repo")?.split(separator: "\n")
     #expect(
       lines?.filter { !$0.hasPrefix("#") } == [
@@ -178,10 +178,10 @@ import Testing
   func yumFailureAddsFallbackMirrorsUnlessNodeIsAlreadyPrepared(isPrepared: Bool) async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let preparation = try Self.preparation("")
-    if isPrepared { _ = try await Preparing.prepare(sandbox, preparation) }
+    if isPrepared { _ = try await PrepareFixtures.prepare(sandbox, preparation) }
     for (name, text) in Self.singleSources { try sandbox.write("etc/yum.repos.d/\(name)", text) }
     try sandbox.write("var/stub/yum-faults", "mirror\n")
-    let state = try await Preparing.prepare(sandbox, preparation)["repositories"]?.state
+    let state = try await PrepareFixtures.prepare(sandbox, preparation)["repositories"]?.state
     let expected: PrerequisiteRecord.State = isPrepared ? .satisfied : .fixed
     #expect(state == expected)
     let base = try #require(sandbox.read("etc/yum.repos.d/CentOS-Base.repo"))
@@ -195,7 +195,7 @@ import Testing
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", "[base]\n\(Self.vault)\ngpgcheck=0\n")
     try sandbox.write("var/stub/yum-faults", "mirror\n")
-    _ = try await Preparing.prepare(sandbox)
+    _ = try await PrepareFixtures.prepare(sandbox)
     let base = try #require(sandbox.read("etc/yum.repos.d/CentOS-Base.repo"))
     #expect(base.contains("mddownloadpolicy=xml") && !base.contains(Self.mirror))
   }
@@ -204,7 +204,7 @@ import Testing
   @Test func prepareInstallsBuiltInDockerSigningKey() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.link(["sha256sum"])
-    _ = try await Preparing.prepare(sandbox, Self.preparation(""))
+    _ = try await PrepareFixtures.prepare(sandbox, Self.preparation(""))
     let docker = try #require(sandbox.read("etc/yum.repos.d/docker-ce.repo"))
     #expect(docker.contains("gpgcheck=1\ngpgkey=file:///\(Self.dockerKey)\n"))
     let sum = try await sandbox.run("sha256sum /\(Self.dockerKey)").standardOutput
@@ -214,7 +214,7 @@ import Testing
   @Test func failedYumInstallIsRetriedWithXMLMetadata() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("var/stub/yum-faults", "mirror\n")
-    _ = try await Preparing.prepare(sandbox)
+    _ = try await PrepareFixtures.prepare(sandbox)
     let installs = try sandbox.takeCalls().filter { $0.contains(" install ") }
     #expect(installs.map { $0.contains("mddownloadpolicy=xml") } == [false, true])
   }
@@ -226,15 +226,16 @@ import Testing
     let report = PrepareReport(items: [
       PrerequisiteRecord(item: "docker", state: .failed, detail: detail, cause: "yum")
     ])
-    let own = report.failure(on: Preparing.node, packages: Preparing.preparation().packages)
+    let own = report.failure(
+      on: PrepareFixtures.node, packages: PrepareFixtures.preparation().packages)
     #expect(own?.advice.contains("packages:") == false)
 
     let pinned = try Self.preparation("packages: {docker: {version: 18.09.1}}").packages
-    let error = try #require(report.failure(on: Preparing.node, packages: pinned))
+    let error = try #require(report.failure(on: PrepareFixtures.node, packages: pinned))
     let details = error.addingAdvice("check the firewall").detailLines
     let advice = try #require(details.first(where: { $0.contains("\npackages:\n") }))
     let preparation = try Self.preparation(String(advice.drop(while: { $0 != "\n" })))
-    #expect(try await Preparing.prepare(sandbox, preparation)["docker"]?.state == .fixed)
+    #expect(try await PrepareFixtures.prepare(sandbox, preparation)["docker"]?.state == .fixed)
     #expect(sandbox.read("var/stub/rpm/docker-ce") == "18.09.1-3.el7\n")
     let enabled = try await sandbox.run("cat /etc/yum.repos.d/*.repo").standardOutput
     for path in ["/os/", "/updates/", "/extras/", "/stable/", "file:///\(Self.dockerKey)"] {
@@ -246,10 +247,10 @@ import Testing
 
   @Test func repositoriesNeedNoFixWhenAllPackagesAreInstalled() async throws {
     let sandbox = try Self.sandbox("centos", "7")
-    _ = try await Preparing.prepare(sandbox, Self.preparation(""))
+    _ = try await PrepareFixtures.prepare(sandbox, Self.preparation(""))
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
-    let facts = try await Preparing.facts(sandbox, Self.preparation(""))
-    #expect(facts.prerequisites.filter(\.isToDo) == [])
+    let facts = try await PrepareFixtures.facts(sandbox, Self.preparation(""))
+    #expect(facts.prerequisites.filter(\.needsFix) == [])
   }
 
   /// DC/OS 1.11.2 rejects Docker 19.03, and Docker's el8 repository has no older version.
@@ -265,7 +266,8 @@ import Testing
     async throws
   {
     let sandbox = try Self.sandbox("rocky", "8.10")
-    #expect(try await Preparing.prepare(sandbox, Self.preparation(file))["docker"]?.state == .fixed)
+    #expect(
+      try await PrepareFixtures.prepare(sandbox, Self.preparation(file))["docker"]?.state == .fixed)
     let repository = try #require(sandbox.read("etc/yum.repos.d/docker-ce.repo"))
     #expect(repository.contains(path) && repository.contains("module_hotfixes=1"))
     #expect(sandbox.read("var/stub/rpm/docker-ce")?.hasPrefix(version) == true)
@@ -274,7 +276,7 @@ import Testing
   @Test func rocky8AcceptsInstalledDocker1809WhenNoVersionIsPinned() async throws {
     let sandbox = try Self.sandbox("rocky", "8.10")
     for name in ["docker-ce", "docker-ce-cli"] { try sandbox.package(name, "18.09.9-3.el7") }
-    let facts = try await Preparing.facts(sandbox, Self.preparation("dcos: {version: 2.2.1}"))
+    let facts = try await PrepareFixtures.facts(sandbox, Self.preparation("dcos: {version: 2.2.1}"))
     #expect(facts.prerequisites.first { $0.item == "docker" }?.state == .satisfied)
   }
 
@@ -282,20 +284,20 @@ import Testing
     let sandbox = try Self.sandbox("centos", "7")
     let own = "[docker-ce-stable]\nbaseurl=http://mirror.example.com/docker/\n"
     try sandbox.write("etc/yum.repos.d/docker-ce.repo", own)
-    _ = try await Preparing.prepare(sandbox, Self.preparation(""))
+    _ = try await PrepareFixtures.prepare(sandbox, Self.preparation(""))
     #expect(sandbox.read("etc/yum.repos.d/docker-ce.repo") == own)
   }
 
   /// cloud-init 19.4 rewrites the locale setting on every first boot.
   @Test func localeCheckAcceptsBothSpellingsOfUTF8() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.write("etc/locale.conf", "LANG=en_US.UTF-8\n")
     try sandbox.write("etc/environment", "LANG=\"en_US.UTF-8\"\nLC_ALL=en_US.utf8\n")
     // The check that the locale works is disabled because the sandbox may not have that locale.
     let request = FactsRequest(
-      role: .master, preparation: Preparing.preparation(), time: TimeSettings(servers: []))
+      role: .master, preparation: PrepareFixtures.preparation(), time: TimeSettings(servers: []))
     let script = NodeTask.facts(request).script.replacing("! locale_works", with: "false")
-    let facts = try FactsReport(await sandbox.run(script), on: Preparing.node)
+    let facts = try FactsReport(await sandbox.run(script), on: PrepareFixtures.node)
     #expect(facts.prerequisites.first { $0.item == "locale" }?.state == .satisfied)
   }
 }

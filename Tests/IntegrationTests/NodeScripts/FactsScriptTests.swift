@@ -10,7 +10,7 @@ import Testing
 /// These tests run the `facts` script in a sandbox and check what it reports about a node.
 @Suite(.limited(.cpu), .needs(.sandbox)) struct FactsScriptTests {
   @Test func factsNameMissingKernelModules() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     let release = String(
       decoding: try Data(contentsOf: URL(fileURLWithPath: "/proc/sys/kernel/osrelease")),
       as: UTF8.self
@@ -20,14 +20,14 @@ import Testing
       directory + "modules.dep",
       "kernel/net/netfilter/xt_ipvs.ko.xz: kernel/x.ko.xz\nkernel/drivers/net/dummy.ko:\n")
     try sandbox.write(directory + "modules.builtin", "kernel/drivers/net/vxlan.ko\n")
-    let facts = try await Preparing.facts(sandbox)
+    let facts = try await PrepareFixtures.facts(sandbox)
     let report = try #require(facts.prerequisites.first { $0.item == "modules" })
     #expect(report.state == .noted)
     #expect(report.detail.hasPrefix("this kernel has no ip_vs_wlc:"), "\(report)")
   }
 
   @Test func prerequisiteChecksReportUnsuitableXFSNoexecMountAndLowDiskSpace() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.program("usr/local/sbin/xfs_info", "echo 'naming =version 2 ftype=0'\n")
     try sandbox.program(
       "usr/local/sbin/df",
@@ -39,7 +39,7 @@ import Testing
         + "tmpfs /tmp tmpfs rw,nosuid,noexec 0 0\n/dev/vdb /var ext4 rw 0 0\n"
         + "/dev/vdc /var/lib/docker xfs rw 0 0\n/dev/vdd /var/lib/dockers ext4 rw 0 0\n")
     let before = "mount --bind /var/stub/mounts /proc/$$/mounts"
-    let reports = try await Preparing.prepare(sandbox, before: before)
+    let reports = try await PrepareFixtures.prepare(sandbox, before: before)
     #expect(reports["xfs"]?.state == .failed)
     #expect(reports["xfs"]?.detail.contains("ftype=0") == true)
     #expect(reports["mounts"]?.state == .noted)
@@ -59,7 +59,7 @@ import Testing
   func dockerSettingsAreReadFromSocketWithClientAsFallback(_ answer: String, _ detail: String)
     async throws
   {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.unit("docker", active: "active")
     try sandbox.program("usr/local/sbin/docker", "echo overlay2 false 18.09.1")
@@ -75,14 +75,14 @@ import Testing
           if peer.recv(4096).startswith(b"GET /info "):
               peer.sendall(b'HTTP/1.0 200 OK\\r\\n\\r\\n\(answer)\\n')
       """)
-    let facts = try await Preparing.facts(
+    let facts = try await PrepareFixtures.facts(
       sandbox, before: "mkdir -p /var/run; python3 /var/stub/daemon.py")
     #expect(facts.prerequisites.first { $0.item == "docker:settings" }?.detail == detail)
   }
 
   @Test func factsDistinguishAbsentInstallingBrokenAndInstalledDCOS() async throws {
-    let sandbox = try Preparing.sandbox()
-    func state() async throws -> DCOSState { try await Preparing.facts(sandbox).dcos }
+    let sandbox = try PrepareFixtures.sandbox()
+    func state() async throws -> DCOSState { try await PrepareFixtures.facts(sandbox).dcos }
     #expect(try await state() == .absent)
     try sandbox.write("etc/mesosphere/roles/slave_public", "")
     try sandbox.unit("dcosforge-install", active: "active")
@@ -108,7 +108,7 @@ import Testing
   }
 
   @Test func masterReportsItsVersionAndWhenItsServicesStarted() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.link(["stat"])
     try sandbox.write("etc/mesosphere/roles/master", "")
     try sandbox.write("opt/mesosphere/active/dcos-config", "")
@@ -122,7 +122,7 @@ import Testing
           printf 'MainPID=%s\\nExecMainStartTimestampMonotonic=1000000\\n\\n' $process
         done
         """)
-      return try await Preparing.facts(sandbox).master
+      return try await PrepareFixtures.facts(sandbox).master
     }
     let all = try #require(try await master(marathon: 8))
     #expect(all.release == "1.12.5" && (1..<all.activated).contains(all.electing))
@@ -130,9 +130,9 @@ import Testing
   }
 
   @Test func factsReportFilesLeftByEarlierInstallation() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     func leftovers() async throws -> PrerequisiteRecord? {
-      try await Preparing.facts(sandbox).prerequisites.first { $0.item == "leftovers" }
+      try await PrepareFixtures.facts(sandbox).prerequisites.first { $0.item == "leftovers" }
     }
     try sandbox.makeDirectory("var/lib/mesos/slave/lost+found")
     #expect(try await leftovers()?.state == .satisfied, "an empty disk of its own is no trace")
@@ -142,17 +142,17 @@ import Testing
   }
 
   @Test func installerCountsAsServedOnlyIfContainerReturnsGeneratedFile() async throws {
-    let sandbox = try Preparing.sandbox()
-    let serving = Serving(
+    let sandbox = try PrepareFixtures.sandbox()
+    let serving = NginxSettings(
       directory: "/srv/dcos", image: "nginx", archive: nil, address: Samples.address("10.1.1.8"),
       port: 8080)
-    let preparation = Preparing.preparation(.bootstrap)
+    let preparation = PrepareFixtures.preparation(.bootstrap)
     try sandbox.link(["sha256sum"])
     try sandbox.program(
       "usr/local/sbin/curl",
       #"[ "${*: -1}" = http://10.1.1.8:8080/dcos_install.sh ] && cat /var/stub/served"#)
     func facts() async throws -> FactsReport {
-      try await Preparing.facts(sandbox, preparation, serving: serving)
+      try await PrepareFixtures.facts(sandbox, preparation, serving: serving)
     }
     #expect(try await facts().generated == nil)
     #expect(try await facts().installedFrom == nil)

@@ -28,7 +28,7 @@ import Testing
   init() throws {
     sandbox = try InstallSandbox()
     try sandbox.node.write("root/dcos/dcos_generate_config.sh", Self.installer)
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
     sum = SHA256Sum(hashing: Array(Self.installer.utf8))
   }
 
@@ -59,7 +59,7 @@ import Testing
 
   @Test func installerMustReproduceExpectedConfigurationIDBeforeGenerating() async throws {
     _ = try await run()
-    try sandbox.behave(
+    try sandbox.setStubBehavior(
       Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
     func prove(_ id: String, giving result: String) async throws -> GenerateReport {
       var request = GenerateRequest(directory: "/root/dcos", installer: sum, inputs: id)
@@ -72,13 +72,13 @@ import Testing
     }
     let one = "dcos-config--setup_1"
     let two = "dcos-config--setup_2"
-    #expect(try await prove(one, giving: two).failedProof == "generated: \(two)")
+    #expect(try await prove(one, giving: two).verificationFailure == "generated: \(two)")
     #expect(recorded == "one\n" && sandbox.runs.count == 2)
-    #expect(try await prove(one, giving: one).failedProof == nil)
+    #expect(try await prove(one, giving: one).verificationFailure == nil)
     #expect(recorded == one + "\n" && sandbox.runs.count == 4)
     #expect(sandbox.node.read("root/dcos/proof/\(one)/genconf/config.yaml") == nil)
     // An installer that has been verified once is not verified again.
-    #expect(try await prove(two, giving: one).failedProof == nil && sandbox.runs.count == 5)
+    #expect(try await prove(two, giving: one).verificationFailure == nil && sandbox.runs.count == 5)
   }
 
   @Test func checkProgramThatIsNoLongerAnInputIsMovedOutOfCheckBins() async throws {
@@ -105,7 +105,7 @@ import Testing
   @Test func generatingUpgradeScriptsKeepsExistingPackages() async throws {
     _ = try await run()
     try sandbox.node.write("root/dcos/genconf/serve/packages/old", "of the first run")
-    try sandbox.behave(
+    try sandbox.setStubBehavior(
       Self.good + """
 
         mkdir -p genconf/serve/upgrade/$2
@@ -138,19 +138,20 @@ import Testing
 
   @Test func rejectedConfigurationIsReportedAndNotRecordedAsGenerated() async throws {
     _ = try await run()
-    try sandbox.behave("printf '\\033[31mmaster_list: Must be IPv4\\033[0m\\n' >&2; exit 1")
+    try sandbox.setStubBehavior(
+      "printf '\\033[31mmaster_list: Must be IPv4\\033[0m\\n' >&2; exit 1")
     let (record, result) = try await run("two")
     #expect(record.state == "failed" && record.status == 1 && !record.installer)
     #expect(recorded == nil)
     let report = try GenerateReport(result, on: Samples.name("lxcm02"))
     #expect(report.findings == [GenerationFinding(parameter: "master_list", "Must be IPv4")])
     // The next run must not treat the failed generation as current.
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
     #expect(try await run("two").record.state == "generated")
   }
 
   @Test func generationFailsIfInstallerExitsZeroWithoutWritingFiles() async throws {
-    try sandbox.behave("exit 0")
+    try sandbox.setStubBehavior("exit 0")
     let (record, result) = try await run()
     #expect(record.state == "failed" && record.status == 0)
     #expect(recorded == nil)
@@ -166,8 +167,8 @@ import Testing
   }
 
   @Test func generationSurvivesLostConnectionAndNextRunJoinsIt() async throws {
-    try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
-    let before = try sandbox.lostConnection(script(), unit: "dcosforge-generate")
+    try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
+    let before = try sandbox.simulateLostConnection(script(), unit: "dcosforge-generate")
     let (record, result) = try await run(before: before)
     #expect(record.state == "joined" && record.status == 0)
     #expect(result.standardError.contains("Generating configuration files..."))
@@ -175,14 +176,14 @@ import Testing
   }
 
   @Test func runningGenerationWithOtherInputsIsAwaitedThenRepeated() async throws {
-    try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
-    let before = try sandbox.lostConnection(script("old"), unit: "dcosforge-generate")
+    try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
+    let before = try sandbox.simulateLostConnection(script("old"), unit: "dcosforge-generate")
     #expect(try await run(before: before).record.state == "generated")
     #expect(sandbox.runs.count == 2 && recorded == "one\n")
   }
 
   @Test func killedGenerationUnitIsReportedAsInterrupted() async throws {
-    try sandbox.behave("kill -9 $PPID; sleep 0.5; exit 0")
+    try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5; exit 0")
     let (record, result) = try await run()
     #expect(record.state == "torn" && record.status == nil)
     #expect(throws: ForgeError.self) { try GenerateReport(result, on: Samples.name("lxcm02")) }

@@ -105,16 +105,17 @@ import Testing
       "10.1.1.51:2888 1 Permission denied", "10.1.2.1:5051 1 Invalid argument",
       "10.1.3.1:5051 124 ",
     ]
-    let knocks = try await withGrowingTimeout(
+    let failedPortProbes = try await withGrowingTimeout(
       from: 11,
       { (seconds: Int) async throws -> [String] in
         request.seconds = seconds
         let result = try await sandbox.node.run(
           NodeTask.readHealth(request).script, before: servers.joined() + routes)
         let report = try HealthReport(result, on: master.name)
-        return report.knocks.map { "\($0.server):\($0.port) \($0.status) \($0.error)" }.sorted()
+        return report.failedPortProbes.map { "\($0.server):\($0.port) \($0.status) \($0.error)" }
+          .sorted()
       }, until: { $0 == expected })
-    #expect(knocks == expected)
+    #expect(failedPortProbes == expected)
   }
 
   /// A slow server also delays small requests, which distinguishes it from packet loss.
@@ -143,7 +144,8 @@ import Testing
       { (seconds: Int) async throws -> [Int] in
         request.seconds = seconds
         let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
-        return try HealthReport(result, on: master.name).knocks.compactMap(\.lostPacketSize)
+        return try HealthReport(result, on: master.name).failedPortProbes.compactMap(
+          \.lostPacketSize)
       }, until: { $0 == expected })
     #expect(sizes == expected)
   }

@@ -81,7 +81,7 @@ import Testing
     func lease(_ uuid: String) -> Lease {
       let holder = LockHolder(user: "ops", host: "desk", pid: 7, command: "up", since: 5)
       return Lease(
-        cluster: "a", uuid: uuid, holder: holder, origin: "x 'y' $z", beat: 2, renewed: 9)
+        cluster: "a", uuid: uuid, holder: holder, origin: "x 'y' $z", renewalCount: 2, renewed: 9)
     }
     func send(_ request: LeaseRequest) async throws -> Lease? {
       let report = try MaintenanceReport(try await run(.lease(request)), of: "", on: name)

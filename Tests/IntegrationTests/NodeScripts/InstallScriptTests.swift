@@ -35,7 +35,7 @@ import Testing
   init() throws {
     sandbox = try InstallSandbox()
     try sandbox.node.write("var/stub/served/dcos_install.sh", Self.installer)
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
   }
 
   private func install(
@@ -80,14 +80,14 @@ import Testing
   }
 
   @Test func failedInstallationIsReportedAndSucceedsOnRetry() async throws {
-    try sandbox.behave(Self.failing)
+    try sandbox.setStubBehavior(Self.failing)
     let (state, result) = try await install()
     #expect(state == "failed")
     let error = try #require(throws: ForgeError.self) { try read(result) }
     #expect(error.observed.contains("dependency job"))
     #expect(error.observed.contains("the last words of the journal"))
     #expect(error.disposition == .retry)
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
     #expect(try await install().state == "installed")
     #expect(sandbox.runs.count == 2)
   }
@@ -96,28 +96,28 @@ import Testing
   /// systemd skips dcos-download once `active/` exists.
   @Test(arguments: [false, true])
   func partiallyUnpackedBootstrapArchiveIsUnpackedAgain(hasMarker: Bool) async throws {
-    try sandbox.behave(Self.failing)
+    try sandbox.setStubBehavior(Self.failing)
     _ = try await install()
     try sandbox.node.write("opt/mesosphere/active/pkgpanda", "")
     if hasMarker { try sandbox.node.write("opt/mesosphere/bootstrap", "") }
-    try sandbox.behave("[ ! -e /opt/mesosphere/active ] || exit 1\n" + Self.good)
+    try sandbox.setStubBehavior("[ ! -e /opt/mesosphere/active ] || exit 1\n" + Self.good)
     #expect(try await install().state == "installed")
     #expect(sandbox.runs.count == 2)
   }
 
   /// Once setup has activated the packages, services may be running from them.
   @Test func retryKeepsPackagesThatSetupAlreadyActivated() async throws {
-    try sandbox.behave(Self.failing)
+    try sandbox.setStubBehavior(Self.failing)
     _ = try await install()
     try sandbox.node.write("opt/mesosphere/active/dcos-config/kept", "x")
     try sandbox.node.write("opt/mesosphere/bootstrap", "")
-    try sandbox.behave("rm /opt/mesosphere/bootstrap")
+    try sandbox.setStubBehavior("rm /opt/mesosphere/bootstrap")
     #expect(try await install().state == "installed")
     #expect(sandbox.node.read("opt/mesosphere/active/dcos-config/kept") == "x")
   }
 
   @Test func installFailsIfInstallerExitsZeroBeforeSetupFinishes() async throws {
-    try sandbox.behave(Self.good + "\n: >/opt/mesosphere/bootstrap")
+    try sandbox.setStubBehavior(Self.good + "\n: >/opt/mesosphere/bootstrap")
     let (state, result) = try await install()
     #expect(state == "failed")
     let error = try #require(throws: ForgeError.self) { try read(result) }
@@ -125,8 +125,8 @@ import Testing
   }
 
   @Test func installationSurvivesLostConnectionAndNextRunJoinsIt() async throws {
-    try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
-    let lost = try sandbox.lostConnection(
+    try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
+    let lost = try sandbox.simulateLostConnection(
       NodeTask.install(installation).script, unit: "dcosforge-install")
     let (state, result) = try await install(before: lost)
     #expect(state == "joined")
@@ -160,7 +160,7 @@ import Testing
   }
 
   @Test func killedInstallUnitIsReportedAsInterrupted() async throws {
-    try sandbox.behave("kill -9 $PPID; sleep 0.5")
+    try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")
     let (state, result) = try await install()
     #expect(state == "torn")
     #expect(throws: ForgeError.self) { try read(result) }
@@ -256,7 +256,7 @@ import Testing
 
   private func check(_ text: String, status: Int = 0) throws {
     try sandbox.node.write("var/stub/text", text)
-    try sandbox.behave("[ ! -t 1 ] || exit 3; cat /var/stub/text; exit \(status)")
+    try sandbox.setStubBehavior("[ ! -t 1 ] || exit 3; cat /var/stub/text; exit \(status)")
   }
 
   @Test func preflightFailsOnNetworkManagerOnlyForAffectedVersionAndKernel() async throws {
@@ -281,28 +281,28 @@ import Testing
 
   @Test(arguments: [false, true])
   func filesWrittenByUserScriptDoNotCountAsLeftovers(hadLeftovers: Bool) async throws {
-    func isSpoilt() async throws -> Bool {
+    func hasLeftovers() async throws -> Bool {
       try check(SampleOutput.preflight)
-      let facts = try await Preparing.facts(sandbox.node)
-      let isFound = facts.prerequisites.contains { $0.item == "leftovers" && $0.isToDo }
+      let facts = try await PrepareFixtures.facts(sandbox.node)
+      let isFound = facts.prerequisites.contains { $0.item == "leftovers" && $0.needsFix }
       #expect(try await preflight().failures.map(\.code) == (isFound ? [.leftovers] : []))
       return isFound
     }
     try sandbox.node.write("var/lib/dcos/mesos-slave-common", "A=b\n")
     if hadLeftovers { try sandbox.node.write("var/lib/dcos/exhibitor/myid", "1\n") }
-    #expect(try await isSpoilt() == hadLeftovers)
+    #expect(try await hasLeftovers() == hadLeftovers)
     let script = Samples.script("echo A=b >/var/lib/dcos/mesos-resources")
     #expect(try await sandbox.node.run(NodeTask.runScript(script).script).succeeded)
-    #expect(try await isSpoilt() == hadLeftovers)
+    #expect(try await hasLeftovers() == hadLeftovers)
     try sandbox.node.write("var/lib/dcos/mesos/master/replicated_log/LOG", "")
-    #expect(try await isSpoilt(), "a script may mount a disk with another cluster's state")
+    #expect(try await hasLeftovers(), "a script may mount a disk with another cluster's state")
     try sandbox.node.remove("var/lib/dcos/mesos")
 
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
     #expect(try await install().state == "installed")
     #expect(sandbox.node.read("var/lib/dcos/mesos-resources") == "A=b\n")
     try sandbox.node.remove("opt/mesosphere")
-    #expect(try await isSpoilt(), "after an installation, it may be that one's")
+    #expect(try await hasLeftovers(), "after an installation, it may be that one's")
   }
 
   @Test func preflightPassesOnCleanNode() async throws {

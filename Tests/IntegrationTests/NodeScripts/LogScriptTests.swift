@@ -40,7 +40,8 @@ import Testing
     var request = LogRequest(units: ["a.service", "b.service"], lines: 7, start: .secondsAgo(600))
     request.isThisBootOnly = true
     let (entries, reading) = try await read(request)
-    #expect(entries.map(\.message) == ["one", "two"] && reading.isWhole && reading.faults.isEmpty)
+    #expect(
+      entries.map(\.message) == ["one", "two"] && reading.isComplete && reading.faults.isEmpty)
     #expect(reading.now.map { $0 > 1_600_000_000 } == true)
     #expect(
       try sandbox.takeCalls() == [
@@ -64,7 +65,7 @@ import Testing
     // The script's timeout is disabled because a busy machine would reach it before the byte limit.
     let (entries, reading) = try await read(
       LogRequest(units: ["a.service"]), before: #"timeout() { "${@:4}"; }"#)
-    #expect(reading.isCut && reading.isWhole && reading.faults.isEmpty)
+    #expect(reading.isTruncated && reading.isComplete && reading.faults.isEmpty)
     let size = entries.count * (line.utf8.count + 1)
     #expect((LogRequest.byteLimit - 1000...LogRequest.byteLimit).contains(size))
   }
@@ -78,7 +79,7 @@ import Testing
         "docker logs is not installed: timeout: failed to run command 'docker': "
           + "No such file or directory",
       ])
-    #expect(failed.reading.isWhole)
+    #expect(failed.reading.isComplete)
   }
 
   @Test func containerLogIncludesStandardOutputAndStandardError() async throws {
@@ -100,7 +101,7 @@ import Testing
     request.follows = true
     request.cursor = "s=1;i=2"
     let (entries, reading) = try await read(request)
-    #expect(reading.isWhole && !entries.isEmpty)
+    #expect(reading.isComplete && !entries.isEmpty)
     #expect(entries.count * line.utf8.count <= LogRequest.byteLimit)
     #expect(
       try sandbox.takeCalls() == [
@@ -131,7 +132,7 @@ import Testing
   // MARK: evidence
 
   private func evidence(_ role: NodeRole, before: String = "") async throws -> (
-    parts: [String: EvidenceReport.Part], isWhole: Bool
+    parts: [String: EvidenceReport.Part], isComplete: Bool
   ) {
     let request = EvidenceRequest(
       role: role, version: DCOSVersion(1, 11, 2), address: Samples.address("10.1.1.49"))
@@ -140,7 +141,7 @@ import Testing
     let reading = EvidenceReport(result.standardOutput)
     let parts = Dictionary(reading.parts.map { ($0.name, $0) }) { first, _ in first }
     #expect(parts.count == reading.parts.count)
-    return (parts, reading.isWhole)
+    return (parts, reading.isComplete)
   }
 
   @Test func evidenceCollectsAvailablePartsAndReportsMissingOnes() async throws {
@@ -150,8 +151,8 @@ import Testing
     try sandbox.program("opt/mesosphere/bin/detect_ip", "echo 10.1.1.49; env | wc -l >&2")
     try sandbox.write("opt/mesosphere/etc/user.config.yaml", "password: x\n")
     try sandbox.makeDirectory("opt/mesosphere/etc/telegraf")
-    let (parts, isWhole) = try await evidence(.master)
-    #expect(isWhole)
+    let (parts, isComplete) = try await evidence(.master)
+    #expect(isComplete)
     #expect(parts["firewall"]?.text == "*nat\n\t\"quo\\ted\"\r\n é \u{FFFD}\n")
     #expect(parts["firewall"]?.fault == nil)
     #expect(parts["installation"]?.text.contains("Checking if disks: PASS") == true)
@@ -171,8 +172,8 @@ import Testing
   @Test(arguments: [NodeRole.bootstrap, .agent]) func collectedEvidenceDependsOnNodeRole(
     _ role: NodeRole
   ) async throws {
-    let (parts, isWhole) = try await evidence(role)
-    #expect(isWhole)
+    let (parts, isComplete) = try await evidence(role)
+    #expect(isComplete)
     #expect(!parts.keys.contains("zookeeper-srvr"))
     #expect(parts.keys.contains("container") == (role == .bootstrap))
     #expect(parts.keys.contains("dcos") == (role == .agent))
@@ -184,8 +185,8 @@ import Testing
     try sandbox.program(
       "usr/local/sbin/docker", "trap '' TERM HUP; sleep 1000 & wait; sleep 1000\n")
     try sandbox.program("usr/local/sbin/iptables-save", "echo begun; exec sleep 1000\n")
-    let (parts, isWhole) = try await evidence(.agent)
-    #expect(isWhole)
+    let (parts, isComplete) = try await evidence(.agent)
+    #expect(isComplete)
     #expect(parts["docker-info"]?.fault != nil && parts["docker-ps"]?.fault != nil)
     #expect(
       parts["firewall"] == .init(name: "firewall", text: "begun\n", fault: "timed out"))
@@ -206,7 +207,7 @@ import Testing
     let before = "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/full 2>/dev/null"
     try journal("echo '\(SampleOutput.entry(1, #""one""#).dropLast())'\n")
     let (entries, reading) = try await read(LogRequest(units: ["a.service"]), before: before)
-    #expect(entries.count == 1 && reading.isWhole)
-    #expect(try await evidence(.master, before: before).isWhole)
+    #expect(entries.count == 1 && reading.isComplete)
+    #expect(try await evidence(.master, before: before).isComplete)
   }
 }

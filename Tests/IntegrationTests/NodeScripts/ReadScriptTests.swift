@@ -78,7 +78,8 @@ import Testing
     try sandbox.node.program("opt/mesosphere/bin/python3", "echo ImportError >&2; exit 1")
     try sandbox.node.write("etc/resolv.conf", "nameserver 10.1.1.49\n")
     let reading = try await health()
-    #expect(reading.zooKeeper == nil && reading.knocks.isEmpty && reading.nameServers.isEmpty)
+    #expect(
+      reading.zooKeeper == nil && reading.failedPortProbes.isEmpty && reading.nameServers.isEmpty)
     #expect(reading.zooKeeperFailure?.contains("ImportError") == true)
     let result = try await sandbox.node.run(NodeTask.readQuorum(masters: [master.address]).script)
     let error = #expect(throws: ForgeError.self) { try QuorumReport(result, on: master.name) }
@@ -140,7 +141,7 @@ import Testing
     }
   }
 
-  private func ask(_ question: ClusterQuestion, before: String = "") async throws -> CommandResult {
+  private func ask(_ question: ClusterQuery, before: String = "") async throws -> CommandResult {
     try await sandbox.node.run(
       NodeTask.ask(question, at: master.address).script, before: before)
   }
@@ -164,7 +165,7 @@ import Testing
     let before = servers.map { sandbox.start("http", $0) }.joined()
     let nodes = try NodesReport(
       try await ask(.nodes, before: before), on: master, of: Samples.spec)
-    #expect(nodes.leader == "10.1.1.50" && nodes.nameFault == nil)
+    #expect(nodes.leader == "10.1.1.50" && nodes.mesosDNSFailure == nil)
     #expect(nodes.members.map(\.id) == ["S0", "M0"])
     let services = try ServicesReport(try await ask(.services, before: before), on: master)
     #expect(services.services.map(\.name) == [#"x "y" ??"#])
@@ -191,8 +192,8 @@ import Testing
     #expect(try Workloads(result, on: master).definitions.count { $0.kind == .app } == 10_000)
   }
 
-  @Test(arguments: ClusterQuestion.allCases)
-  func clusterQueryOnMasterWithoutDCOSReportsConnectionRefused(_ question: ClusterQuestion)
+  @Test(arguments: ClusterQuery.allCases)
+  func clusterQueryOnMasterWithoutDCOSReportsConnectionRefused(_ question: ClusterQuery)
     async throws
   {
     let result = try await ask(question)
@@ -234,7 +235,7 @@ import Testing
       }, until: isComplete)
   }
 
-  private func want(_ units: [String]) throws {
+  private func addToDCOSTarget(_ units: [String]) throws {
     for unit in units { try sandbox.node.write("etc/systemd/system/dcos.target.wants/\(unit)", "") }
   }
 
@@ -397,7 +398,7 @@ import Testing
 
   @Test(arguments: [0, 1, 2, 3])
   func nodeChecksAreRerunOnlyIfTheirLastRunFailed(_ status: Int) async throws {
-    try want(["dcos-checks-poststart.service"])
+    try addToDCOSTarget(["dcos-checks-poststart.service"])
     try sandbox.node.program(
       "opt/mesosphere/bin/dcos-shell", #"echo '{"status":0,"checks":{"x":{"status":0}}}'"#)
     try sandbox.node.program(
@@ -438,7 +439,7 @@ import Testing
         printf 'ExecMainStatus=7\\nId=%s\\nLoadState=loaded\\nActiveState=inactive\\n\\n' $unit
       done
       """)
-    try want(["marathon", "net", "cosmos", "oauth"].map { "dcos-\($0).service" })
+    try addToDCOSTarget(["marathon", "net", "cosmos", "oauth"].map { "dcos-\($0).service" })
     try sandbox.node.write("etc/systemd/system/dcos-cosmos.service", "")
     try sandbox.node.remove("var/stub/units/firewalld.service")
     let units = try await health(runsChecks: false).units
@@ -454,7 +455,7 @@ import Testing
   func healthOfInstalledMasterReportsStateOfEachComponent(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     try sandbox.node.makeDirectory("opt/mesosphere/active")
-    try want(DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name))
+    try addToDCOSTarget(DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name))
     try sandbox.node.makeDirectory("opt/mesosphere/packages/dcos-config--setup_1")
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.11.2"}"#)
     try sandbox.node.write("etc/mesosphere/roles/master", "")
@@ -480,7 +481,7 @@ import Testing
     #expect(reading.probes[.marathon]?.isGood == true)
     #expect(reading.probes[.jobs]?.isGood == false)
     #expect(reading.dns == .init(status: 0, text: "127.0.0.1\n"))
-    #expect(reading.checks?.status == 0 && reading.knocks.isEmpty)
+    #expect(reading.checks?.status == 0 && reading.failedPortProbes.isEmpty)
     #expect(reading.checks?.error == "dcos-diagnostics check node-poststart\n")
     let units = DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name)
     #expect(Set(reading.units.keys) == Set(units + ["docker.service", "firewalld.service"]))

@@ -14,8 +14,8 @@ import Testing
     try sandbox.program(
       "usr/local/sbin/systemd-run", "echo \"systemd-run $*\" >>/var/stub/calls\n")
     try sandbox.unit("systemd-random-seed", active: "active")
-    for path in Self.own { try sandbox.write(path, "own\n") }
-    for path in Self.stays { try sandbox.write(path, "stays\n") }
+    for path in Self.vmSpecificFiles { try sandbox.write(path, "own\n") }
+    for path in Self.preservedFiles { try sandbox.write(path, "stays\n") }
     try sandbox.write(
       "etc/sysconfig/network-scripts/ifcfg-eth0", "# Created by cloud-init on …\n")
     try sandbox.write("etc/machine-id", "0123456789abcdef0123456789abcdef\n")
@@ -28,7 +28,7 @@ import Testing
   }
 
   /// These files are specific to one VM, so sealing must remove them.
-  private static let own = [
+  private static let vmSpecificFiles = [
     "etc/ssh/ssh_host_ed25519_key", "etc/ssh/ssh_host_ed25519_key.pub",
     "var/lib/cloud/instances/c-n-1/user-data.txt", "var/lib/cloud/data/result.json",
     "var/lib/cloud/sem/config_scripts", "var/lib/dcosforge/log/yum.log",
@@ -37,7 +37,7 @@ import Testing
     "var/log/journal/0123/system.journal", "var/log/cloud-init.log",
     "etc/sysconfig/network-scripts/ifcfg-eth0",
   ]
-  private static let stays = [
+  private static let preservedFiles = [
     "etc/ssh/sshd_config", "var/lib/cloud/seed/nocloud/meta-data", "etc/docker/daemon.json",
     "etc/sysconfig/network-scripts/ifcfg-lo", "etc/netplan/01-own.yaml",
     "root/.ssh/authorized_keys", "etc/modules-load.d/dcosforge-overlay.conf",
@@ -48,8 +48,8 @@ import Testing
     for _ in 1...2 {
       let result = try await sandbox.run(NodeTask.seal.script)
       _ = try NodeReport(result, of: "sealing")
-      for path in Self.own { #expect(sandbox.read(path) == nil, "\(path)") }
-      for path in Self.stays { #expect(sandbox.read(path) == "stays\n", "\(path)") }
+      for path in Self.vmSpecificFiles { #expect(sandbox.read(path) == nil, "\(path)") }
+      for path in Self.preservedFiles { #expect(sandbox.read(path) == "stays\n", "\(path)") }
       #expect(sandbox.read("etc/machine-id") == "")
       let calls = try changes(sandbox)
       #expect(calls.first == "systemctl stop systemd-random-seed.service")
@@ -94,7 +94,7 @@ import Testing
     let result = try await sandbox.run(NodeTask.seal.script)
     #expect(result.status == .exited(1))
     #expect(result.standardError.contains("DC/OS is"))
-    for path in Self.own { #expect(sandbox.read(path) != nil, "\(path)") }
+    for path in Self.vmSpecificFiles { #expect(sandbox.read(path) != nil, "\(path)") }
     #expect(try changes(sandbox) == [])
   }
 

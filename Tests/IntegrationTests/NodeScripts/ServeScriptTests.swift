@@ -17,8 +17,8 @@ import Testing
     try sandbox.node.write("root/nginx.tar", "sha256:11\n")
   }
 
-  private func serving(port: Int = 8000, archive: String? = "/root/nginx.tar") -> Serving {
-    Serving(
+  private func serving(port: Int = 8000, archive: String? = "/root/nginx.tar") -> NginxSettings {
+    NginxSettings(
       directory: "/root/dcos", image: "nginx:1.25", archive: archive,
       address: Samples.address("10.1.1.49"), port: port)
   }
@@ -138,7 +138,7 @@ import Testing
     return try FetchReport(result, url: url, on: Samples.name("lxzk01"))
   }
 
-  private func release(burnt url: String = InstallSandbox.url) throws {
+  private func release(embeddedURL url: String = InstallSandbox.url) throws {
     try sandbox.node.write("var/stub/served/bootstrap.latest", "7120a\n")
     try sandbox.node.write(
       "var/stub/served/dcos_install.sh", "curl \(url)/bootstrap/7120a.bootstrap.tar.xz\n")
@@ -165,7 +165,7 @@ import Testing
       try await fetch(before: InstallSandbox.serve("/var/stub/served"))
     }
     #expect(half.summary.contains("7120a.bootstrap.tar.xz") && half.observed == "HTTP 404")
-    try release(burnt: "http://10.1.1.8:8080")
+    try release(embeddedURL: "http://10.1.1.8:8080")
     let other = try await #require(throws: ForgeError.self) {
       try await fetch(before: InstallSandbox.serve("/var/stub/served"))
     }

@@ -25,10 +25,10 @@ import Testing
   }
 
   private func prepared() async throws -> (NodeSandbox, Preparation) {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.link(["openssl"])
     try sandbox.program("usr/local/sbin/update-ca-trust", "echo update-ca-trust >>/var/stub/calls")
-    var preparation = Preparing.preparation()
+    var preparation = PrepareFixtures.preparation()
     preparation.proxy = ProxySpec(url: Self.proxy, exceptions: ["a", ".b"])
     preparation.certificates = String(try await certificate("a", in: sandbox).dropLast())
     return (sandbox, preparation)
@@ -36,7 +36,7 @@ import Testing
 
   @Test func proxyAndCertificatesAreSetBeforeYumAndRemovedWhenUnset() async throws {
     let (sandbox, preparation) = try await prepared()
-    let items = try await Preparing.prepare(sandbox, preparation)
+    let items = try await PrepareFixtures.prepare(sandbox, preparation)
     #expect(items["proxy"]?.state == .fixed && items["certificates"]?.state == .fixed)
     #expect(!"\(items)".contains("p%40ss"))
     let calls = try sandbox.takeCalls().filter { $0.hasPrefix("yum") || $0.hasPrefix("update-ca") }
@@ -47,9 +47,10 @@ import Testing
       atPath: sandbox.root.appending(path: Self.dropIn).path)[.posixPermissions]
     #expect((mode as? NSNumber)?.intValue == 0o600)
     #expect(sandbox.read(Self.anchor) == preparation.certificates + "\n")
-    #expect(try await Preparing.facts(sandbox, preparation).prerequisites.filter(\.isToDo) == [])
+    #expect(
+      try await PrepareFixtures.facts(sandbox, preparation).prerequisites.filter(\.needsFix) == [])
 
-    _ = try await Preparing.prepare(sandbox)
+    _ = try await PrepareFixtures.prepare(sandbox)
     #expect(sandbox.read(Self.dropIn) == nil && sandbox.read(Self.anchor) == nil)
     #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
   }
@@ -72,27 +73,28 @@ import Testing
       try await "\n" + certificate("b", in: sandbox)
       + certificate("c", subject: "other", in: sandbox).dropLast()
     #expect(
-      try await Preparing.prepare(sandbox, preparation)["certificates:mesos"]?.state == .fixed)
+      try await PrepareFixtures.prepare(sandbox, preparation)["certificates:mesos"]?.state == .fixed
+    )
     #expect(try await trusted() == "a b c ")
     _ = try await certificate("own", in: sandbox)
     _ = try await sandbox.run(
       "cp /root/own.pem \(directory)/$(openssl x509 -noout -hash </root/a.pem).2")
     #expect(try await trusted() == "a b c own ")
-    _ = try await Preparing.prepare(sandbox)
+    _ = try await PrepareFixtures.prepare(sandbox)
     #expect(try await trusted() == "own ")
 
     preparation.certificates = "-----BEGIN CERTIFICATE-----\nAA\n-----END CERTIFICATE-----"
-    let item = try await Preparing.prepare(sandbox, preparation)["certificates:mesos"]
+    let item = try await PrepareFixtures.prepare(sandbox, preparation)["certificates:mesos"]
     #expect(item?.state == .failed && item?.detail.contains("openssl failed") == true)
   }
 
   @Test func proxyChangeDoesNotRestartDockerWhenDCOSIsInstalled() async throws {
     let (sandbox, preparation) = try await prepared()
-    _ = try await Preparing.prepare(sandbox)
+    _ = try await PrepareFixtures.prepare(sandbox)
     try sandbox.write("opt/mesosphere/active/dcos-config", "")
     try sandbox.write("etc/mesosphere/roles/master", "")
     _ = try sandbox.takeCalls()
-    #expect(try await Preparing.prepare(sandbox, preparation)["proxy"]?.state == .fixed)
+    #expect(try await PrepareFixtures.prepare(sandbox, preparation)["proxy"]?.state == .fixed)
     #expect(try !sandbox.takeCalls().contains("systemctl restart docker.service"))
   }
 
@@ -100,17 +102,19 @@ import Testing
     async throws -> ScriptReport
   {
     try ScriptReport(
-      await sandbox.node.run(NodeTask.runScript(script).script, before: before), on: Preparing.node)
+      await sandbox.node.run(NodeTask.runScript(script).script, before: before),
+      on: PrepareFixtures.node)
   }
 
-  private static let retired = "[base]\nbaseurl=http://mirror.centos.org/centos/7/\n"
+  private static let retiredMirrorRepository =
+    "[base]\nbaseurl=http://mirror.centos.org/centos/7/\n"
 
   @Test func repositoriesAndCertificatesAreSetUpBeforeUserScriptRuns() async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.program("usr/local/sbin/update-ca-trust", "")
-    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retiredMirrorRepository)
     var spec = Samples.spec
-    spec.packages = Preparing.preparation().packages
+    spec.packages = PrepareFixtures.preparation().packages
     let text = "grep -h -e baseurl -e PEM /etc/yum.repos.d/*.repo /\(Self.anchor) >/var/stub/runs"
     let script = Samples.script(text, of: spec, certificates: "PEM")
     #expect(try await run(script, in: sandbox).state == .succeeded)
@@ -132,9 +136,9 @@ import Testing
 
   @Test func repositoryAddedByUserScriptSurvivesReplaceOption() async throws {
     let sandbox = try InstallSandbox()
-    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retiredMirrorRepository)
     var spec = Samples.spec
-    spec.packages = Preparing.preparation().packages
+    spec.packages = PrepareFixtures.preparation().packages
     spec.packages.replacesRepositories = true
     for text in [": >epel.repo", "ls *.repo >/var/stub/runs"] {
       _ = try await run(Samples.script("cd /etc/yum.repos.d; " + text, of: spec), in: sandbox)
@@ -145,12 +149,14 @@ import Testing
   @Test(arguments: [false, true])
   func userScriptSetupLeavesRepositoriesOfImportedNodeUnchanged(isImported: Bool) async throws {
     let sandbox = try InstallSandbox()
-    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retiredMirrorRepository)
     try sandbox.node.write("opt/mesosphere/active/dcos-config", "")
     var spec = Samples.spec
     if isImported { spec.imported = ImportedSpec(clusterID: "c") }
     #expect(try await run(Samples.script("true", of: spec), in: sandbox).state == .succeeded)
-    #expect((sandbox.node.read("etc/yum.repos.d/base.repo") == Self.retired) == isImported)
+    #expect(
+      (sandbox.node.read("etc/yum.repos.d/base.repo") == Self.retiredMirrorRepository) == isImported
+    )
   }
 
   @Test(arguments: [false, true])
@@ -176,14 +182,14 @@ import Testing
     #expect(try await run(second, in: sandbox).state == .succeeded)
     #expect(sandbox.runs == ["lxzk01 master \(Self.proxy) it's", "lxzk01 master  it's"])
     #expect(sandbox.node.read("var/lib/dcosforge/scripts/current") == nil)
-    #expect(try await Preparing.facts(sandbox.node).scripts == [first.digest, second.digest])
+    #expect(try await PrepareFixtures.facts(sandbox.node).scripts == [first.digest, second.digest])
   }
 
   @Test func failedUserScriptReportsItsOutputAndRunsAgainNextTime() async throws {
     let sandbox = try InstallSandbox()
     let script = Samples.script("echo ran >>/var/stub/runs; echo no licence >&2; exit 3\n")
     for _ in 1...2 {
-      let error = try await run(script, in: sandbox).failure(of: script, on: Preparing.node)
+      let error = try await run(script, in: sandbox).failure(of: script, on: PrepareFixtures.node)
       #expect(
         error?.summary == "script a.sh exited with status 3"
           && error?.observed.hasPrefix("no licence") == true)
@@ -193,8 +199,9 @@ import Testing
 
   @Test func userScriptRunsOnlyOnceDespiteLostConnection() async throws {
     let sandbox = try InstallSandbox()
-    let script = Samples.script("echo ran >>/var/stub/runs\n" + InstallSandbox.untilFollowed)
-    let lost = try sandbox.lostConnection(
+    let script = Samples.script(
+      "echo ran >>/var/stub/runs\n" + InstallSandbox.waitUntilLogIsFollowed)
+    let lost = try sandbox.simulateLostConnection(
       NodeTask.runScript(script).script, unit: "dcosforge-script")
     #expect(try await run(script, in: sandbox, before: lost).state == .succeeded)
     #expect(sandbox.runs == ["ran"])

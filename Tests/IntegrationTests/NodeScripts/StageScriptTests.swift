@@ -63,7 +63,7 @@ import Testing
     try node.makeDirectory("etc/mesosphere/setup-flags")
     try node.write("var/stub/served/dcos_install.sh", Self.installer)
     try list(Self.packages + Self.configuration)
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
     try #require(try await node.run(Self.archives).succeeded)
   }
 
@@ -82,11 +82,11 @@ import Testing
       on: Samples.name("lxzk01"))
   }
 
-  private func install(usesStage: Bool = true) async throws -> InstallReport.Record {
+  private func install(usesStagedPackages: Bool = true) async throws -> InstallReport.Record {
     var installation = Installation(
       role: .master, version: DCOSVersion(1, 11, 2), bootstrapURL: InstallSandbox.url,
       installer: SHA256Sum(hashing: Array(Self.installer.utf8)), inputs: "version 1")
-    installation.usesStage = usesStage
+    installation.usesStagedPackages = usesStagedPackages
     return try NodeReport(try await run(.install(installation)), of: "installing")
       .record("install-result", of: "installing")
   }
@@ -101,7 +101,7 @@ import Testing
     #expect(try await stage() == StageReport(.staged, detail: "3 packages"))
     #expect(entries("\(Self.stage)/packages") == Self.packages)
     #expect(entries("opt") == [".dcosforge-stage"] && entries("etc/mesosphere/roles") == [])
-    #expect(try await Preparing.facts(node).dcos == .absent)
+    #expect(try await PrepareFixtures.facts(node).dcos == .absent)
     #expect(try await stage().state == .present)
     #expect(sandbox.runs.isEmpty)
   }
@@ -115,19 +115,19 @@ import Testing
     #expect(try await stage() == StageReport(.skipped, detail: "DC/OS is installed"))
   }
 
-  enum Mismatch: CaseIterable { case noManifest, tornManifest, otherPackages, turnedOff, link }
+  enum Mismatch: CaseIterable { case noManifest, partialManifest, otherPackages, turnedOff, link }
 
   @Test(arguments: Mismatch.allCases)
   func installDiscardsStagedPackagesThatAreIncompleteOrUnusable(_ mismatch: Mismatch) async throws {
     try #require(try await stage().state == .staged)
     switch mismatch {
     case .noManifest: try node.remove(Self.manifest)
-    case .tornManifest: try node.write(Self.manifest, Self.bootstrapID + "\njava--1\n")
+    case .partialManifest: try node.write(Self.manifest, Self.bootstrapID + "\njava--1\n")
     case .otherPackages: try list(Self.packages + ["marathon--6"])
     case .turnedOff: break
     case .link: _ = try await node.run("mkdir /var/dcos && ln -s /var/dcos /opt/mesosphere")
     }
-    #expect(try await install(usesStage: mismatch != .turnedOff).state == "installed")
+    #expect(try await install(usesStagedPackages: mismatch != .turnedOff).state == "installed")
     #expect(sandbox.runs == ["found "])
     #expect(entries("opt") == ["mesosphere"])
   }
@@ -135,7 +135,7 @@ import Testing
   @Test func interruptedStagingIsRedoneOnNextRun() async throws {
     await #expect(throws: ForgeError.self) { try await stage(before: "sync() { exit 137; }") }
     #expect(entries("\(Self.stage)/packages") == Self.packages && node.read(Self.manifest) == nil)
-    #expect(try await Preparing.facts(node).dcos == .absent)
+    #expect(try await PrepareFixtures.facts(node).dcos == .absent)
     try node.write("\(Self.stage)/packages/java--1/file", "")
     #expect(try await stage().state == .staged)
     #expect(node.read("\(Self.stage)/packages/java--1/file") == "java--1\n")
@@ -145,10 +145,10 @@ import Testing
   /// enabled yet.
   @Test func installKilledAfterMovingStagedFilesResumesWithoutReimage() async throws {
     _ = try await stage()
-    try sandbox.behave("kill -9 $PPID; sleep 0.5")
+    try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")
     let torn = try await install()
     #expect(torn.state == "torn" && torn.dcos == "installing")
-    try sandbox.behave(Self.good)
+    try sandbox.setStubBehavior(Self.good)
     #expect(try await install().state == "installed")
     #expect(sandbox.runs.last == "found ")
     #expect(entries("opt/mesosphere") == ["active"])
@@ -156,7 +156,7 @@ import Testing
 
   @Test func stagingManifestIsRemovedWhenSetupFinishesDespiteInstallerError() async throws {
     _ = try await stage()
-    try sandbox.behave(Self.good + "\nexit 1")
+    try sandbox.setStubBehavior(Self.good + "\nexit 1")
     #expect(try await install().dcos == "installed")
     #expect(entries("opt/mesosphere") == ["active", "packages"])
   }

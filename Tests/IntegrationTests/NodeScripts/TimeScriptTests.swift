@@ -51,22 +51,22 @@ import Testing
   }
 
   @Test func factsReportWhetherTimeServersMatchSettings() async throws {
-    let sandbox = try Preparing.sandbox()
+    let sandbox = try PrepareFixtures.sandbox()
     try sandbox.unit("chronyd", active: "active", file: "enabled")
     let old = TimeSettings(servers: ["10.1.1.8"])
     let new = TimeSettings(servers: ["10.1.1.9"])
-    #expect(try await !Preparing.facts(sandbox, time: old).isTimeSet, "there is no service")
+    #expect(try await !PrepareFixtures.facts(sandbox, time: old).isTimeSet, "there is no service")
     try sandbox.write("etc/chrony.conf", Self.image)
-    #expect(try await !Preparing.facts(sandbox, time: old).isTimeSet)
+    #expect(try await !PrepareFixtures.facts(sandbox, time: old).isTimeSet)
     _ = try await configure(sandbox, old)
-    #expect(try await Preparing.facts(sandbox, time: old).isTimeSet)
-    #expect(try await !Preparing.facts(sandbox, time: new).isTimeSet)
+    #expect(try await PrepareFixtures.facts(sandbox, time: old).isTimeSet)
+    #expect(try await !PrepareFixtures.facts(sandbox, time: new).isTimeSet)
   }
 
   @Test func bootstrapNodeServesLocalClockToClusterNetwork() async throws {
     let sandbox = try sandbox()
     let network = try #require(IPv4Network("10.1.1.0/24"))
-    _ = try await configure(sandbox, TimeSettings(servers: [], servesTo: network))
+    _ = try await configure(sandbox, TimeSettings(servers: [], clientNetwork: network))
     let text = try #require(sandbox.read("etc/chrony.conf"))
     #expect(text.contains("\nlocal stratum 10\nallow 10.1.1.0/24\n"))
     #expect(text.contains("\nserver 0.centos.pool.ntp.org iburst\n"), "the image's own stay")
@@ -87,7 +87,7 @@ import Testing
       "etc/ntp.conf", "driftfile /var/lib/ntp/drift\nserver 0.centos.pool.ntp.org\n")
     try sandbox.unit("ntpd", active: "active", file: "enabled")
     let network = try #require(IPv4Network("10.1.1.0/24"))
-    _ = try await configure(sandbox, TimeSettings(servers: ["10.1.1.9"], servesTo: network))
+    _ = try await configure(sandbox, TimeSettings(servers: ["10.1.1.9"], clientNetwork: network))
     let text = try #require(sandbox.read("etc/ntp.conf"))
     #expect(text.contains("\n# dcosforge: server 0.centos.pool.ntp.org\n"))
     #expect(text.contains("\nserver 10.1.1.9 iburst minpoll 4 maxpoll 6\n"))

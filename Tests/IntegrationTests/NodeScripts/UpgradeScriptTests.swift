@@ -52,7 +52,7 @@ import Testing
     let node = sandbox.node
     try node.link(["du", "stat", "sync"])
     try node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", Self.script)
-    try sandbox.behave("")
+    try sandbox.setStubBehavior("")
     for directory in ["active", "packages/dcos-metadata--1", "packages/mesos--1", "bin", "etc"] {
       try node.makeDirectory("opt/mesosphere/\(directory)")
     }
@@ -65,12 +65,12 @@ import Testing
     try node.write("var/stub/start", "")
   }
 
-  private static let activeOld =
+  private static let activateOldPackages =
     "cd /opt/mesosphere/active; ln -s ../packages/mesos--1 mesos; "
     + "ln -s ../packages/dcos-metadata--1 dcos-metadata; cd /\n"
 
   private func run(
-    _ task: NodeTask? = nil, before: String = activeOld
+    _ task: NodeTask? = nil, before: String = activateOldPackages
   ) async throws -> Result<UpgradeReport, ForgeError> {
     let result = try await sandbox.node.run(
       (task ?? .upgrade(upgrade)).script,
@@ -175,11 +175,11 @@ import Testing
   }
 
   @Test func failedUpgradeStaysUnfinishedAndSucceedsOnRetry() async throws {
-    try sandbox.behave("echo 'no space left' >&2; exit 1")
+    try sandbox.setStubBehavior("echo 'no space left' >&2; exit 1")
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
     #expect(error?.observed.contains("no space left") == true)
     #expect(noted == unfinished)
-    try sandbox.behave("")
+    try sandbox.setStubBehavior("")
     #expect(try await run(before: "").get().changed)
   }
 
@@ -192,11 +192,11 @@ import Testing
       mv etc etc.old; mkdir packages/mesos--2; ln -sfn ../packages/mesos--2 active/mesos
       echo '{"stage": "archive"}' >install_progress; mkdir packages/dcos-metadata--2; cd /
       """
-    #expect(try await run(before: Self.activeOld + cut).get().changed)
+    #expect(try await run(before: Self.activateOldPackages + cut).get().changed)
     #expect(sandbox.runs.isEmpty)
   }
 
-  private static let exchanged = """
+  private static let activateNewPackages = """
     cd /opt/mesosphere; mkdir packages/{mesos,dcos-metadata}--2
     ln -sfn ../packages/mesos--2 active/mesos
     ln -sfn ../packages/dcos-metadata--2 active/dcos-metadata
@@ -208,7 +208,8 @@ import Testing
   ///
   /// DC/OS's upgrade script would refuse to run on the new version.
   @Test func alreadyActivatedUpgradeOnlyStartsServices() async throws {
-    #expect(try await !run(before: Self.activeOld + Self.exchanged).get().changed)
+    #expect(
+      try await !run(before: Self.activateOldPackages + Self.activateNewPackages).get().changed)
     #expect(sandbox.runs.isEmpty)
     #expect(try sandbox.node.takeCalls().contains("systemctl start --no-block"))
   }
@@ -216,7 +217,7 @@ import Testing
   /// The test simulates a power cut before the activated or fetched packages were flushed to disk.
   @Test func activationAndFetchAreRepeatedIfPowerCutMayHaveLostData() async throws {
     let torn = "rm -f /var/lib/dcosforge/*.status; touch /var/lib/dcosforge/dcosforge-"
-    let before = Self.activeOld + Self.exchanged + torn + "upgrade.key\n"
+    let before = Self.activateOldPackages + Self.activateNewPackages + torn + "upgrade.key\n"
     #expect(try await run(before: before).get().changed)
     #expect(try sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda activate") })
 

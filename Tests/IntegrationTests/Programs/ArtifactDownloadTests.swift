@@ -126,7 +126,7 @@ import Testing
   }
 
   /// Leaves the first 1,000,000 bytes of a download in the cache, as a killed run would.
-  private func leave(_ content: [UInt8], of url: String, tag: String?) throws {
+  private func leavePartialDownload(_ content: [UInt8], of url: String, tag: String?) throws {
     try PrivateFile.write(Data(content.prefix(1_000_000)), to: path(of: url) + ".partial")
     let headers =
       "HTTP/1.1 302 Found\r\nETag: \"x\"\r\n\r\n"
@@ -144,7 +144,7 @@ import Testing
     #expect(error?.summary.hasSuffix("cannot be saved") == true)
     #expect(error?.observed.contains("curl") == true)
     let download = Download(source: ArtifactSource(server.url), what: "it", path: cache)
-    #expect(download.unkept("", room: ByteCount(bytes: 0)).observed == "the local disk is full")
+    #expect(download.saveError("", room: ByteCount(bytes: 0)).observed == "the local disk is full")
   }
 
   @Test func interruptedDownloadResumesWithRangeRequests() async throws {
@@ -152,7 +152,7 @@ import Testing
     let url = server.url + "/ranges"
     try Data(new).write(to: URL(filePath: scratch.file("new")))
     let sum = try await LocalProgram.run(["/usr/bin/md5sum", scratch.file("new")]).standardOutput
-    try leave(new, of: url, tag: String(sum.prefix(32)))
+    try leavePartialDownload(new, of: url, tag: String(sum.prefix(32)))
     #expect(try await fetch(url) == SHA256Sum(hashing: new))
     #expect(server.requests == (0...2).map { 1_000_000 + $0 * (new.count / 3 + 1) })
     #expect(try parts().isEmpty)
@@ -163,7 +163,7 @@ import Testing
   @Test(arguments: ["/ranges", "/plain"], ["old", nil])
   func partialDownloadOfOlderFileVersionIsDiscarded(_ page: String, _ tag: String?) async throws {
     let server = try await Server(serving: new)
-    try leave(Self.image(1), of: server.url + page, tag: tag)
+    try leavePartialDownload(Self.image(1), of: server.url + page, tag: tag)
     try Data([1]).write(to: URL(filePath: path(of: server.url + page) + ".released.part"))
     #expect(try await fetch(server.url + page) == SHA256Sum(hashing: new))
     #expect(try parts().isEmpty)
@@ -240,7 +240,7 @@ import Testing
     let found = try await artifacts.fetch(ArtifactSource(url), as: .installer)
     try FileManager.default.removeItem(atPath: cache)
     #expect(found.sum == SHA256Sum(hashing: content))
-    #expect(urls.allSatisfy { artifacts.isAtHand(ArtifactSource($0)) })
+    #expect(urls.allSatisfy { artifacts.isAvailableLocally(ArtifactSource($0)) })
   }
 
   @Test func truncatedDownloadFailsAndIsNotCached() async throws {
@@ -249,6 +249,6 @@ import Testing
     let error = await #expect(throws: ForgeError.self) { try await fetch(url + "?sig=S") }
     #expect(error?.disposition == .retry)
     #expect(error?.subject == url + "?…")
-    #expect(!Artifacts(cache: cache).isAtHand(ArtifactSource(url + "?sig=S")))
+    #expect(!Artifacts(cache: cache).isAvailableLocally(ArtifactSource(url + "?sig=S")))
   }
 }

@@ -23,7 +23,7 @@ final class PackagedCluster: RemoteShell {
   /// This lists the names of the packages that were copied from a node, in order.
   let copied = Locked<[String]>([])
   /// If a package name is set, the connection breaks while that package is being copied.
-  let breaksAt = Locked<String?>(nil)
+  let disconnectsAtPackage = Locked<String?>(nil)
 
   static let secret = "planted-secret"
 
@@ -105,7 +105,7 @@ final class PackagedCluster: RemoteShell {
   /// Runs shell commands in the directory of the recovered installer.
   ///
   /// The commands can use `unpack` to extract each of its packages to `all/NAME`.
-  func locally(_ commands: String) async throws -> CommandResult {
+  func runLocally(_ commands: String) async throws -> CommandResult {
     let unpack = """
       unpack() {
         sed '1,/^#EOF#$/d' dcos_generate_config.sh | tar -x
@@ -155,7 +155,7 @@ final class PackagedCluster: RemoteShell {
       let (result, bytes) = try await cluster.run(task, on: node)
       try await output(.standardOutput(Array(bytes.prefix(1024))))
       if case .readPackages(.archive(let id, _, _)) = task {
-        guard cluster.breaksAt.withLock({ $0 }) != id.name else {
+        guard cluster.disconnectsAtPackage.withLock({ $0 }) != id.name else {
           throw ForgeError(.unreachable, "connection lost")
         }
         cluster.copied.withLock { $0.append(id.name) }

@@ -27,7 +27,7 @@ final class RealEnsemble {
   private static let release = ProjectTree.root + "/lab/release"
 
   /// This is true if the tests run as root and ZooKeeper, iptables and nsenter are installed.
-  static let isPossible: Bool = {
+  static let isAvailable: Bool = {
     let needed = [
       "/usr/share/java/zookeeper.jar", "/usr/sbin/iptables", "/usr/bin/nsenter",
       "\(release)/node/standin/exhibitor.py",

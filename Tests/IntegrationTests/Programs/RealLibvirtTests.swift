@@ -200,7 +200,7 @@ struct RealLibvirtTests {
     .enabled(if: environment["DCOSFORGE_TEST_LIBVIRT_KERNEL"] != nil), .timeLimit(.minutes(5)))
   func consoleTailReturnsBootMessagesOfRealGuest() async throws {
     try await backEnd.inWorld { world in
-      try await world.makeGround()
+      try await world.createDomainPrerequisites()
       var domain = world.domain()
       domain.size.memory = .mebibytes(256)
       domain.directBoot = .init(

@@ -10,7 +10,7 @@ import Testing
 ///
 /// They take half a minute, so they run only when `DCOSFORGE_TEST_LARGE` is set.
 @Suite(
-  .enabled(if: RealEnsemble.isPossible),
+  .enabled(if: RealEnsemble.isAvailable),
   .enabled(if: TestSize.isLarge, "slow: make test-long"), .serialized)
 struct RealQuorumTests {
   /// Polls the ensemble until the gate opens or the attempts run out, and returns the gate's state
@@ -27,11 +27,11 @@ struct RealQuorumTests {
     return states
   }
 
-  private func opened(_ state: QuorumGate.State?) -> NodeName? {
+  private func leaderIfOpen(_ state: QuorumGate.State?) -> NodeName? {
     if case .open(let leader, _) = state { leader } else { nil }
   }
 
-  private func seen(_ round: QuorumRound, _ ensemble: RealEnsemble) -> [String] {
+  private func closedReasons(_ round: QuorumRound, _ ensemble: RealEnsemble) -> [String] {
     guard case .notYet(let reasons) = QuorumEvaluation(round, masters: ensemble.masters) else {
       return []
     }
@@ -42,7 +42,7 @@ struct RealQuorumTests {
     let ensemble = try await RealEnsemble()
     var gate = QuorumGate(masters: ensemble.masters, stability: .zero)
     let states = try await feed(&gate, ensemble, attempts: 120)
-    let leader = try #require(opened(states.last), "\(states.suffix(1))")
+    let leader = try #require(leaderIfOpen(states.last), "\(states.suffix(1))")
     #expect(states.count >= 3)
     if case .open(_, let evidence)? = states.last {
       #expect(
@@ -60,16 +60,16 @@ struct RealQuorumTests {
     let start = clock.now
     let round = await ensemble.round()
     #expect(clock.now - start < .seconds(10))
-    let reasons = seen(round, ensemble)
+    let reasons = closedReasons(round, ensemble)
     #expect(reasons.first?.hasPrefix("\(blocked.name): ZooKeeper on \(blocked.address)") == true)
     #expect(reasons.first?.contains("timed out") == true, "\(reasons)")
     if case .success(let own)? = round.readings[blocked.name] {
       #expect(own.servers[blocked.address]?.mode == .follower)
     }
-    #expect(opened(gate.feed(round, readDuring: .zero ... .zero)) == nil)
+    #expect(leaderIfOpen(gate.feed(round, readDuring: .zero ... .zero)) == nil)
     _ = try await ensemble.run("iptables -D \(rule)", on: blocked.name)
     let again = try await feed(&gate, ensemble, attempts: 60)
-    #expect(again.count >= 3 && opened(again.last) == leader, "\(again.suffix(1))")
+    #expect(again.count >= 3 && leaderIfOpen(again.last) == leader, "\(again.suffix(1))")
 
     // Killing the leader's processes takes its node down. The other masters must elect a new
     // leader, and the gate must stay closed.
@@ -86,8 +86,8 @@ struct RealQuorumTests {
     var elected: NodeName?
     for _ in 0..<60 {
       let round = await ensemble.round()
-      let reasons = seen(round, ensemble)
-      #expect(opened(gate.feed(round, readDuring: .zero ... .zero)) == nil)
+      let reasons = closedReasons(round, ensemble)
+      #expect(leaderIfOpen(gate.feed(round, readDuring: .zero ... .zero)) == nil)
       #expect(reasons.first?.hasPrefix("\(leader): ") == true, "\(reasons)")
       let witness = try #require(ensemble.masters.first { $0.name != leader })
       if case .success(let reading)? = round.readings[witness.name] {

@@ -35,7 +35,7 @@ import Testing
     let artifact = try await Artifacts(cache: cluster.scratch.file("cache"))
       .fetch(ArtifactSource(cluster.path), as: .installer)
     #expect(artifact.recoveredVersion == Samples.spec.dcos.version)
-    let result = try await cluster.locally(
+    let result = try await cluster.runLocally(
       """
       mkdir site; cd site; ../dcos_generate_config.sh --generate-node-upgrade-script 'a b'
       tar -xJf genconf/serve/bootstrap/b007.bootstrap.tar.xz
@@ -70,7 +70,7 @@ import Testing
       "lxb001", "write 'mesos--1/etc/[k]ey' \(secret); write $'mesos--1/a\\nb' \(secret)")
     let warnings = try await cluster.recover()
     #expect(warnings.contains("mesos/etc/[k]ey") && warnings.contains("mesos/logs/error.log"))
-    let result = try await cluster.locally(
+    let result = try await cluster.runLocally(
       "unpack; grep -rl \(secret) . || true\n"
         + "cd all; find mesos python/lib ! -type d -o -empty | sort"
     )
@@ -129,7 +129,7 @@ import Testing
     try await cluster.on("lxb001", "write mesos--1/etc/flags b")
     #expect(try await refusal().advice.contains("--node lxb002"))
     #expect(try await cluster.recover(from: "lxb002").contains("mesos/etc/flags"))
-    #expect(try await cluster.locally("unpack; cat all/mesos/etc/flags").standardOutput == "a\n")
+    #expect(try await cluster.runLocally("unpack; cat all/mesos/etc/flags").standardOutput == "a\n")
   }
 
   @Test(arguments: [
@@ -168,23 +168,23 @@ import Testing
   }
 
   @Test func interruptedRecoveryResumesWithoutRecopyingIntactPackages() async throws {
-    cluster.breaksAt.withLock { $0 = "dcos-image" }
+    cluster.disconnectsAtPackage.withLock { $0 = "dcos-image" }
     let error = try await #require(throws: ForgeError.self) { try await cluster.recover() }
     #expect(error.advice.contains("again") && !FileManager.default.fileExists(atPath: cluster.path))
     // A package that was copied but has been truncated since must be copied again.
-    _ = try await cluster.locally("truncate -s 10 *partial/packages/mesos/*.xz")
-    cluster.breaksAt.withLock { $0 = nil }
+    _ = try await cluster.runLocally("truncate -s 10 *partial/packages/mesos/*.xz")
+    cluster.disconnectsAtPackage.withLock { $0 = nil }
     try await cluster.recover()
     #expect(cluster.copied.withLock { $0 } == ["python", "mesos", "mesos", "dcos-image"])
-    let result = try await cluster.locally("ls; unpack; sha256sum -c --quiet SHA256SUMS")
+    let result = try await cluster.runLocally("ls; unpack; sha256sum -c --quiet SHA256SUMS")
     #expect(result.succeeded && result.standardOutput == "dcos_generate_config.sh\n")
   }
 
   @Test func recoveryDoesNotOverwriteExistingInstaller() async throws {
-    _ = try await cluster.locally("echo vendor >dcos_generate_config.sh")
+    _ = try await cluster.runLocally("echo vendor >dcos_generate_config.sh")
     let error = try await #require(throws: ForgeError.self) { try await cluster.recover() }
     #expect(error.summary == "already exists")
-    #expect(try await cluster.locally("cat *").standardOutput == "vendor\n")
+    #expect(try await cluster.runLocally("cat *").standardOutput == "vendor\n")
   }
 
   @Test func insufficientDiskSpaceIsDetectedBeforeCopying() throws {
@@ -209,7 +209,7 @@ import Testing
     async throws
   {
     try await cluster.recover()
-    let result = try await cluster.locally("\(damage); bash dcos_generate_config.sh")
+    let result = try await cluster.runLocally("\(damage); bash dcos_generate_config.sh")
     #expect(!result.succeeded && result.standardError.contains(message), "\(result)")
   }
 }

@@ -80,7 +80,7 @@ import Testing
     cluster.plantForeign(pool: ssd)
     let report = try Simulation.run(on: cluster) { [wanted] in
       try await Workflow(Request(), wanted, context: $0.context(events, of: spec))
-        .run(delegate: Unattended())
+        .run(delegate: UnattendedDelegate())
     }.value
     try #require(report.status == .success)
     let journal = try Journal(path: release.url("journal.ndjson").path)

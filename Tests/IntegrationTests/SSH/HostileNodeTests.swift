@@ -13,7 +13,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  @Suite(.serialized) struct HostileNodeTests: PatientTests {
+  @Suite(.serialized) struct HostileNodeTests: ConnectionLossTestSupport {
     private func answer(
       _ node: HostileNode, to task: NodeTask
     ) async throws -> Result<CommandResult, ForgeError> {
@@ -25,8 +25,8 @@ extension SSHServerTests {
       }
     }
 
-    @Test(arguments: HostileAnswer.allCases.filter(\.isFlood))
-    func excessiveOutputIsAbortedAtTasksOutputLimit(_ answer: HostileAnswer) async throws {
+    @Test(arguments: HostileResponse.allCases.filter(\.isFlood))
+    func excessiveOutputIsAbortedAtTasksOutputLimit(_ answer: HostileResponse) async throws {
       let node = try await HostileNode(answer.script)
       for task in [NodeTask.clock, .readLogs(LogRequest(units: ["u"]))] {
         let result = try await self.answer(node, to: task)
@@ -41,7 +41,7 @@ extension SSHServerTests {
     }
 
     @Test func malformedResponseCausesParseErrorOrLostConnection() async throws {
-      for answer in HostileAnswer.allCases where !answer.isFlood && answer != .silence {
+      for answer in HostileResponse.allCases where !answer.isFlood && answer != .silence {
         let node = try await HostileNode(answer.script)
         switch try await self.answer(node, to: .clock) {
         case .success(let result):
@@ -56,7 +56,7 @@ extension SSHServerTests {
     }
 
     @Test func commandOnSilentNodeTimesOut() async throws {
-      let node = try await HostileNode(HostileAnswer.silence.script)
+      let node = try await HostileNode(HostileResponse.silence.script)
       let connection = try await node.server.open()
       let error = await #expect(throws: ForgeError.self) {
         try await connection.run(.clock, timeout: .seconds(2))
@@ -68,7 +68,7 @@ extension SSHServerTests {
     ///
     /// For a channel, it buffers up to the open window.
     @Test func connectionFailsWhenUnreadPacketsExceedMemoryLimit() async throws {
-      let node = try await HostileNode(HostileAnswer.endless.script)
+      let node = try await HostileNode(HostileResponse.endless.script)
       var settings = SSHSettings()
       settings.memoryLimit = 1 << 20
       let connection = try await node.server.open(settings)

@@ -17,13 +17,13 @@ extension RemoteShellBackEnd {
   static let real = RemoteShellBackEnd(testDescription: "sshd") { body in
     let server = try await SSHServer()
     let endpoint = try server.endpoint()
-    var nowhere = endpoint
-    nowhere.port = try SSHServer.closedPort()
+    var unreachableEndpoint = endpoint
+    unreachableEndpoint.port = try SSHServer.closedPort()
     try await body(
       RemoteShellWorld(
-        shell: try server.shell(), endpoint: endpoint, nowhere: nowhere,
+        shell: try server.shell(), endpoint: endpoint, unreachableEndpoint: unreachableEndpoint,
         waitForSleep: { await waitForSleep(on: server) },
-        cutOff: { killSessions(of: server) }))
+        breakConnections: { killSessions(of: server) }))
   }
 
   /// This back end connects to a real sshd through the `ssh` program.
@@ -31,13 +31,14 @@ extension RemoteShellBackEnd {
     let server = try await SSHServer()
     var endpoint = try server.endpoint()
     endpoint.login = try server.operatorLogin()
-    var nowhere = endpoint
-    nowhere.login?.port = try SSHServer.closedPort()
+    var unreachableEndpoint = endpoint
+    unreachableEndpoint.login?.port = try SSHServer.closedPort()
     try await body(
       RemoteShellWorld(
-        shell: OpenSSHShell(directory: server.directory), endpoint: endpoint, nowhere: nowhere,
+        shell: OpenSSHShell(directory: server.directory), endpoint: endpoint,
+        unreachableEndpoint: unreachableEndpoint,
         waitForSleep: { await waitForSleep(on: server) },
-        cutOff: { killSessions(of: server) }))
+        breakConnections: { killSessions(of: server) }))
   }
 
   /// Waits until `sleep` is running on the server.
@@ -61,53 +62,53 @@ extension SSHServerTests {
   @Suite(.serialized) struct RemoteShellContractTests {
     @Test(arguments: RemoteShellBackEnd.all)
     func runReturnsExitStatusAndOutput(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.statusAndOutputComeBack(on: backEnd)
+      try await RemoteShellContract.runReturnsExitStatusAndOutput(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func commandReadsGivenInputOrEmptyInput(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.aCommandReadsItsInputOrNone(on: backEnd)
+      try await RemoteShellContract.commandReadsGivenInputOrEmptyInput(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func connectReportsSilentAddressAsUnreachable(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.aSilentAddressIsUnreachable(on: backEnd)
+      try await RemoteShellContract.connectReportsSilentAddressAsUnreachable(on: backEnd)
     }
 
     /// The OpenSSH back end uses its own known_hosts file, so `OpenSSHTests` covers this case for
     /// it.
     @Test func wrongHostKeyFailsWithoutRetry() async throws {
-      try await RemoteShellContract.anotherHostKeyIsFinal(on: .real)
+      try await RemoteShellContract.wrongHostKeyFailsWithoutRetry(on: .real)
     }
 
     @Test(.needs(.sudo), arguments: RemoteShellBackEnd.all)
     func uploadedFileDownloadsUnchanged(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.filesGoAndComeBack(on: backEnd)
+      try await RemoteShellContract.uploadedFileDownloadsUnchanged(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func commandsRunConcurrentlyOnOneConnection(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.commandsRunSideBySide(on: backEnd)
+      try await RemoteShellContract.commandsRunConcurrentlyOnOneConnection(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func slowCommandTimesOutAndConnectionStaysUsable(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.aDeadlineIsATimeout(on: backEnd)
+      try await RemoteShellContract.slowCommandTimesOutAndConnectionStaysUsable(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func cancelingCommandThrowsInterruptedError(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.aCancelledCallEndsAtOnce(on: backEnd)
+      try await RemoteShellContract.cancelingCommandThrowsInterruptedError(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func brokenConnectionFailsAllLaterCommands(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.aBrokenConnectionStaysBroken(on: backEnd)
+      try await RemoteShellContract.brokenConnectionFailsAllLaterCommands(on: backEnd)
     }
 
     @Test(arguments: RemoteShellBackEnd.all)
     func closedConnectionRejectsCommands(_ backEnd: RemoteShellBackEnd) async throws {
-      try await RemoteShellContract.aClosedConnectionIsBroken(on: backEnd)
+      try await RemoteShellContract.closedConnectionRejectsCommands(on: backEnd)
     }
   }
 }

@@ -94,7 +94,7 @@ extension SSHServerTests {
       let result = try await connection.execute(
         "i=0; while [ $i -lt 64 ]; do head -c 1M /dev/zero; i=$((i + 1)); echo $i >\(file); done; "
           + "head -c 20M /dev/zero >&2",
-        timeout: .seconds(300), collects: false
+        timeout: .seconds(300), collectsOutput: false
       ) { chunk in
         seen.withLock {
           if $0.output == 0 {

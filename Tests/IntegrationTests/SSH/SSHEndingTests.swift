@@ -13,7 +13,7 @@ import Testing
 
 extension SSHServerTests {
   /// These tests cover commands that are ended by a timeout, by cancellation or by a lost node.
-  @Suite(.serialized) struct SSHEndingTests: PatientTests {
+  @Suite(.serialized) struct SSHEndingTests: ConnectionLossTestSupport {
     @Test func timeoutKillsRemoteCommandAndReportsItsLastOutput() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()

@@ -34,7 +34,7 @@ import Testing
   }
 
   /// Returns a listener that drops each connection as `drop_connection` in OpenSSH's sshd.c does.
-  private func penalizing() throws -> Listener {
+  private func makePenalizingListener() throws -> Listener {
     let listener = try Listener()
     listener.serve { peer in
       let notice = Array("Not allowed at this time\r\n".utf8)
@@ -50,7 +50,7 @@ import Testing
   @Test(arguments: [false, true]) func sshdPenaltyIsReportedAsRetryableThrottling(isOpenSSH: Bool)
     async throws
   {
-    let listener = try penalizing()
+    let listener = try makePenalizingListener()
     defer { listener.close() }
     var endpoint = try server.endpoint()
     endpoint.port = listener.port
@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test func penaltyFromJumpHostIsAttributedToJumpHost() async throws {
-    let listener = try penalizing()
+    let listener = try makePenalizingListener()
     defer { listener.close() }
     var endpoint = try server.endpoint()
     endpoint.login = try server.operatorLogin().at("127.0.0.1", port: server.port)

@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestSandboxes
 
 /// These tests cover failures that take several seconds to detect.
-@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHSilenceTests: PatientTests {
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5)))
+struct SSHSilenceTests: ConnectionLossTestSupport {
   @Test func timedOutCommandThatIgnoresSIGHUPIsKilled() async throws {
     let server = try await SSHServer()
     let connection = try await server.open()

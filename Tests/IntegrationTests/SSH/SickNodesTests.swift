@@ -16,9 +16,9 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// Each case is a way in which a node can fail to run a command over SSH.
-private enum Sickness: Int, CaseIterable {
+private enum NodeFault: Int, CaseIterable {
   case refusing = 1
-  case silent, closing, babbling, foreign, hanging, endless
+  case silent, closing, sendingGarbage, foreign, hanging, endless
 
   /// Returns text that `exec`'s error for such a node must contain.
   func words(timeout: Duration) -> String {
@@ -26,7 +26,7 @@ private enum Sickness: Int, CaseIterable {
     case .refusing: "Connection refused"
     case .silent: "timed out after 15s: still waiting for the SSH banner"
     case .closing: "the SSH key exchange with 127.0.0.1"
-    case .babbling: "is not an SSH server: received: AAAA"
+    case .sendingGarbage: "is not an SSH server: received: AAAA"
     case .foreign: "does not match the expected key: got SHA256:"
     case .hanging: "a command timed out after \(timeout.brief): no output"
     case .endless: "a command timed out after \(timeout.brief): last output: y"
@@ -37,7 +37,7 @@ private enum Sickness: Int, CaseIterable {
   var hasServer: Bool {
     switch self {
     case .foreign, .hanging, .endless: true
-    case .refusing, .silent, .closing, .babbling: false
+    case .refusing, .silent, .closing, .sendingGarbage: false
     }
   }
 
@@ -53,7 +53,7 @@ private enum Sickness: Int, CaseIterable {
         _ = unsafe send(descriptor, banner, banner.count, 0x4000)
         close(descriptor)
       }
-    case .babbling:
+    case .sendingGarbage:
       return { descriptor in
         let line = [UInt8](repeating: UInt8(ascii: "A"), count: 1000) + [0x0A]
         while unsafe send(descriptor, line, line.count, 0x4000) > 0 {}
@@ -69,14 +69,14 @@ extension SSHServerTests {
   @Suite(.serialized) struct SickNodesTests {
     /// `DCOSFORGE_TEST_LARGE` raises the number of nodes to 1,000.
     private static let count = TestSize.isLarge ? 1000 : 70
-    private static let sick = TestSize.isLarge ? 100 : 14
+    private static let faultyCount = TestSize.isLarge ? 100 : 14
 
     /// This command hangs or prints endlessly on the corresponding faulty nodes, which it
     /// recognizes by their address.
     private static let command = """
       case $SSH_CONNECTION in
-        *' 127.\(Sickness.hanging.rawValue).'*) exec sleep 600;;
-        *' 127.\(Sickness.endless.rawValue).'*) exec yes;;
+        *' 127.\(NodeFault.hanging.rawValue).'*) exec sleep 600;;
+        *' 127.\(NodeFault.endless.rawValue).'*) exec yes;;
       esac
       echo fine
       """
@@ -87,25 +87,25 @@ extension SSHServerTests {
     /// Several servers are needed because sshd accepts connections one at a time, and the kernel
     /// queues only 128.
     private func mixed(
-      _ servers: [SSHServer], _ peers: [Sickness: Listener]
-    ) throws -> [(node: NodeSpec, sickness: Sickness?)] {
+      _ servers: [SSHServer], _ peers: [NodeFault: Listener]
+    ) throws -> [(node: NodeSpec, fault: NodeFault?)] {
       let closed = try SSHServer.closedPort()
       let stranger = try KeyPair.generate(comment: "").publicKey
       return (0..<Self.count).map { index in
         let server = servers[index % servers.count]
-        let every = Self.count / Self.sick
-        let sickness =
-          index % every == 0 ? Sickness.allCases[index / every % Sickness.allCases.count] : nil
-        let hasServer = sickness?.hasServer ?? true
-        let port = hasServer ? server.port : sickness.flatMap { peers[$0]?.port } ?? closed
-        let own = "127.\(sickness?.rawValue ?? 0).\(index / 250).\(index % 250 + 1)"
+        let every = Self.count / Self.faultyCount
+        let fault =
+          index % every == 0 ? NodeFault.allCases[index / every % NodeFault.allCases.count] : nil
+        let hasServer = fault?.hasServer ?? true
+        let port = hasServer ? server.port : fault.flatMap { peers[$0]?.port } ?? closed
+        let own = "127.\(fault?.rawValue ?? 0).\(index / 250).\(index % 250 + 1)"
         let node = NodeSpec(
           name: Samples.name("n\(index)"), role: .agent,
           address: Samples.address(hasServer ? own : "127.0.0.1"),
           existing: ExistingMachine(
-            hostKey: sickness == .foreign ? stranger : server.host.publicKey,
+            hostKey: fault == .foreign ? stranger : server.host.publicKey,
             user: SSHServer.account, port: port))
-        return (node, sickness)
+        return (node, fault)
       }
     }
 
@@ -114,7 +114,7 @@ extension SSHServerTests {
     /// Runs the command on all nodes, increasing the timeout until it is long enough for the
     /// healthy ones.
     private func run(
-      on nodes: [(node: NodeSpec, sickness: Sickness?)], keys: ClusterKeys, context: ForgeContext
+      on nodes: [(node: NodeSpec, fault: NodeFault?)], keys: ClusterKeys, context: ForgeContext
     ) async throws -> Round {
       try await withGrowingTimeout(from: 10) { (seconds: Int) async -> Round in
         let timeout = Duration.seconds(seconds)
@@ -128,7 +128,7 @@ extension SSHServerTests {
         }
         return (timeout, results)
       } until: { (round: Round) -> Bool in
-        for (entry, result) in zip(nodes, round.results) where entry.sickness == nil {
+        for (entry, result) in zip(nodes, round.results) where entry.fault == nil {
           if case .failure = result { return false }
         }
         return true
@@ -142,13 +142,13 @@ extension SSHServerTests {
         servers.append(
           try await SSHServer(address: "0.0.0.0", user: server.user, host: server.host))
       }
-      var peers: [Sickness: Listener] = [:]
+      var peers: [NodeFault: Listener] = [:]
       defer { for peer in peers.values { peer.close() } }
-      for sickness in Sickness.allCases {
-        guard let play = sickness.peer else { continue }
+      for fault in NodeFault.allCases {
+        guard let play = fault.peer else { continue }
         let listener = try Listener()
         listener.serve { descriptor in Thread.detachNewThread { play(descriptor) } }
-        peers[sickness] = listener
+        peers[fault] = listener
       }
       let nodes = try mixed(servers, peers)
       var context = SimulatedCluster(seed: 1).context()
@@ -156,19 +156,19 @@ extension SSHServerTests {
       context.clock = SystemClock()
       let keys = ClusterKeys(userPublicLine: server.user.publicLine, hosts: [:])
       let (timeout, results) = try await run(on: nodes, keys: keys, context: context)
-      for ((node, sickness), result) in zip(nodes, results) {
-        switch (sickness, result) {
+      for ((node, fault), result) in zip(nodes, results) {
+        switch (fault, result) {
         case (nil, .success(let result)): #expect(result.standardOutput == "fine\n")
-        case (let sickness?, .failure(let error)):
+        case (let fault?, .failure(let error)):
           #expect(error.subject == node.name.description)
-          #expect(error.description.contains(sickness.words(timeout: timeout)), "\(sickness)")
-          let isSlow = sickness == .hanging || sickness == .endless
+          #expect(error.description.contains(fault.words(timeout: timeout)), "\(fault)")
+          let isSlow = fault == .hanging || fault == .endless
           let category: ForgeError.Category = isSlow ? .timeout : .unreachable
-          #expect(error.category == category, "\(sickness)")
-        default: Issue.record("\(node.name), \(sickness as Any): \(result)")
+          #expect(error.category == category, "\(fault)")
+        default: Issue.record("\(node.name), \(fault as Any): \(result)")
         }
       }
-      #expect(nodes.count { $0.sickness != nil } == Self.sick)
+      #expect(nodes.count { $0.fault != nil } == Self.faultyCount)
     }
   }
 }

@@ -5,7 +5,7 @@ import Foundation
 
 extension Executable {
   /// Runs `dcosforge` in a network namespace that has no network.
-  func runAlone(_ arguments: String...) async throws -> CommandResult {
+  func runWithoutNetwork(_ arguments: String...) async throws -> CommandResult {
     try await LocalProgram.run(
       LocalScript.root + ["/usr/bin/unshare", "--net", Self.path] + arguments,
       directory: directory.path(percentEncoded: false))
@@ -23,7 +23,9 @@ extension Executable {
   /// Runs a bash script as root without a network.
   ///
   /// The script's `$1` is the path of `dcosforge`.
-  func runScriptAlone(_ script: String, _ arguments: [String]) async throws -> CommandResult {
+  func runScriptWithoutNetwork(_ script: String, _ arguments: [String]) async throws
+    -> CommandResult
+  {
     try await LocalProgram.run(
       [
         "/usr/bin/unshare", "--net", "--pid", "--mount-proc", "--fork", "--kill-child", "/bin/bash",

@@ -32,12 +32,12 @@ struct InstallSandbox {
   /// The list has one line for each run of a stub DC/OS script, with that run's arguments.
   var runs: [String] { (node.read("var/stub/runs") ?? "").split(separator: "\n").map(String.init) }
 
-  func behave(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
+  func setStubBehavior(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
 
   /// This shell code makes a stub DC/OS script wait until a second node script follows its log.
   ///
   /// It uses POSIX syntax because a script without a shebang is run by `sh`.
-  static let untilFollowed = """
+  static let waitUntilLogIsFollowed = """
     i=0; until [ -e /var/stub/followed ] || [ $((i += 1)) -gt 3000 ]; do sleep 0.1; done
 
     """
@@ -45,8 +45,8 @@ struct InstallSandbox {
   /// Returns shell code for `before` that simulates a lost connection.
   ///
   /// The code starts `script` and kills it once the stub DC/OS script is running in `unit`. It
-  /// releases ``untilFollowed`` as soon as the next script runs `tail` on the unit's log.
-  func lostConnection(_ script: String, unit: String) throws -> String {
+  /// releases ``waitUntilLogIsFollowed`` as soon as the next script runs `tail` on the unit's log.
+  func simulateLostConnection(_ script: String, unit: String) throws -> String {
     try node.write("var/stub/first", script)
     return """
       setsid bash /var/stub/first </dev/null >/dev/null 2>&1 &

@@ -7,9 +7,9 @@ import Testing
 @testable import ForgeTestHosts
 
 /// A suite adopts this protocol to get helpers for testing timeouts and lost SSH connections.
-protocol PatientTests {}
+protocol ConnectionLossTestSupport {}
 
-extension PatientTests {
+extension ConnectionLossTestSupport {
   func isAlive(_ pid: Int32) -> Bool {
     guard let stat = try? String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8),
       let end = stat.lastIndex(of: ")")

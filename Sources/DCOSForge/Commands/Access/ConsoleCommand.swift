@@ -22,7 +22,7 @@ struct ConsoleCommand: AsyncParsableCommand {
   @OptionGroup var place: ClusterLocationOptions
   @OptionGroup var color: ColorOptions
 
-  @Argument(help: "The node.", completion: Candidates.nodes)
+  @Argument(help: "The node.", completion: Completions.nodes)
   var node: String?
 
   @OptionGroup var selection: NodeSelection
@@ -46,7 +46,9 @@ struct ConsoleCommand: AsyncParsableCommand {
     if isTerminal { ct_raw() }
     defer { ct_cook() }
     let end = try await withInterrupts {
-      try await attach.run(console, keys: Keys.typed()) { await Console.standard.printRaw($0) }
+      try await attach.run(console, keys: KeyboardInput.inputStream()) {
+        await Console.standard.printRaw($0)
+      }
     }
     Console.standard.resetTerminal()
     _ = OutputQueue.standard.finish(within: 2)

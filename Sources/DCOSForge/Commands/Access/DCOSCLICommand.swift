@@ -33,13 +33,13 @@ struct DCOSCLICommand: AsyncParsableCommand {
     guard ExternalProgram.find("dcos") != nil else { throw DCOSCLISetup.missing(spec.dcos.version) }
     let dashboards = Endpoint.list(of: spec).filter { $0.service == .dashboard }
     let readings = try await WebCheck().ask(dashboards.map(\.url))
-    guard let answering = zip(dashboards, readings).first(where: { $1.isAnswer })?.0 else {
+    guard let answering = zip(dashboards, readings).first(where: { $1.isAvailable })?.0 else {
       throw EndpointsCommand.noDashboard(dashboards, readings)
     }
     // If the cluster requires a login, Cosmos responds to this request with status 401.
     let asked = try await WebCheck().ask([answering.url + "capabilities"])
     let setup = DCOSCLISetup(
-      dashboard: answering.url, wantsLogin: asked.contains { $0.http == 401 }, options: options)
+      dashboard: answering.url, requiresLogin: asked.contains { $0.http == 401 }, options: options)
     for note in setup.notes { Console.standard.printNote("note: \(note)") }
     Console.standard.printNote(setup.words.joined(separator: " "))
     try ExternalProgram.exec(setup.words)

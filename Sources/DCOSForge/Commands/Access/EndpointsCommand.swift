@@ -37,7 +37,7 @@ struct EndpointsCommand: AsyncParsableCommand {
     let endpoints = Endpoint.list(of: spec)
     let readings = noCheck ? [] : try await Self.ask(endpoints, behind: spec.jumpHost)
     let text = EndpointText(endpoints, readings)
-    let answering = zip(endpoints, readings).first { $0.service == .dashboard && $1.isAnswer }?.0
+    let answering = zip(endpoints, readings).first { $0.service == .dashboard && $1.isAvailable }?.0
     if let host = spec.jumpHost, let answering {
       Console.standard.printNote(
         "note: checked through \(host.name); for a local browser: " + Self.forward(answering))
@@ -62,7 +62,7 @@ struct EndpointsCommand: AsyncParsableCommand {
   /// If `host` is not nil, the requests are tunneled through that hypervisor.
   private static func ask(
     _ endpoints: [Endpoint], behind host: HypervisorHost?
-  ) async throws -> [HTTPReading] {
+  ) async throws -> [HTTPResult] {
     let link = host.map { HostLink(to: $0) }
     var sockets: [String: String] = [:]
     for url in endpoints.map(\.url) {
@@ -79,7 +79,7 @@ struct EndpointsCommand: AsyncParsableCommand {
       + "\(dashboard.node); then open http://localhost:8000/"
   }
 
-  static func noDashboard(_ endpoints: [Endpoint], _ readings: [HTTPReading]) -> ForgeError {
+  static func noDashboard(_ endpoints: [Endpoint], _ readings: [HTTPResult]) -> ForgeError {
     let seen = zip(endpoints, readings).filter { $0.0.service == .dashboard }
       .map { "\($0.node) \($0.url): \($1.observation)" }
     return ForgeError(

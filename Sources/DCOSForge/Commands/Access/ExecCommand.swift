@@ -33,7 +33,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp("A node or node set, such as lxb00[1-3].", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var node: String?
 
   @OptionGroup var selection: NodeSelection
@@ -67,7 +67,7 @@ struct ExecCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let nodes = try await selection.nodes(named: node.map { [$0] } ?? [], of: session)
-    let (line, input) = try prepared()
+    let (line, input) = try commandAndInput()
     defer { withExtendedLifetime(input) {} }
     let exec = Execute(
       session.spec, keys: session.keys, context: try session.context(), atOnce: parallel,
@@ -95,7 +95,7 @@ struct ExecCommand: AsyncParsableCommand {
   ///
   /// The input consists of the `--script` file followed by the local standard input. It is nil if
   /// neither `--script` nor `--stdin` was given.
-  private func prepared() throws(ForgeError) -> (line: String, input: Spool?) {
+  private func commandAndInput() throws(ForgeError) -> (line: String, input: Spool?) {
     guard script != nil || stdin else { return (try ShellCommand.commandLine(command), nil) }
     let input = try Spool()
     var line = ""

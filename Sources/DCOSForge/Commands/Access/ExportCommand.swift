@@ -32,7 +32,7 @@ struct ExportCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let target = try ExportDirectory(directory.asPath, force: force)
-    let masters = AskMasters(session.spec, keys: session.keys, context: try session.context())
+    let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
     let workloads = try await masters.workloads()
     let copies = try target.write(workloads)
     Console.standard.printNote(copies.map { "kept a copy: \($0)" }.joined(separator: "\n"))

@@ -27,7 +27,7 @@ struct SSHCommand: AsyncParsableCommand {
   @Option(
     name: .customShort("c"),
     help: ArgumentHelp("The cluster file, as in other commands.", valueName: "file"),
-    completion: Candidates.clusterFile)
+    completion: Completions.clusterFile)
   var clusterFile: String?
 
   @OptionGroup var stateDirectory: DirectoryOptions
@@ -38,7 +38,7 @@ struct SSHCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp("The node, or with --config a node set.", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var node: String?
 
   @OptionGroup var selection: NodeSelection

@@ -33,8 +33,8 @@ struct ImportCommand: AsyncParsableCommand {
   @Option(
     name: [.customShort("c"), .customLong("config")],
     help: ArgumentHelp("The cluster file to write.", valueName: "file"),
-    completion: Candidates.clusterFile)
-  var config = ClusterFileReader.usualName
+    completion: Completions.clusterFile)
+  var config = ClusterFileReader.defaultName
 
   @Flag(help: "Update the cluster file and the files in genconf/, and keep copies of them.")
   var force = false
@@ -71,7 +71,9 @@ struct ImportCommand: AsyncParsableCommand {
 
   mutating func validate() throws {
     config = config.asPath
-    if config != ClusterFileReader.usualName { GivenOptions.parsed.withLock { $0.config = config } }
+    if config != ClusterFileReader.defaultName {
+      GivenOptions.parsed.withLock { $0.config = config }
+    }
     let login = login
     guard login.user.map(OperatorLogin.isUser) ?? true, OperatorLogin.isDestination(login.host),
       !login.host.contains(",")

@@ -35,8 +35,8 @@ struct InitCommand: ParsableCommand {
     name: [.customShort("c"), .customLong("config")],
     help: ArgumentHelp(
       "The cluster file to write; - prints it to standard output and writes no files.",
-      valueName: "file"), completion: Candidates.clusterFile)
-  var config = ClusterFileReader.usualName
+      valueName: "file"), completion: Completions.clusterFile)
+  var config = ClusterFileReader.defaultName
 
   @Flag(help: "Replace the cluster file if it exists, and keep a copy of it.")
   var force = false
@@ -44,7 +44,7 @@ struct InitCommand: ParsableCommand {
   @Option(
     help: ArgumentHelp(
       "Write a practice copy of this cluster file; other options override its values.",
-      valueName: "file"), completion: Candidates.clusterFile)
+      valueName: "file"), completion: Completions.clusterFile)
   var from: String?
 
   @Option(
@@ -79,7 +79,9 @@ struct InitCommand: ParsableCommand {
 
   mutating func validate() {
     config = config.asPath
-    if config != ClusterFileReader.usualName { GivenOptions.parsed.withLock { $0.config = config } }
+    if config != ClusterFileReader.defaultName {
+      GivenOptions.parsed.withLock { $0.config = config }
+    }
   }
 
   func run() throws {
@@ -106,19 +108,19 @@ struct InitCommand: ParsableCommand {
       try replaceFile(config, with: bytes, mode: 0o666)
       written = [config]
       removeUneditedGenconf(of: old, unlessOf: reading.cluster)
-    } else if try make(config, bytes) {
+    } else if try createIfMissing(config, bytes) {
       written = [config]
     }
     let wroteFile = !written.isEmpty
     if wroteFile || !hasOptions {
-      written += try makeGenconf()
+      written += try createMissingGenconfFiles()
     }
     guard !written.isEmpty else {
       throw ForgeError(
         .refused, "file already exists", on: config,
         next: [.retry("replace it, keeping a copy,", with: "--force")])
     }
-    printNext(after: written, for: wroteFile ? reading.cluster : nil)
+    printNextSteps(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
   /// Returns the ID to write into the cluster file.
@@ -146,7 +148,7 @@ struct InitCommand: ParsableCommand {
   /// Prints the paths that were written and the next steps for the operator.
   ///
   /// `cluster` is nil if the cluster file already existed and was not written.
-  func printNext(after written: [String], for cluster: ClusterSpec?) {
+  func printNextSteps(after written: [String], for cluster: ClusterSpec?) {
     Console.standard.printNote(
       "wrote \(written.joined(separator: ", ")); next: dcosforge validate")
     if let keys = cluster?.ssh.authorizedKeys {
@@ -226,14 +228,14 @@ struct InitCommand: ParsableCommand {
   }
 
   /// Writes the missing files of the DC/OS configuration and returns their paths.
-  private func makeGenconf() throws -> [String] {
+  private func createMissingGenconfFiles() throws -> [String] {
     let missing = GenconfDirectory(path: genconf.string).missing
     if !missing.isEmpty, unsafe mkdir(genconf.string, 0o777) != 0, errno != EEXIST {
       throw cannotWrite(genconf.string, Errno(rawValue: errno))
     }
     return try missing.compactMap { file in
       let path = genconf.appending(file.name).string
-      return try make(path, file.bytes, isExecutable: file.isExecutable) ? path : nil
+      return try createIfMissing(path, file.bytes, isExecutable: file.isExecutable) ? path : nil
     }
   }
 
@@ -241,7 +243,9 @@ struct InitCommand: ParsableCommand {
   /// overwritten.
   ///
   /// Returns false if the file already exists.
-  private func make(_ path: String, _ bytes: [UInt8], isExecutable: Bool = false) throws -> Bool {
+  private func createIfMissing(_ path: String, _ bytes: [UInt8], isExecutable: Bool = false) throws
+    -> Bool
+  {
     do {
       let file = try FileDescriptor.open(
         FilePath(path), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],

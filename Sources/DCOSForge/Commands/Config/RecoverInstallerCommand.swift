@@ -38,7 +38,7 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
   @Option(
     help: ArgumentHelp(
       "The node to copy from.", discussion: "Default: the first agent that responds.",
-      valueName: "node"), completion: Candidates.nodes)
+      valueName: "node"), completion: Completions.nodes)
   var node: String?
 
   @Flag(help: "Take the node's files even if they were changed, or no second node has them.")

@@ -36,17 +36,17 @@ struct EventsCommand: AsyncParsableCommand {
       text: PlainText(nodes: opened.spec.nodes.map(\.name)),
       filter: verbosity.verbose ? nil : PlainFilter(opened.spec), output: session.output)
     let isLast = (chosen.run ?? history.runs.count) == history.runs.count
-    let goesOn = follow && isLast && history.isHeld
+    let keepsFollowing = follow && isLast && history.isHeld
     var last = history.runs.last?.events.last
     // A run appears in the journal only once it has a plan. When following such a run, do not print
     // the previous one.
-    if !goesOn || last?.isEnd == false {
+    if !keepsFollowing || last?.isRunFinished == false {
       let run = try history.run(chosen.run)
       printer.show(run.events)
       last = run.events.last
     }
-    if goesOn { last = try await goOn(&reader, opened, &printer) ?? last }
-    if last?.isEnd == false {
+    if keepsFollowing { last = try await followJournal(&reader, opened, &printer) ?? last }
+    if last?.isRunFinished == false {
       Console.standard.printNote(
         isLast && opened.stateDirectory.isHeld
           ? "Still running; use -f to follow." : "The run was killed after this.")
@@ -57,7 +57,7 @@ struct EventsCommand: AsyncParsableCommand {
   /// Prints new events until no run holds the cluster lock.
   ///
   /// Returns the last event printed, or nil if there was none.
-  private func goOn(
+  private func followJournal(
     _ reader: inout JournalReader, _ opened: Session, _ printer: inout Printer
   ) async throws -> Event? {
     var last: Event?
@@ -67,7 +67,7 @@ struct EventsCommand: AsyncParsableCommand {
       printer.show(events)
       last = events.last ?? last
       if !isHeld { return last }
-      await OutputQueue.standard.room()
+      await OutputQueue.standard.waitForCapacity()
       try await opened.clock.sleep(for: Self.interval)
     }
   }
@@ -86,7 +86,8 @@ private struct Printer {
       case .json: events.map { EventRecord($0).json }
       case .text:
         events.flatMap { event in
-          filter?.shows(event) ?? true ? text.lines(event, sameAs: filter?.firstToTell(event)) : []
+          filter?.shows(event) ?? true
+            ? text.lines(event, sameAs: filter?.nodeThatFirstReported(event)) : []
         }
       }
     guard !lines.isEmpty else { return }
@@ -99,5 +100,5 @@ private struct Printer {
 }
 
 extension Event {
-  fileprivate var isEnd: Bool { if case .runFinished = kind { true } else { false } }
+  fileprivate var isRunFinished: Bool { if case .runFinished = kind { true } else { false } }
 }

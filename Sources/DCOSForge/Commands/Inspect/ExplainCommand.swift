@@ -18,7 +18,7 @@ struct ExplainCommand: ParsableCommand {
       """)
 
   @Argument(
-    help: "A parameter name or an ID that a command printed.", completion: Candidates.subjects)
+    help: "A parameter name or an ID that a command printed.", completion: Completions.subjects)
   var name: String?
 
   @OptionGroup var output: OutputOptions

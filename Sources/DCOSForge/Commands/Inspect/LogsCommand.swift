@@ -26,7 +26,7 @@ struct LogsCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp("Nodes or node sets, such as lxb00[1-3].", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var names: [String] = []
 
   @OptionGroup var selection: NodeSelection
@@ -67,7 +67,7 @@ struct LogsCommand: AsyncParsableCommand {
   var bundle: String?
 
   /// This limit on the lines per node applies unless `--lines`, `--since` or `--boot` is given.
-  static let usualLines = 200
+  static let defaultLineLimit = 200
 
   func validate() throws {
     if let lines, lines < 1 { throw ValidationError("-n must be at least 1") }
@@ -82,7 +82,7 @@ struct LogsCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    if let bundle { return try await pack(session, into: bundle.asPath) }
+    if let bundle { return try await writeBundle(session, into: bundle.asPath) }
     let nodes = try await chosen(session)
     let query = try query(session)
     let logs = Logs(
@@ -91,7 +91,7 @@ struct LogsCommand: AsyncParsableCommand {
     let printer = LogPrinter(
       nodes, units: nodes.flatMap { logs.units(of: $0, query).all },
       isJSON: self.session.output == .json)
-    if follow { return try await stay(logs, query, nodes, printer) }
+    if follow { return try await followUntilInterrupted(logs, query, nodes, printer) }
     let report = try await logs.read(query, on: nodes)
     await printer.show(report.entries)
     for note in report.notes { Console.standard.printNote(note) }
@@ -120,12 +120,12 @@ struct LogsCommand: AsyncParsableCommand {
       }
     }
     query.isThisBootOnly = boot
-    query.lines = lines ?? (since == nil && !boot ? Self.usualLines : nil)
+    query.lines = lines ?? (since == nil && !boot ? Self.defaultLineLimit : nil)
     return query
   }
 
   /// Follows the logs until the first Ctrl-C, which counts as success.
-  private func stay(
+  private func followUntilInterrupted(
     _ logs: Logs, _ query: Logs.Query, _ nodes: [NodeSpec], _ printer: LogPrinter
   ) async throws {
     // Exit when the reader closes the pipe, as `tail -f` does.
@@ -144,7 +144,7 @@ struct LogsCommand: AsyncParsableCommand {
     throw ExitCode(ExitStatus.unreachable.rawValue)
   }
 
-  private func pack(_ session: Session, into path: String) async throws {
+  private func writeBundle(_ session: Session, into path: String) async throws {
     // Check that the archive can be written before querying any node.
     _ = try AtomicFile(at: path)
     Console.standard.printProgress("Querying all nodes and the hypervisor (up to a minute) …")

@@ -22,7 +22,7 @@ struct NodesCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let masters = AskMasters(session.spec, keys: session.keys, context: try session.context())
+    let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
     let listing = try await masters.nodes()
     switch self.session.output {
     case .text:

@@ -25,7 +25,7 @@ struct ServicesCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let masters = AskMasters(session.spec, keys: session.keys, context: try session.context())
+    let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
     let isJSON = self.session.output == .json
     if marathon {
       let info = try await masters.marathon()

@@ -53,11 +53,11 @@ struct StatusCommand: AsyncParsableCommand {
   @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func validate() throws {
-    _ = try pause()
+    _ = try watchInterval()
     if short, output != .text { throw ValidationError("--short requires text output.") }
   }
 
-  private func pause() throws -> Duration? {
+  private func watchInterval() throws -> Duration? {
     guard let watch else { return nil }
     guard let limit = TimeLimit(argument: watch) else {
       throw ValidationError("The value '\(watch)' is invalid for '--watch <duration>'")
@@ -66,29 +66,29 @@ struct StatusCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let pause = try pause()
+    let watchInterval = try watchInterval()
     var session = try place.open()
     session.warnsOfWipes = false
-    while try await report(on: session, every: pause) { session = try session.current }
+    while try await report(on: session, every: watchInterval) { session = try session.current }
   }
 
   /// Prints the cluster's health once, or repeatedly if `pause` is not nil.
   ///
   /// Returns true if another run has created new host keys in the meantime. The caller must then
   /// reload the session and continue to watch.
-  private func report(on session: Session, every pause: Duration?) async throws -> Bool {
+  private func report(on session: Session, every watchInterval: Duration?) async throws -> Bool {
     var needsKeys = false
     try await session.status(of: agents.selection, reading).watch { health in
       try show(health, of: session)
-      guard let pause else {
+      guard let watchInterval else {
         let exit = health.verdict.exitStatus
         if exit != .success { throw ExitCode(exit.rawValue) }
         return false
       }
-      try await session.clock.sleep(for: pause)
-      await OutputQueue.standard.room()
+      try await session.clock.sleep(for: watchInterval)
+      await OutputQueue.standard.waitForCapacity()
       // Stop watching once standard output cannot be written.
-      guard !OutputQueue.standard.hasFault(STDOUT_FILENO) else { return false }
+      guard !OutputQueue.standard.hasWriteError(STDOUT_FILENO) else { return false }
       guard !health.isHealthy else { return true }
       let keys = try session.current.keys
       needsKeys = keys.hosts.contains {

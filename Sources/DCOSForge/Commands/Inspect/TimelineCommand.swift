@@ -21,7 +21,7 @@ struct TimelineCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp("Another run to compare with.", valueName: "number"),
-    completion: Candidates.runs)
+    completion: Completions.runs)
   var compare: Int?
 
   func run() throws {

@@ -23,7 +23,7 @@ struct WaitCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp("Nodes or node sets, such as lxb00[1-3].", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var names: [String] = []
 
   @OptionGroup var selection: NodeSelection

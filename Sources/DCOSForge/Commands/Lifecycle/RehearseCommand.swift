@@ -45,7 +45,7 @@ struct RehearseCommand: AsyncParsableCommand {
     help: ArgumentHelp(
       "Inject this fault instead of random ones; repeatable.",
       discussion: FaultSyntax.patterns.joined(separator: ", "), valueName: "kind"),
-    completion: Candidates.faults)
+    completion: Completions.faults)
   var faults: [String] = []
 
   @Option(
@@ -88,12 +88,12 @@ struct RehearseCommand: AsyncParsableCommand {
 
   func run() async throws {
     let spec = try cluster.specWithWarnings()
-    warnOfGenconf(spec)
+    warnAboutGenconfErrors(spec)
     if let seeds { return try await simulateMany(spec, seeds.range) }
     var words = ["--seed \(seed ?? 1)"] + faults.map { "--fault \($0)" }
     if let from { words.append("--from \(from.version)") }
     if let killAt { words.append("--kill-at \(killAt)") }
-    let isDrawn = seed != nil && faults.isEmpty && killAt == nil && from == nil
+    let usesRandomFaults = seed != nil && faults.isEmpty && killAt == nil && from == nil
     var scenario = Scenario(seed: seed ?? 1)
     for fault in faults { scenario.faults.faults.append(try FaultSyntax.fault(fault, of: spec)) }
     scenario.interruption = killAt.map { .killAtChange($0) }
@@ -101,13 +101,13 @@ struct RehearseCommand: AsyncParsableCommand {
     let simulationRun =
       if report != nil || watch {
         try await show(rehearsal, scenario, spec)
-      } else if isDrawn {
+      } else if usesRandomFaults {
         rehearsal.simulate(seed: scenario.seed)
       } else {
         rehearsal.trial(scenario, from: from?.version)
       }
-    if !isDrawn, seed == nil { words.removeFirst() }
-    let command = ([head] + words).joined(separator: " ")
+    if !usesRandomFaults, seed == nil { words.removeFirst() }
+    let command = ([commandPrefix] + words).joined(separator: " ")
     switch output.output {
     case .text:
       let text = RehearsalText(spec, simulationRun, command: command)
@@ -125,7 +125,7 @@ struct RehearseCommand: AsyncParsableCommand {
     }
   }
 
-  private func warnOfGenconf(_ spec: ClusterSpec) {
+  private func warnAboutGenconfErrors(_ spec: ClusterSpec) {
     guard let contents = try? GenconfDirectory(of: spec).contents(),
       contents.evaluated(for: spec).evaluation.findings.contains(where: { $0.severity == .error })
     else { return }
@@ -154,12 +154,12 @@ struct RehearseCommand: AsyncParsableCommand {
   }
 
   /// This prefix starts the printed command that reproduces a simulation.
-  private var head: String { "dcosforge rehearse".advised }
+  private var commandPrefix: String { "dcosforge rehearse".advised }
 
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {
-    let head = head
+    let commandPrefix = commandPrefix
     let summary = await Rehearsal(spec).simulate(seeds: range)
-    let command: @Sendable (UInt64) -> String = { "\(head) --seed \($0)" }
+    let command: @Sendable (UInt64) -> String = { "\(commandPrefix) --seed \($0)" }
     switch output.output {
     case .text:
       let text = SeedSummaryText(summary, command: command)
@@ -167,6 +167,6 @@ struct RehearseCommand: AsyncParsableCommand {
     case .json:
       Console.standard.printData(try SeedSummaryRecord(summary, command: command).prettyJSON())
     }
-    if summary.firstBroken != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
+    if summary.firstViolation != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
   }
 }

@@ -35,7 +35,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
   @OptionGroup var layers: LayerOptions
   @Argument(
     help: ArgumentHelp("Nodes or node sets, such as lxb00[1-3].", valueName: "node"),
-    completion: Candidates.nodes)
+    completion: Completions.nodes)
   var names: [String] = []
 
   @OptionGroup var selection: NodeSelection

@@ -64,7 +64,7 @@ package struct EvidenceBundle: Sendable {
   /// exceed ``byteLimit`` is omitted, and the manifest says so.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
-      return miss(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")
+      return recordGap(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")
     }
     bytes += text.utf8.count
     var free = path
@@ -78,7 +78,7 @@ package struct EvidenceBundle: Sendable {
   }
 
   /// Records in the manifest that `path` could not be collected.
-  package mutating func miss(_ path: String, _ reason: String) {
+  package mutating func recordGap(_ path: String, _ reason: String) {
     let line = reason.split(whereSeparator: \.isNewline).joined(separator: "; ")
     gaps.append(Gap(path: path, reason: redaction.text(line)))
   }

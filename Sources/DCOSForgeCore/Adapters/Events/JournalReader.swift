@@ -16,7 +16,7 @@ package struct JournalReader: Sendable {
   package private(set) var unreadable = 0
   /// This is true if the start of the journal was skipped, because the file is larger than
   /// ``limit``.
-  package private(set) var isCut = false
+  package private(set) var isTruncated = false
 
   /// The journal file does not need to exist.
   package init(path: String) { self.path = path }
@@ -38,7 +38,7 @@ package struct JournalReader: Sendable {
     }
     guard let end = bytes.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
     let skipsStart = offset == nil && start > 0
-    isCut = isCut || skipsStart
+    isTruncated = isTruncated || skipsStart
     // If the start of the file was skipped, drop the partial first line.
     let partialLength = skipsStart ? bytes.prefix { $0 != UInt8(ascii: "\n") }.count : 0
     offset = start + Int64(end) + 1

@@ -11,7 +11,7 @@ struct ConnectHandle: ~Copyable {
   ///
   /// Keepalive is enabled, so the connection closes after 9 unanswered probes, sent 5 seconds
   /// apart.
-  init(uri: String, limit: Int32 = 45) throws(LibvirtFault) {
+  init(uri: String, limit: Int32 = 45) throws(LibvirtError) {
     XMLTree.prepare()
     try unsafe checked { unsafe clv_prepare($0) }
     unsafe pointer = try handle { unsafe clv_open(uri, limit, $0, $1) }
@@ -24,12 +24,12 @@ struct ConnectHandle: ~Copyable {
 
   // MARK: the host
 
-  func hostName() throws(LibvirtFault) -> String {
+  func hostName() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_hostname(pointer, $0, $1) }
   }
 
   /// Returns the hypervisor's driver and libvirt versions, such as `QEMU 7.2.22, libvirt 9.0.0`.
-  func version() throws(LibvirtFault) -> String {
+  func version() throws(LibvirtError) -> String {
     var type: UnsafePointer<CChar>?
     var hypervisor: UInt = 0
     var library: UInt = 0
@@ -39,7 +39,7 @@ struct ConnectHandle: ~Copyable {
   }
 
   /// Returns the version of the libvirt client library on the workstation.
-  static func libraryVersion() throws(LibvirtFault) -> String {
+  static func libraryVersion() throws(LibvirtError) -> String {
     var library: UInt = 0
     try unsafe checked { unsafe clv_version(&library, $0) }
     return dotted(library)
@@ -49,42 +49,42 @@ struct ConnectHandle: ~Copyable {
     "\(number / 1_000_000).\(number / 1000 % 1000).\(number % 1000)"
   }
 
-  func processors() throws(LibvirtFault) -> Int {
+  func processors() throws(LibvirtError) -> Int {
     var info = virNodeInfo()
     try unsafe checked { unsafe clv_node_info(pointer, &info, $0) }
     return Int(info.cpus)
   }
 
   /// Returns the host's total memory.
-  func memory() throws(LibvirtFault) -> ByteCount {
+  func memory() throws(LibvirtError) -> ByteCount {
     var info = virNodeInfo()
     try unsafe checked { unsafe clv_node_info(pointer, &info, $0) }
     return ByteCount(bytes: min(Int64(clamping: info.memory), .max / 1024) * 1024)
   }
 
-  func availableMemory() throws(LibvirtFault) -> ByteCount {
+  func availableMemory() throws(LibvirtError) -> ByteCount {
     var bytes: UInt64 = 0
     try unsafe checked { unsafe clv_available_memory(pointer, &bytes, $0) }
     return ByteCount(bytes: Int64(clamping: bytes))
   }
 
-  func capabilities() throws(LibvirtFault) -> String {
+  func capabilities() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_capabilities(pointer, $0, $1) }
   }
 
-  func domainCapabilities(type: String) throws(LibvirtFault) -> String {
+  func domainCapabilities(type: String) throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_domain_capabilities(pointer, type, $0, $1) }
   }
 
-  func expandedCPU(_ cpu: String) throws(LibvirtFault) -> String {
+  func expandedCPU(_ cpu: String) throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_expanded_cpu(pointer, cpu, $0, $1) }
   }
 
   /// Returns the XML definition of a host network interface, or nil if no interface has that name.
-  func interface(_ name: String) throws(LibvirtFault) -> String? {
+  func interface(_ name: String) throws(LibvirtError) -> String? {
     do {
       return try unsafe text { unsafe clv_interface_xml(pointer, name, $0, $1) }
-    } catch  where error.isAbsence {
+    } catch  where error.isNotFound {
       return nil
     }
   }
@@ -93,48 +93,48 @@ struct ConnectHandle: ~Copyable {
 
   /// Calls `body` with each network, skipping any network that disappears during the iteration.
   func networks<T>(
-    _ body: (borrowing NetworkHandle) throws(LibvirtFault) -> T
-  ) throws(LibvirtFault) -> [T] {
+    _ body: (borrowing NetworkHandle) throws(LibvirtError) -> T
+  ) throws(LibvirtError) -> [T] {
     let list = try unsafe handles { unsafe clv_networks(pointer, $0, $1) }
-    return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
+    return try unsafe mapExistingObjects(list) { (pointer) throws(LibvirtError) in
       try body(unsafe NetworkHandle(owning: pointer))
     }
   }
 
-  func network(uuid: String) throws(LibvirtFault) -> NetworkHandle? {
+  func network(uuid: String) throws(LibvirtError) -> NetworkHandle? {
     guard let found = try unsafe present({ unsafe clv_network(pointer, uuid, $0, $1) }) else {
       return nil
     }
     return unsafe NetworkHandle(owning: found)
   }
 
-  func defineNetwork(_ xml: String) throws(LibvirtFault) -> NetworkHandle {
+  func defineNetwork(_ xml: String) throws(LibvirtError) -> NetworkHandle {
     unsafe NetworkHandle(owning: try definition { unsafe clv_network_define(pointer, xml, $0, $1) })
   }
 
   /// Starts a transient network, which disappears when it is stopped.
-  func createNetwork(_ xml: String) throws(LibvirtFault) -> NetworkHandle {
+  func createNetwork(_ xml: String) throws(LibvirtError) -> NetworkHandle {
     unsafe NetworkHandle(owning: try definition { unsafe clv_network_create(pointer, xml, $0, $1) })
   }
 
   /// Calls `body` with each storage pool, skipping any pool that disappears during the iteration.
   func pools<T>(
-    _ body: (borrowing PoolHandle) throws(LibvirtFault) -> T
-  ) throws(LibvirtFault) -> [T] {
+    _ body: (borrowing PoolHandle) throws(LibvirtError) -> T
+  ) throws(LibvirtError) -> [T] {
     let list = try unsafe handles { unsafe clv_pools(pointer, $0, $1) }
-    return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
+    return try unsafe mapExistingObjects(list) { (pointer) throws(LibvirtError) in
       try body(unsafe PoolHandle(owning: pointer))
     }
   }
 
-  func pool(uuid: String) throws(LibvirtFault) -> PoolHandle? {
+  func pool(uuid: String) throws(LibvirtError) -> PoolHandle? {
     guard let found = try unsafe present({ unsafe clv_pool(pointer, uuid, $0, $1) }) else {
       return nil
     }
     return unsafe PoolHandle(owning: found)
   }
 
-  func pool(name: String) throws(LibvirtFault) -> PoolHandle? {
+  func pool(name: String) throws(LibvirtError) -> PoolHandle? {
     guard let found = try unsafe present({ unsafe clv_pool_by_name(pointer, name, $0, $1) }) else {
       return nil
     }
@@ -144,26 +144,26 @@ struct ConnectHandle: ~Copyable {
   /// Returns the pool whose target directory is `path`.
   ///
   /// Returns nil if there is no such pool, or if the driver cannot look up pools by path.
-  func pool(path: String) throws(LibvirtFault) -> PoolHandle? {
+  func pool(path: String) throws(LibvirtError) -> PoolHandle? {
     do {
       return unsafe PoolHandle(
         owning: try handle { unsafe clv_pool_by_path(pointer, path, $0, $1) })
-    } catch  where error.isAbsence || error.code == VIR_ERR_NO_SUPPORT {
+    } catch  where error.isNotFound || error.code == VIR_ERR_NO_SUPPORT {
       return nil
     }
   }
 
-  func definePool(_ xml: String) throws(LibvirtFault) -> PoolHandle {
+  func definePool(_ xml: String) throws(LibvirtError) -> PoolHandle {
     unsafe PoolHandle(owning: try definition { unsafe clv_pool_define(pointer, xml, $0, $1) })
   }
 
   /// Starts a transient pool, which disappears when it is stopped.
-  func openPool(_ xml: String) throws(LibvirtFault) -> PoolHandle {
+  func openPool(_ xml: String) throws(LibvirtError) -> PoolHandle {
     unsafe PoolHandle(owning: try definition { unsafe clv_pool_open(pointer, xml, $0, $1) })
   }
 
   /// Creates a stream, which is blocking unless `waits` is false.
-  func stream(waits: Bool = true) throws(LibvirtFault) -> StreamHandle {
+  func stream(waits: Bool = true) throws(LibvirtError) -> StreamHandle {
     let flags = waits ? 0 : VIR_STREAM_NONBLOCK.rawValue
     return unsafe StreamHandle(
       owning: try handle { unsafe clv_stream(pointer, flags, $0, $1) })
@@ -172,23 +172,23 @@ struct ConnectHandle: ~Copyable {
   /// Calls `body` with each domain, skipping any domain that disappears during the iteration.
   func domains<T>(
     only filter: virConnectListAllDomainsFlags? = nil,
-    _ body: (borrowing DomainHandle) throws(LibvirtFault) -> T
-  ) throws(LibvirtFault) -> [T] {
+    _ body: (borrowing DomainHandle) throws(LibvirtError) -> T
+  ) throws(LibvirtError) -> [T] {
     let flags = filter?.rawValue ?? 0
     let list = try unsafe handles { unsafe clv_domains(pointer, flags, $0, $1) }
-    return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
+    return try unsafe mapExistingObjects(list) { (pointer) throws(LibvirtError) in
       try body(unsafe DomainHandle(owning: pointer))
     }
   }
 
-  func domain(uuid: String) throws(LibvirtFault) -> DomainHandle? {
+  func domain(uuid: String) throws(LibvirtError) -> DomainHandle? {
     guard let found = try unsafe present({ unsafe clv_domain(pointer, uuid, $0, $1) }) else {
       return nil
     }
     return unsafe DomainHandle(owning: found)
   }
 
-  func defineDomain(_ xml: String) throws(LibvirtFault) -> DomainHandle {
+  func defineDomain(_ xml: String) throws(LibvirtError) -> DomainHandle {
     unsafe DomainHandle(owning: try definition { unsafe clv_domain_define(pointer, xml, $0, $1) })
   }
 }
@@ -197,15 +197,15 @@ struct ConnectHandle: ~Copyable {
 ///
 /// Every pointer is visited even after a failure, so that none leaks. An object that has
 /// disappeared is skipped. The first other error is thrown at the end.
-func eachPresent<T>(
-  _ list: [OpaquePointer], _ body: (OpaquePointer) throws(LibvirtFault) -> T
-) throws(LibvirtFault) -> [T] {
+func mapExistingObjects<T>(
+  _ list: [OpaquePointer], _ body: (OpaquePointer) throws(LibvirtError) -> T
+) throws(LibvirtError) -> [T] {
   var results: [T] = []
-  var failure: LibvirtFault?
+  var failure: LibvirtError?
   for index in unsafe list.indices {
     do {
       results.append(try unsafe body(list[index]))
-    } catch  where error.isAbsence {
+    } catch  where error.isNotFound {
       continue
     } catch {
       failure = failure ?? error

@@ -13,7 +13,7 @@ struct DomainHandle: ~Copyable {
 
   var name: String { unsafe String(cString: clv_domain_name(pointer)) }
 
-  func uuid() throws(LibvirtFault) -> String {
+  func uuid() throws(LibvirtError) -> String {
     try unsafe uuidText { unsafe clv_domain_uuid(pointer, $0, $1) }
   }
 
@@ -35,7 +35,7 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  func state() throws(LibvirtFault) -> State {
+  func state() throws(LibvirtError) -> State {
     var reason: Int32 = 0
     let number = try unsafe checked { unsafe clv_domain_state(pointer, &reason, $0) }
     switch virDomainState(UInt32(bitPattern: number)) {
@@ -58,7 +58,7 @@ struct DomainHandle: ~Copyable {
   /// Returns the persistent definition.
   ///
   /// If `live` is true and the domain is running, returns the live definition instead.
-  func xml(live: Bool = false) throws(LibvirtFault) -> String {
+  func xml(live: Bool = false) throws(LibvirtError) -> String {
     let flags = live ? 0 : VIR_DOMAIN_XML_INACTIVE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
@@ -66,29 +66,29 @@ struct DomainHandle: ~Copyable {
   /// Returns the persistent definition, including its passwords.
   ///
   /// Redefining a domain from XML without them would remove them.
-  func xmlWithSecrets() throws(LibvirtFault) -> String {
+  func xmlWithSecrets() throws(LibvirtError) -> String {
     let flags = VIR_DOMAIN_XML_INACTIVE.rawValue | VIR_DOMAIN_XML_SECURE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
 
-  func setAutostart(_ isOn: Bool) throws(LibvirtFault) {
+  func setAutostart(_ isOn: Bool) throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_autostart(pointer, isOn ? 1 : 0, $0) }
   }
 
   /// Replaces a device in the persistent definition, or in the current definition if `live` is
   /// true.
-  func updateDevice(_ xml: String, live: Bool) throws(LibvirtFault) {
+  func updateDevice(_ xml: String, live: Bool) throws(LibvirtError) {
     let flags = (live ? VIR_DOMAIN_AFFECT_CURRENT : VIR_DOMAIN_AFFECT_CONFIG).rawValue
     try unsafe checked { unsafe clv_domain_update_device(pointer, xml, flags, $0) }
   }
 
   /// Sets metadata that lasts only until the domain stops.
-  func setLiveMetadata(_ xml: String, prefix: String, namespace: String) throws(LibvirtFault) {
+  func setLiveMetadata(_ xml: String, prefix: String, namespace: String) throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_set_live_metadata(pointer, xml, prefix, namespace, $0) }
   }
 
   /// Returns the metadata element in the given XML namespace, or nil if there is none.
-  func metadata(_ namespace: String) throws(LibvirtFault) -> String? {
+  func metadata(_ namespace: String) throws(LibvirtError) -> String? {
     do {
       return try unsafe text { unsafe clv_domain_metadata(pointer, namespace, $0, $1) }
     } catch  where error.code == VIR_ERR_NO_DOMAIN_METADATA {
@@ -101,11 +101,11 @@ struct DomainHandle: ~Copyable {
   /// Returns false if the domain does not exist.
   func setMetadata(
     _ xml: String, prefix: String, namespace: String
-  ) throws(LibvirtFault) -> Bool {
+  ) throws(LibvirtError) -> Bool {
     do {
       try unsafe checked { unsafe clv_domain_set_metadata(pointer, xml, prefix, namespace, $0) }
       return true
-    } catch  where error.isAbsence {
+    } catch  where error.isNotFound {
       return false
     }
   }
@@ -113,7 +113,7 @@ struct DomainHandle: ~Copyable {
   /// Starts the domain.
   ///
   /// It is not an error if the domain is already running.
-  func start() throws(LibvirtFault) {
+  func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_domain_start(pointer, $0) }
     } catch {
@@ -121,48 +121,48 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  func openConsole(_ stream: inout StreamHandle) throws(LibvirtFault) {
+  func openConsole(_ stream: inout StreamHandle) throws(LibvirtError) {
     try unsafe stream.connect { unsafe clv_domain_console(pointer, $0, $1) }
   }
 
-  func resume() throws(LibvirtFault) {
+  func resume() throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_resume(pointer, $0) }
   }
 
-  func wake() throws(LibvirtFault) {
+  func wake() throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_wake(pointer, $0) }
   }
 
-  func suspend() throws(LibvirtFault) {
+  func suspend() throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_suspend(pointer, $0) }
   }
 
-  func save() throws(LibvirtFault) {
+  func save() throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_save(pointer, $0) }
   }
 
   /// Deletes the managed save image, if there is one.
-  func discardSave() throws(LibvirtFault) {
-    try unsafe ignoringAbsence { unsafe clv_domain_discard_save(pointer, $0) }
+  func discardSave() throws(LibvirtError) {
+    try unsafe ignoringNotFound { unsafe clv_domain_discard_save(pointer, $0) }
   }
 
   /// Powers the domain off immediately.
   ///
   /// It is not an error if the domain is not running.
-  func destroy() throws(LibvirtFault) {
+  func destroy() throws(LibvirtError) {
     do {
-      try unsafe ignoringAbsence { unsafe clv_domain_destroy(pointer, $0) }
+      try unsafe ignoringNotFound { unsafe clv_domain_destroy(pointer, $0) }
     } catch  where error.isWrongState {
     }
   }
 
-  func shutDown() throws(LibvirtFault) {
+  func shutDown() throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_shut_down(pointer, $0) }
   }
 
-  func snapshots() throws(LibvirtFault) -> [(name: String, xml: String)] {
+  func snapshots() throws(LibvirtError) -> [(name: String, xml: String)] {
     var snapshots: [(name: String, xml: String)] = []
-    try unsafe withUnsafeMutablePointer(to: &snapshots) { (context) throws(LibvirtFault) in
+    try unsafe withUnsafeMutablePointer(to: &snapshots) { (context) throws(LibvirtError) in
       let add:
         @convention(c) (
           UnsafeMutableRawPointer?, UnsafePointer<CChar>?, UnsafePointer<CChar>?
@@ -177,19 +177,19 @@ struct DomainHandle: ~Copyable {
     return snapshots
   }
 
-  func createSnapshot(_ xml: String) throws(LibvirtFault) {
+  func createSnapshot(_ xml: String) throws(LibvirtError) {
     try unsafe checked { unsafe clv_snapshot_create(pointer, xml, $0) }
   }
 
-  func revert(to snapshot: String) throws(LibvirtFault) {
+  func revert(to snapshot: String) throws(LibvirtError) {
     try unsafe checked { unsafe clv_snapshot_revert(pointer, snapshot, $0) }
   }
 
   /// Deletes a snapshot.
   ///
   /// It is not an error if the snapshot does not exist.
-  func deleteSnapshot(_ name: String) throws(LibvirtFault) {
-    try unsafe ignoringAbsence { unsafe clv_snapshot_delete(pointer, name, $0) }
+  func deleteSnapshot(_ name: String) throws(LibvirtError) {
+    try unsafe ignoringNotFound { unsafe clv_snapshot_delete(pointer, name, $0) }
   }
 
   /// Returns the domain's IPv4 addresses according to `source`.
@@ -200,10 +200,10 @@ struct DomainHandle: ~Copyable {
   /// ("wrong nlmsg len").
   func addresses(
     _ source: virDomainInterfaceAddressesSource
-  ) throws(LibvirtFault) -> [String] {
+  ) throws(LibvirtError) -> [String] {
     var addresses: [String] = []
     do {
-      try unsafe withUnsafeMutablePointer(to: &addresses) { (context) throws(LibvirtFault) in
+      try unsafe withUnsafeMutablePointer(to: &addresses) { (context) throws(LibvirtError) in
         let add: @convention(c) (UnsafeMutableRawPointer?, UnsafePointer<CChar>?) -> Void = {
           guard let list = unsafe $0?.assumingMemoryBound(to: [String].self), let text = unsafe $1
           else {
@@ -230,7 +230,7 @@ struct DomainHandle: ~Copyable {
   /// Undefines the domain.
   ///
   /// It is not an error if the domain does not exist.
-  func undefine() throws(LibvirtFault) {
-    try unsafe ignoringAbsence { unsafe clv_domain_undefine(pointer, $0) }
+  func undefine() throws(LibvirtError) {
+    try unsafe ignoringNotFound { unsafe clv_domain_undefine(pointer, $0) }
   }
 }

@@ -17,7 +17,7 @@ package actor HostLink {
   /// All of this link's socket paths start with this prefix.
   ///
   /// It must be short, because the kernel limits a socket path to 107 bytes.
-  private let stem: String
+  private let socketPrefix: String
   /// Concurrent callers share the login that is in progress, because sshd refuses many simultaneous
   /// logins.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
@@ -29,7 +29,7 @@ package actor HostLink {
   /// This many more `ssh` processes may start.
   ///
   /// When it is zero, callers queue in `waiting`.
-  private var room = 16
+  private var availableProcessSlots = 16
   private var waiting: [CheckedContinuation<Void, Never>] = []
 
   private static let processLimit = Duration.seconds(60)
@@ -49,18 +49,18 @@ package actor HostLink {
     self.host = host
     self.directory = directory
     let way = ([host.destination] + host.options).joined(separator: "\0")
-    stem = directory + "/" + SHA256Sum(hashing: Array(way.utf8)).description.prefix(12)
+    socketPrefix = directory + "/" + SHA256Sum(hashing: Array(way.utf8)).description.prefix(12)
   }
 
   /// This URI reaches the hypervisor through the link.
   ///
   /// It works only after ``openHypervisor()`` has returned.
-  nonisolated var uri: String { "qemu+unix:///system?socket=\(stem)-libvirt" }
+  nonisolated var uri: String { "qemu+unix:///system?socket=\(socketPrefix)-libvirt" }
 
   /// Forwards a local socket to the hypervisor's libvirt socket, and opens the SSH connection first
   /// if necessary.
   func openHypervisor() async throws(ForgeError) {
-    try await forward("\(stem)-libvirt", to: host.socket)
+    try await forward("\(socketPrefix)-libvirt", to: host.socket)
   }
 
   /// Returns a closure that provides the path of a local socket that is forwarded to a node's sshd.
@@ -78,7 +78,7 @@ package actor HostLink {
   ///
   /// Throws an `unreachable` error if the hypervisor cannot be reached.
   package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
-    let path = "\(stem)-\(address)-\(port)"
+    let path = "\(socketPrefix)-\(address)-\(port)"
     try await forward(path, to: "\(address):\(port)")
     return path
   }
@@ -113,7 +113,7 @@ package actor HostLink {
 
   private func connect() async throws(ForgeError) -> (isSuccess: Bool, error: String) {
     if let refusal, ContinuousClock.now < refusal.expiry { return (false, refusal.said) }
-    let task = login ?? Task { try await ssh(connecting) }
+    let task = login ?? Task { try await ssh(connectArguments) }
     login = task
     defer { login = nil }
     do {
@@ -127,7 +127,7 @@ package actor HostLink {
     }
   }
 
-  private var connecting: [String] {
+  private var connectArguments: [String] {
     let settings = [
       "ControlMaster=auto", "ControlPersist=\(Self.idleLimit)", "BatchMode=yes",
       "StrictHostKeyChecking=yes", "ConnectTimeout=\(Self.connectLimit)", "ServerAliveInterval=5",
@@ -138,9 +138,15 @@ package actor HostLink {
   }
 
   private func ssh(_ words: [String]) async throws(ForgeError) -> (isSuccess: Bool, error: String) {
-    let arguments = Arguments(["-S", "\(stem)-ssh"] + words)
-    if room > 0 { room -= 1 } else { await withCheckedContinuation { waiting.append($0) } }
-    defer { if waiting.isEmpty { room += 1 } else { waiting.removeFirst().resume() } }
+    let arguments = Arguments(["-S", "\(socketPrefix)-ssh"] + words)
+    if availableProcessSlots > 0 {
+      availableProcessSlots -= 1
+    } else {
+      await withCheckedContinuation { waiting.append($0) }
+    }
+    defer {
+      if waiting.isEmpty { availableProcessSlots += 1 } else { waiting.removeFirst().resume() }
+    }
     // The task is unstructured, so that a canceled run can still use ssh to release its lease.
     let process = Task {
       let result = try await run(
@@ -149,7 +155,7 @@ package actor HostLink {
     }
     defer { process.cancel() }
     do {
-      return try await limited(to: Self.processLimit) { await process.result }?.get()
+      return try await runWithTimeout(to: Self.processLimit) { await process.result }?.get()
         ?? (false, "ssh timed out after \(Self.processLimit.brief)")
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
@@ -163,7 +169,7 @@ package actor HostLink {
   private func unreachable(_ observed: String) -> ForgeError {
     let login = (["ssh"] + host.options + [host.destination]).joined(separator: " ")
     // Without `-v`, ssh reports only that the connection ended, and not why.
-    let isDrop = observed.split(whereSeparator: \.isNewline).allSatisfy { line in
+    let isConnectionDrop = observed.split(whereSeparator: \.isNewline).allSatisfy { line in
       ["kex_exchange_identification", "Connection closed by", "Connection reset by"]
         .contains { line.hasPrefix($0) }
     }
@@ -174,6 +180,6 @@ package actor HostLink {
         "`\(login) true` must succeed without prompting; for a new host, log in once and verify "
         + "its host key",
       disposition: .retry)
-    return isDrop && !observed.isEmpty ? error.addingAdvice(SSHPenalty.advice) : error
+    return isConnectionDrop && !observed.isEmpty ? error.addingAdvice(SSHPenalty.advice) : error
   }
 }

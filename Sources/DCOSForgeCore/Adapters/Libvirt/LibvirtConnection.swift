@@ -30,7 +30,7 @@ actor LibvirtConnection {
   /// Runs `body` with the open connection.
   ///
   /// `action` completes the error message "cannot …", and `subject` names the libvirt object. If
-  /// `body` throws a ``LibvirtFault``, it is converted to a ``ForgeError``. A ``ForgeError`` from
+  /// `body` throws a ``LibvirtError``, it is converted to a ``ForgeError``. A ``ForgeError`` from
   /// `body` is rethrown unchanged.
   func perform<T: Sendable>(
     _ action: String, on subject: String,
@@ -43,7 +43,7 @@ actor LibvirtConnection {
         return try body(handle)
       } catch let error as ForgeError {
         throw error
-      } catch let fault as LibvirtFault {
+      } catch let fault as LibvirtError {
         throw fault.evaluated(action: action, on: subject, connectionBroke: !handle.isAlive)
       } catch {
         throw ForgeError(
@@ -79,7 +79,7 @@ actor LibvirtConnection {
           .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
           next: [.startHypervisor],
           advice: "the URI must be correct, and you must be root or in the libvirt group",
-          disposition: daemon.hasAnswered ? .retry : .afterFix, code: .libvirtOutOfReach)
+          disposition: daemon.hasResponded ? .retry : .afterFix, code: .libvirtOutOfReach)
       }
     }
   }
@@ -92,9 +92,10 @@ final class DaemonHistory: Sendable {
   /// A daemon that has responded before is given this long to restart.
   private static let restartLimit = Duration.seconds(15)
 
-  private let state = Locked<(hasAnswered: Bool, downSince: ContinuousClock.Instant?)>((false, nil))
+  private let state = Locked<(hasResponded: Bool, downSince: ContinuousClock.Instant?)>(
+    (false, nil))
 
-  var hasAnswered: Bool { state.withLock(\.hasAnswered) }
+  var hasResponded: Bool { state.withLock(\.hasResponded) }
 
   func noteConnection() { state.withLock { $0 = (true, nil) } }
 
@@ -103,7 +104,7 @@ final class DaemonHistory: Sendable {
   /// The wait is measured from the start of the outage, so later calls do not each wait again.
   func mayBeRestarting() -> Bool {
     state.withLock { state in
-      guard state.hasAnswered else { return false }
+      guard state.hasResponded else { return false }
       let since = state.downSince ?? .now
       state.downSince = since
       return .now - since < Self.restartLimit
@@ -121,7 +122,7 @@ extension LibvirtConnection: SerialConsole {
   func openConsole(uuid: String) async throws(ForgeError) {
     try await open()
     consoleDomain = uuid
-    do throws(LibvirtFault) {
+    do throws(LibvirtError) {
       switch connection {
       case .some(let connection):
         hasConsole = try Self.connect(&console, to: uuid, connection)
@@ -140,7 +141,7 @@ extension LibvirtConnection: SerialConsole {
   /// Returns false if the domain does not exist.
   private static func connect(
     _ console: inout StreamHandle?, to uuid: String, _ connection: borrowing ConnectHandle
-  ) throws(LibvirtFault) -> Bool {
+  ) throws(LibvirtError) -> Bool {
     guard let domain = try connection.domain(uuid: uuid) else { return false }
     var stream = try connection.stream(waits: false)
     try domain.openConsole(&stream)
@@ -153,7 +154,7 @@ extension LibvirtConnection: SerialConsole {
   /// Returns an empty array once the console has closed.
   func receive() async throws(ForgeError) -> [UInt8] {
     while !Task.isCancelled {
-      do throws(LibvirtFault) {
+      do throws(LibvirtError) {
         if let bytes = try received() { return bytes }
       } catch {
         if hasStopped { return [] }
@@ -164,7 +165,7 @@ extension LibvirtConnection: SerialConsole {
     throw .stopped
   }
 
-  private func received() throws(LibvirtFault) -> [UInt8]? {
+  private func received() throws(LibvirtError) -> [UInt8]? {
     hasConsole ? try console?.receiveNow() : []
   }
 
@@ -172,7 +173,7 @@ extension LibvirtConnection: SerialConsole {
     var rest = bytes[...]
     while !rest.isEmpty, !Task.isCancelled {
       let count: Int
-      do throws(LibvirtFault) {
+      do throws(LibvirtError) {
         count = try console?.sendSome(rest) ?? rest.count
       } catch {
         if hasStopped { return }
@@ -199,7 +200,7 @@ extension LibvirtConnection: SerialConsole {
     console = nil
   }
 
-  private func evaluated(_ fault: LibvirtFault, _ action: String, on subject: String) -> ForgeError
+  private func evaluated(_ fault: LibvirtError, _ action: String, on subject: String) -> ForgeError
   {
     fault.evaluated(action: action, on: subject, connectionBroke: !isAlive)
   }

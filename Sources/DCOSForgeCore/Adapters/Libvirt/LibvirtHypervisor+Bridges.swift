@@ -12,7 +12,7 @@ extension LibvirtHypervisor {
     var remote: [(index: Int, portID: String)] = []
     for (index, vm) in vms.enumerated() where vm.metadata != nil && vm.state.isOn {
       guard let interface = vm.interfaces.first else { continue }
-      if interface.bridge == NetworkXML.detourName(domain: vm.uuid) {
+      if interface.bridge == NetworkXML.temporaryNetworkName(domain: vm.uuid) {
         vms[index].isDetached = true
         vms[index].interfaces[0].bridge = nil
       } else if let tap = kernel?.tapDevice(of: interface) {
@@ -23,7 +23,7 @@ extension LibvirtHypervisor {
       }
     }
     guard !remote.isEmpty,
-      let lists = try? connection.networks({ (network) throws(LibvirtFault) in
+      let lists = try? connection.networks({ (network) throws(LibvirtError) in
         try network.portIDs()
       })
     else { return }
@@ -41,7 +41,7 @@ extension LibvirtHypervisor {
       guard let domain = try connection.domain(uuid: uuid),
         let updates = DomainXML.interfaceUpdates(
           live: try domain.xml(live: true), defined: try domain.xml(),
-          via: NetworkXML.detourName(domain: uuid))
+          via: NetworkXML.temporaryNetworkName(domain: uuid))
       else { throw Self.absent(subject) }
       try connection.network(uuid: uuid)?.stop()
       let detour = try connection.createNetwork(NetworkXML.detour(domain: uuid))

@@ -16,14 +16,14 @@ extension LibvirtHypervisor {
         try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_AUTOSTART) { $0.name })
       let saved = Set(
         try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_MANAGEDSAVE) { $0.name })
-      let records = try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
+      let records = try connection.domains { (domain) throws(LibvirtError) -> DomainRecord? in
         guard try !Self.isLease(domain) else { return nil }
         var record = DomainRecord(
           name: domain.name, uuid: try domain.uuid(),
           state: running.contains(domain.name) ? .running : try domain.state().reported,
           metadata: try domain.metadata(DomainXML.namespace).flatMap(DomainXML.metadata(in:)))
         if record.metadata == nil, record.state == .running {
-          record.unmarkedMemory = domain.memory
+          record.unmanagedDomainMemory = domain.memory
         }
         record.autostarts = autostarting.contains(domain.name)
         if !record.state.isOn, saved.contains(domain.name) { record.state = .saved }
@@ -237,7 +237,7 @@ extension LibvirtHypervisor {
   private static func consoleVolume(
     of domain: borrowing DomainHandle, _ connection: borrowing ConnectHandle,
     trustsListing: Bool = false
-  ) throws(LibvirtFault) -> VolumeHandle? {
+  ) throws(LibvirtError) -> VolumeHandle? {
     guard let file = DomainXML.consoleFile(in: try domain.xml()),
       let slash = file.lastIndex(of: "/"), slash != file.startIndex
     else { return nil }

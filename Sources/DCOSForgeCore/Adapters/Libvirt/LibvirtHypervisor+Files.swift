@@ -25,9 +25,9 @@ extension LibvirtHypervisor {
 
   private static func volumeXML(
     _ name: String, in pool: PoolRecord, _ connection: borrowing ConnectHandle
-  ) throws(LibvirtFault) -> String? {
+  ) throws(LibvirtError) -> String? {
     guard let pool = try connection.pool(uuid: pool.uuid) else { return nil }
-    do throws(LibvirtFault) {
+    do throws(LibvirtError) {
       return try pool.volume(name)?.xml()
     } catch {
       // Ignore the error: an unrelated pool's listing may be out of date, and its files may be
@@ -59,7 +59,7 @@ extension LibvirtHypervisor {
   static func read(
     _ volume: borrowing VolumeHandle, from offset: Int64, count: Int,
     _ connection: borrowing ConnectHandle
-  ) throws(LibvirtFault) -> [UInt8] {
+  ) throws(LibvirtError) -> [UInt8] {
     var stream = try connection.stream()
     try stream.download(from: volume, offset: offset)
     var bytes: [UInt8] = []

@@ -6,7 +6,7 @@ extension LibvirtHypervisor {
   package func lease(of cluster: String) async throws(ForgeError) -> Lease? {
     let name = Lease.domainName(of: cluster)
     return try await perform("read the lease", on: "domain \(name)") { connection in
-      try connection.domains { (domain) throws(LibvirtFault) -> Lease? in
+      try connection.domains { (domain) throws(LibvirtError) -> Lease? in
         guard domain.name == name else { return nil }
         let uuid = try domain.uuid()
         return try domain.metadata(LeaseXML.namespace).flatMap {
@@ -59,7 +59,7 @@ extension LibvirtHypervisor {
   /// Returns true if the domain represents a lease.
   ///
   /// Metadata is queried only if the domain's name has the lease prefix.
-  static func isLease(_ domain: borrowing DomainHandle) throws(LibvirtFault) -> Bool {
+  static func isLease(_ domain: borrowing DomainHandle) throws(LibvirtError) -> Bool {
     guard domain.name.hasPrefix(Lease.domainPrefix) else { return false }
     return try domain.metadata(LeaseXML.namespace) != nil
   }

@@ -4,7 +4,7 @@ package import ForgeModel
 extension LibvirtHypervisor {
   package func networks() async throws(ForgeError) -> [NetworkRecord] {
     try await perform("list the networks", on: uri) { connection in
-      try connection.networks { [kernel = self.kernel] (network) throws(LibvirtFault) in
+      try connection.networks { [kernel = self.kernel] (network) throws(LibvirtError) in
         let content = NetworkXML.read(try network.xml())
         var record = NetworkRecord(
           name: network.name, uuid: try network.uuid(), isActive: try network.isActive(),
@@ -21,7 +21,7 @@ extension LibvirtHypervisor {
   /// An existing network with the same UUID is redefined.
   package func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError) {
     try await perform("define the network", on: "network \(definition.name)") { connection in
-      try Self.checkLink(definition, connection)
+      try Self.checkAddressingUnchanged(definition, connection)
       let network = try connection.defineNetwork(NetworkXML.render(definition))
       try network.setAutostart()
       if try network.isActive() {
@@ -42,7 +42,7 @@ extension LibvirtHypervisor {
 
   // Throws if the definition would change the subnet, gateway or mode of a running network, because
   // that would disconnect the guests.
-  private static func checkLink(
+  private static func checkAddressingUnchanged(
     _ definition: NetworkDefinition, _ connection: borrowing ConnectHandle
   ) throws {
     guard let network = try connection.network(uuid: definition.uuid), try network.isActive(),
@@ -65,7 +65,7 @@ extension LibvirtHypervisor {
   // restart.
   private static func updateHosts(
     of network: borrowing NetworkHandle, _ definition: NetworkDefinition
-  ) throws(LibvirtFault) {
+  ) throws(LibvirtError) {
     let live = NetworkXML.read(try network.xml()) ?? NetworkXML.Content()
     for host in live.hosts where !definition.hosts.contains(host) {
       try network.delete(NetworkXML.dhcpHost(host), from: .dhcpHost)

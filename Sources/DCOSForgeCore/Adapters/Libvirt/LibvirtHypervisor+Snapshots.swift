@@ -6,8 +6,8 @@ extension LibvirtHypervisor {
   package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
-      do throws(LibvirtFault) {
-        do throws(LibvirtFault) {
+      do throws(LibvirtError) {
+        do throws(LibvirtError) {
           try domain.setLiveMetadata(
             DomainXML.shutdown(at: time), prefix: "dcosforge-shutdown",
             namespace: DomainXML.shutdownNamespace)
@@ -27,7 +27,7 @@ extension LibvirtHypervisor {
   /// Lists the snapshots of all domains, sorted by domain and then by name.
   package func snapshots() async throws(ForgeError) -> [SnapshotRecord] {
     try await perform("list the snapshots", on: uri) { connection in
-      try connection.domains { (domain) throws(LibvirtFault) in
+      try connection.domains { (domain) throws(LibvirtError) in
         let uuid = try domain.uuid()
         return try domain.snapshots().map { name, xml in
           SnapshotRecord(
@@ -41,7 +41,7 @@ extension LibvirtHypervisor {
   /// Creates an internal snapshot of a stopped domain's disks, definition and ownership metadata.
   package func createSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
     try await onDomain(uuid, "create a snapshot") { domain in
-      try Self.expectOff(domain)
+      try Self.requireShutOff(domain)
       try domain.createSnapshot(SnapshotXML.render(name))
     }
   }
@@ -49,7 +49,7 @@ extension LibvirtHypervisor {
   /// Reverts a stopped domain to a snapshot.
   package func revertDomain(uuid: String, to snapshot: String) async throws(ForgeError) {
     try await onDomain(uuid, "restore snapshot \(snapshot)") { domain in
-      try Self.expectOff(domain)
+      try Self.requireShutOff(domain)
       try domain.revert(to: snapshot)
     }
   }
@@ -65,7 +65,7 @@ extension LibvirtHypervisor {
 
   /// Throws if the domain is not shut off, because libvirt would include a running domain's memory
   /// in the snapshot.
-  private static func expectOff(_ domain: borrowing DomainHandle) throws {
+  private static func requireShutOff(_ domain: borrowing DomainHandle) throws {
     guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
     throw ForgeError(
       .hypervisor, "the domain is not shut off", on: "domain \(domain.name)", disposition: .final)
@@ -79,7 +79,7 @@ extension LibvirtHypervisor {
     _ body: @escaping @Sendable (borrowing DomainHandle) throws -> Void
   ) async throws(ForgeError) {
     let subject = "domain \(uuid)"
-    try await performAlone(action, on: subject) { connection in
+    try await performOnDedicatedConnection(action, on: subject) { connection in
       guard let domain = try connection.domain(uuid: uuid) else {
         throw ForgeError(.hypervisor, "domain not found", on: subject, disposition: .final)
       }

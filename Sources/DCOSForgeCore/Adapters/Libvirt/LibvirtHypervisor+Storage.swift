@@ -28,19 +28,19 @@ import SystemPackage
 // readers treat it as absent, and the next scan stops it.
 
 /// Returns the name of the marker volume that exists while `volume` is only partially uploaded.
-private func companion(of volume: String) -> String { volume + ".partial" }
+private func partialMarker(of volume: String) -> String { volume + ".partial" }
 
 /// Returns true if a `.partial` marker next to this volume means that the volume is incomplete.
 ///
 /// This is false for VM disks, which are never uploaded.
-private func mayBeTorn(_ volume: String) -> Bool {
+private func canBePartial(_ volume: String) -> Bool {
   !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
 }
 
 extension LibvirtHypervisor {
   package func pools() async throws(ForgeError) -> [PoolRecord] {
     try await perform("list the storage pools", on: uri) { connection in
-      try connection.pools { (pool) throws(LibvirtFault) in
+      try connection.pools { (pool) throws(LibvirtError) in
         let isActive = try pool.isActive()
         let stays = try pool.isPersistent()
         var record = PoolRecord(
@@ -64,30 +64,33 @@ extension LibvirtHypervisor {
 
   private static func contents(
     of pool: borrowing PoolHandle
-  ) throws(LibvirtFault) -> PoolContents? {
+  ) throws(LibvirtError) -> PoolContents? {
     guard try scan(pool) else { return nil }
     let names = try pool.volumeNames()
     let known = Set(names)
-    let suffix = companion(of: "")
-    let torn = names.filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }
-      .filter { mayBeTorn($0) || !known.contains($0) }
+    let suffix = partialMarker(of: "")
+    let partialVolumes = names.filter { $0.hasSuffix(suffix) }.map {
+      String($0.dropLast(suffix.count))
+    }
+    .filter { canBePartial($0) || !known.contains($0) }
     return PoolContents(
       path: PoolXML.path(in: try pool.xml()) ?? "", available: try pool.available(),
-      volumes: names.filter { !$0.hasSuffix(suffix) && !torn.contains($0) }, torn: torn)
+      volumes: names.filter { !$0.hasSuffix(suffix) && !partialVolumes.contains($0) },
+      partialVolumes: partialVolumes)
   }
 
-  private static func isTorn(
+  private static func isPartial(
     _ volume: String, in pool: borrowing PoolHandle
-  ) throws(LibvirtFault) -> Bool {
-    guard mayBeTorn(volume) else { return false }
-    return try pool.hasVolume(companion(of: volume))
+  ) throws(LibvirtError) -> Bool {
+    guard canBePartial(volume) else { return false }
+    return try pool.hasVolume(partialMarker(of: volume))
   }
 
   // Rescans a pool. Returns false if the pool is not active, which includes a pool that libvirt has
   // just stopped because its directory is missing.
-  static func scan(_ pool: borrowing PoolHandle) throws(LibvirtFault) -> Bool {
+  static func scan(_ pool: borrowing PoolHandle) throws(LibvirtError) -> Bool {
     guard try pool.isActive() else { return false }
-    do throws(LibvirtFault) {
+    do throws(LibvirtError) {
       try pool.refresh()
     } catch {
       guard try !pool.isActive() else { throw error }
@@ -103,12 +106,16 @@ extension LibvirtHypervisor {
     return try await perform("read the directory", on: definition.path) { connection in
       if case .some = try Self.ownPool(definition.uuid, connection) { return nil }
       return try Self.withTransientPool(definition, connection) { pool in
-        guard let contents = try Self.contents(of: pool) else { throw Self.disturbed(definition) }
+        guard let contents = try Self.contents(of: pool) else {
+          throw Self.concurrentChangeError(definition)
+        }
         var directory = PoolDirectory(contents)
         let selected = Set(select(contents.volumes))
         let limit = PoolDirectory.downloadLimit
         for name in contents.volumes {
-          guard let volume = try pool.volume(name) else { throw Self.disturbed(definition) }
+          guard let volume = try pool.volume(name) else {
+            throw Self.concurrentChangeError(definition)
+          }
           directory.records[name] = VolumeXML.record(name, in: try volume.xml())
           guard selected.contains(name) else { continue }
           let bytes = try? Self.read(volume, from: 0, count: limit + 1, connection)
@@ -132,18 +139,18 @@ extension LibvirtHypervisor {
       // `plan` holds no lease, so another run may have defined or stopped the pool in the meantime.
       if try !pool.isPersistent() { try pool.stop() }
       switch result {
-      case .failure(let fault as LibvirtFault) where fault.isMissingFile:
-        throw disturbed(definition)
+      case .failure(let fault as LibvirtError) where fault.isMissingFile:
+        throw concurrentChangeError(definition)
       default: return try result.get()
       }
-    } catch let fault as LibvirtFault {
+    } catch let fault as LibvirtError {
       if fault.isMissingDirectory { return nil }
-      if fault.isAbsence || fault.isWrongState { throw disturbed(definition) }
+      if fault.isNotFound || fault.isWrongState { throw concurrentChangeError(definition) }
       throw fault
     }
   }
 
-  private static func disturbed(_ definition: PoolDefinition) -> ForgeError {
+  private static func concurrentChangeError(_ definition: PoolDefinition) -> ForgeError {
     ForgeError(
       .hypervisor, "changed while it was being read", on: definition.path, next: [.retry()],
       disposition: .retry)
@@ -158,7 +165,7 @@ extension LibvirtHypervisor {
         if case .some = try Self.ownPool(definition.uuid, connection) { false } else { true }
       try Self.checkDirectory(definition, adoptingFiles, connection)
       let pool = try connection.definePool(PoolXML.render(definition))
-      do throws(LibvirtFault) {
+      do throws(LibvirtError) {
         try Self.start(pool)
       } catch {
         // The definition would bind the cluster to a directory that cannot be used.
@@ -173,14 +180,14 @@ extension LibvirtHypervisor {
   // killed run, so it is stopped and nil is returned.
   private static func ownPool(
     _ uuid: String, _ connection: borrowing ConnectHandle
-  ) throws(LibvirtFault) -> PoolHandle? {
+  ) throws(LibvirtError) -> PoolHandle? {
     guard let pool = try connection.pool(uuid: uuid) else { return nil }
-    do throws(LibvirtFault) {
+    do throws(LibvirtError) {
       if try pool.isPersistent() { return pool }
       try pool.stop()
     } catch {
       // Another command's scan may have stopped the transient pool in the meantime.
-      guard error.isAbsence else { throw error }
+      guard error.isNotFound else { throw error }
     }
     return nil
   }
@@ -213,7 +220,7 @@ extension LibvirtHypervisor {
 
   // Starts a pool that is not active. Its directory is created first, because a pool cannot start
   // without one.
-  private static func start(_ pool: borrowing PoolHandle) throws(LibvirtFault) {
+  private static func start(_ pool: borrowing PoolHandle) throws(LibvirtError) {
     guard try !pool.isActive() else { return }
     try pool.build()
     try pool.start()
@@ -221,7 +228,7 @@ extension LibvirtHypervisor {
 
   private static func startIfDirectoryExists(
     _ pool: borrowing PoolHandle
-  ) throws(LibvirtFault) -> Bool {
+  ) throws(LibvirtError) -> Bool {
     do {
       try pool.start()
       return true
@@ -237,13 +244,14 @@ extension LibvirtHypervisor {
   package func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
-    try await performAlone("remove the storage pool", on: "storage pool \(uuid)") { connection in
+    try await performOnDedicatedConnection("remove the storage pool", on: "storage pool \(uuid)") {
+      connection in
       guard let pool = try Self.ownPool(uuid, connection) else { return }
       guard try Self.startIfDirectoryExists(pool) else { return try pool.undefine() }
       if let contents = try Self.contents(of: pool) {
         for name in contents.all where isOurs(name) {
           try Self.deleteVolume(name, in: pool)
-          try Self.deleteVolume(companion(of: name), in: pool)
+          try Self.deleteVolume(partialMarker(of: name), in: pool)
         }
         let others = try pool.volumeNames()
         guard others.isEmpty else {
@@ -275,7 +283,7 @@ extension LibvirtHypervisor {
       connection in
       let pool = try Self.pool(pool, connection)
       let backing = try Self.backing(of: volume, in: pool)
-      try Self.makeWay(for: volume.name, in: pool)
+      try Self.removePartialUpload(for: volume.name, in: pool)
       _ = try pool.createVolume(VolumeXML.render(volume, backing: backing))
     }
   }
@@ -285,7 +293,7 @@ extension LibvirtHypervisor {
   ) async throws(ForgeError) -> Bool {
     try await perform("grow the volume", on: "volume \(volume.name)") { connection in
       let pool = try Self.pool(pool, connection)
-      guard try !Self.isTorn(volume.name, in: pool) else { return false }
+      guard try !Self.isPartial(volume.name, in: pool) else { return false }
       guard let found = try pool.volume(volume.name) else { return false }
       if try found.capacity() < volume.capacity { try found.resize(to: volume.capacity) }
       return true
@@ -298,7 +306,7 @@ extension LibvirtHypervisor {
     try await perform("read the volumes", on: "storage pool \(pool)") { connection in
       let pool = try Self.pool(pool, connection)
       var records: [VolumeRecord] = []
-      for name in names where try !Self.isTorn(name, in: pool) {
+      for name in names where try !Self.isPartial(name, in: pool) {
         guard let xml = try pool.volume(name)?.xml() else { continue }
         records.append(VolumeXML.record(name, in: xml))
       }
@@ -313,12 +321,14 @@ extension LibvirtHypervisor {
     // The step's own timeout ends an upload that is merely slow. This timeout is for a stream that
     // has stalled.
     let limit = Duration.seconds(600 + content.count / 200_000)
-    try await performAlone("upload the volume", on: "volume \(volume.name)", within: limit) {
+    try await performOnDedicatedConnection(
+      "upload the volume", on: "volume \(volume.name)", within: limit
+    ) {
       connection in
       let pool = try Self.pool(pool, connection)
-      try Self.makeWay(for: volume.name, in: pool)
+      try Self.removePartialUpload(for: volume.name, in: pool)
       let marker = VolumeDefinition(
-        name: companion(of: volume.name), capacity: ByteCount(bytes: 0), format: .raw)
+        name: partialMarker(of: volume.name), capacity: ByteCount(bytes: 0), format: .raw)
       _ = try pool.createVolume(VolumeXML.render(marker, backing: nil))
       do {
         let handle = try pool.createVolume(VolumeXML.render(volume, backing: nil))
@@ -326,11 +336,11 @@ extension LibvirtHypervisor {
       } catch {
         // If the volume cannot be deleted, keep its marker, so that the volume stays unlisted.
         if (try? Self.deleteVolume(volume.name, in: pool)) != nil {
-          _ = try? Self.deleteVolume(companion(of: volume.name), in: pool)
+          _ = try? Self.deleteVolume(partialMarker(of: volume.name), in: pool)
         }
         throw error
       }
-      try Self.deleteVolume(companion(of: volume.name), in: pool)
+      try Self.deleteVolume(partialMarker(of: volume.name), in: pool)
     }
   }
 
@@ -338,7 +348,7 @@ extension LibvirtHypervisor {
     try await perform("delete the volume", on: "volume \(name)") { connection in
       guard let pool = try connection.pool(name: pool) else { return }
       try Self.deleteVolume(name, in: pool)
-      try Self.deleteVolume(companion(of: name), in: pool)
+      try Self.deleteVolume(partialMarker(of: name), in: pool)
     }
   }
 
@@ -373,22 +383,22 @@ extension LibvirtHypervisor {
 
   // Deletes the remains of an interrupted upload with this name. Throws if a complete volume with
   // this name exists.
-  private static func makeWay(for name: String, in pool: borrowing PoolHandle) throws {
-    if try isTorn(name, in: pool) {
+  private static func removePartialUpload(for name: String, in pool: borrowing PoolHandle) throws {
+    if try isPartial(name, in: pool) {
       try deleteVolume(name, in: pool)
     } else if try pool.hasVolume(name) {
       throw ForgeError(
         .hypervisor, "the volume already exists", on: "volume \(name)",
         next: [.retry()], disposition: .final)
     }
-    try deleteVolume(companion(of: name), in: pool)
+    try deleteVolume(partialMarker(of: name), in: pool)
   }
 
   // Deletes a volume if it exists. libvirt releases an uploaded volume only shortly after its
   // stream has ended, so the deletion of a volume in use is retried for two seconds.
   private static func deleteVolume(
     _ name: String, in pool: borrowing PoolHandle
-  ) throws(LibvirtFault) {
+  ) throws(LibvirtError) {
     for attempt in 1...deletionAttempts {
       do {
         try pool.volume(name)?.delete()

@@ -98,7 +98,7 @@ package final class LibvirtHypervisor: Hypervisor {
     atEnd: @escaping @Sendable () -> Void = {}
   ) async throws(ForgeError) -> T {
     let isAwaited = Locked(true)
-    let result: Result<T, ForgeError>? = await limited(to: limit) {
+    let result: Result<T, ForgeError>? = await runWithTimeout(to: limit) {
       defer { atEnd() }
       do throws(ForgeError) {
         return .success(
@@ -119,7 +119,7 @@ package final class LibvirtHypervisor: Hypervisor {
   }
 
   /// Runs a long call on a dedicated connection.
-  func performAlone<T: Sendable>(
+  func performOnDedicatedConnection<T: Sendable>(
     _ action: String, on subject: String, within limit: Duration = .seconds(1800),
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
@@ -146,7 +146,7 @@ package final class LibvirtHypervisor: Hypervisor {
         name: try connection.hostName(), version: try connection.version(),
         processors: try connection.processors(),
         memory: try connection.memory(), freeMemory: try connection.availableMemory(),
-        offersKVM: KVMProof.holds(connection))
+        offersKVM: KVMCheck.isUsable(connection))
       host.freeMemory = min(host.freeMemory, available ?? host.freeMemory)
       let capabilities = try? connection.capabilities()
       host.emulator = capabilities.flatMap(HostXML.emulator)

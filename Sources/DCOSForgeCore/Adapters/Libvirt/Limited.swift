@@ -4,7 +4,7 @@ import ForgeSupport
 ///
 /// A blocking libvirt call cannot be interrupted. On a timeout, the work is therefore canceled and
 /// abandoned, without waiting for it to finish.
-func limited<Value: Sendable>(
+func runWithTimeout<Value: Sendable>(
   to limit: Duration, _ work: @escaping @Sendable () async -> Value
 ) async -> Value? {
   let task = Task { await work() }

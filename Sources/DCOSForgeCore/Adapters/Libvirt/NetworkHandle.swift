@@ -12,27 +12,27 @@ struct NetworkHandle: ~Copyable {
 
   var name: String { unsafe String(cString: clv_network_name(pointer)) }
 
-  func uuid() throws(LibvirtFault) -> String {
+  func uuid() throws(LibvirtError) -> String {
     try unsafe uuidText { unsafe clv_network_uuid(pointer, $0, $1) }
   }
 
   /// Returns the live definition if the network is running, and the persistent definition
   /// otherwise.
-  func xml() throws(LibvirtFault) -> String {
+  func xml() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_network_xml(pointer, $0, $1) }
   }
 
-  func isActive() throws(LibvirtFault) -> Bool {
+  func isActive() throws(LibvirtError) -> Bool {
     try unsafe checked { unsafe clv_network_is_active(pointer, $0) } == 1
   }
 
   /// Returns the UUIDs of the network's ports.
   ///
   /// libvirt deletes all ports when the network stops.
-  func portIDs() throws(LibvirtFault) -> [String] {
+  func portIDs() throws(LibvirtError) -> [String] {
     guard try isActive() else { return [] }
     var ids: [String] = []
-    try unsafe withUnsafeMutablePointer(to: &ids) { (context) throws(LibvirtFault) in
+    try unsafe withUnsafeMutablePointer(to: &ids) { (context) throws(LibvirtError) in
       let add: @convention(c) (UnsafeMutableRawPointer?, UnsafePointer<CChar>?) -> Void = {
         guard let list = unsafe $0?.assumingMemoryBound(to: [String].self), let uuid = unsafe $1
         else { return }
@@ -43,14 +43,14 @@ struct NetworkHandle: ~Copyable {
     return ids
   }
 
-  func setAutostart() throws(LibvirtFault) {
+  func setAutostart() throws(LibvirtError) {
     try unsafe checked { unsafe clv_network_autostart(pointer, $0) }
   }
 
   /// Starts the network.
   ///
   /// It is not an error if the network is already running.
-  func start() throws(LibvirtFault) {
+  func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_network_start(pointer, $0) }
     } catch {
@@ -61,9 +61,9 @@ struct NetworkHandle: ~Copyable {
   /// Stops the network.
   ///
   /// It is not an error if the network is already stopped or does not exist.
-  func stop() throws(LibvirtFault) {
+  func stop() throws(LibvirtError) {
     do {
-      try unsafe ignoringAbsence { unsafe clv_network_stop(pointer, $0) }
+      try unsafe ignoringNotFound { unsafe clv_network_stop(pointer, $0) }
     } catch  where error.isWrongState {
     }
   }
@@ -71,8 +71,8 @@ struct NetworkHandle: ~Copyable {
   /// Undefines the network.
   ///
   /// It is not an error if the network does not exist.
-  func undefine() throws(LibvirtFault) {
-    try unsafe ignoringAbsence { unsafe clv_network_undefine(pointer, $0) }
+  func undefine() throws(LibvirtError) {
+    try unsafe ignoringNotFound { unsafe clv_network_undefine(pointer, $0) }
   }
 
   /// These sections of a running network's definition can be changed without a restart.
@@ -90,14 +90,14 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  func add(_ xml: String, to section: Section) throws(LibvirtFault) {
+  func add(_ xml: String, to section: Section) throws(LibvirtError) {
     try unsafe checked {
       unsafe clv_network_update(
         pointer, VIR_NETWORK_UPDATE_COMMAND_ADD_LAST, section.number, xml, $0)
     }
   }
 
-  func delete(_ xml: String, from section: Section) throws(LibvirtFault) {
+  func delete(_ xml: String, from section: Section) throws(LibvirtError) {
     try unsafe checked {
       unsafe clv_network_update(
         pointer, VIR_NETWORK_UPDATE_COMMAND_DELETE, section.number, xml, $0)

@@ -13,45 +13,45 @@ struct PoolHandle: ~Copyable {
 
   var name: String { unsafe String(cString: clv_pool_name(pointer)) }
 
-  func uuid() throws(LibvirtFault) -> String {
+  func uuid() throws(LibvirtError) -> String {
     try unsafe uuidText { unsafe clv_pool_uuid(pointer, $0, $1) }
   }
 
-  func xml() throws(LibvirtFault) -> String {
+  func xml() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_pool_xml(pointer, $0, $1) }
   }
 
-  func isActive() throws(LibvirtFault) -> Bool {
+  func isActive() throws(LibvirtError) -> Bool {
     try unsafe checked { unsafe clv_pool_is_active(pointer, $0) } == 1
   }
 
-  func isPersistent() throws(LibvirtFault) -> Bool {
+  func isPersistent() throws(LibvirtError) -> Bool {
     try unsafe checked { unsafe clv_pool_is_persistent(pointer, $0) } == 1
   }
 
-  func available() throws(LibvirtFault) -> ByteCount {
+  func available() throws(LibvirtError) -> ByteCount {
     var info = virStoragePoolInfo()
     try unsafe checked { unsafe clv_pool_info(pointer, &info, $0) }
     return ByteCount(bytes: Int64(clamping: info.available))
   }
 
-  func setAutostart() throws(LibvirtFault) {
+  func setAutostart() throws(LibvirtError) {
     try unsafe checked { unsafe clv_pool_autostart(pointer, $0) }
   }
 
   /// Creates the pool's directory if it is missing.
-  func build() throws(LibvirtFault) {
+  func build() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_build(pointer, $0) }
     } catch {
-      throw error.during(LibvirtFault.buildingPool)
+      throw error.during(LibvirtError.buildingPool)
     }
   }
 
   /// Starts the pool.
   ///
   /// It is not an error if the pool is already active.
-  func start() throws(LibvirtFault) {
+  func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_start(pointer, $0) }
     } catch {
@@ -63,7 +63,7 @@ struct PoolHandle: ~Copyable {
   ///
   /// libvirt refuses to rescan while volumes are being created or uploaded. That error is ignored,
   /// because libvirt's listing already reflects its own calls, which is sufficient.
-  func refresh() throws(LibvirtFault) {
+  func refresh() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_refresh(pointer, $0) }
     } catch  where error.code == VIR_ERR_INTERNAL_ERROR && error.domain == VIR_FROM_STORAGE {
@@ -73,9 +73,9 @@ struct PoolHandle: ~Copyable {
   /// Stops the pool.
   ///
   /// It is not an error if the pool is already stopped or does not exist.
-  func stop() throws(LibvirtFault) {
+  func stop() throws(LibvirtError) {
     do {
-      try unsafe ignoringAbsence { unsafe clv_pool_stop(pointer, $0) }
+      try unsafe ignoringNotFound { unsafe clv_pool_stop(pointer, $0) }
     } catch  where error.isWrongState {
     }
   }
@@ -83,37 +83,37 @@ struct PoolHandle: ~Copyable {
   /// Removes the directory of a stopped pool.
   ///
   /// Throws if the directory is not empty.
-  func deleteDirectory() throws(LibvirtFault) {
+  func deleteDirectory() throws(LibvirtError) {
     try unsafe checked { unsafe clv_pool_delete(pointer, $0) }
   }
 
   /// Undefines the pool.
   ///
   /// It is not an error if the pool does not exist.
-  func undefine() throws(LibvirtFault) {
-    try unsafe ignoringAbsence { unsafe clv_pool_undefine(pointer, $0) }
+  func undefine() throws(LibvirtError) {
+    try unsafe ignoringNotFound { unsafe clv_pool_undefine(pointer, $0) }
   }
 
   /// Returns the sorted names of the volumes that libvirt lists, without rescanning the directory.
-  func volumeNames() throws(LibvirtFault) -> [String] {
+  func volumeNames() throws(LibvirtError) -> [String] {
     let list = try unsafe handles { unsafe clv_volumes(pointer, $0, $1) }
-    return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
+    return try unsafe mapExistingObjects(list) { (pointer) throws(LibvirtError) in
       unsafe VolumeHandle(owning: pointer).name
     }.sorted()
   }
 
-  func volume(_ name: String) throws(LibvirtFault) -> VolumeHandle? {
+  func volume(_ name: String) throws(LibvirtError) -> VolumeHandle? {
     guard let found = try unsafe present({ unsafe clv_volume(pointer, name, $0, $1) }) else {
       return nil
     }
     return unsafe VolumeHandle(owning: found)
   }
 
-  func hasVolume(_ name: String) throws(LibvirtFault) -> Bool {
+  func hasVolume(_ name: String) throws(LibvirtError) -> Bool {
     if case .some = try volume(name) { true } else { false }
   }
 
-  func createVolume(_ xml: String) throws(LibvirtFault) -> VolumeHandle {
+  func createVolume(_ xml: String) throws(LibvirtError) -> VolumeHandle {
     unsafe VolumeHandle(owning: try definition { unsafe clv_volume_create(pointer, xml, $0, $1) })
   }
 }
@@ -130,32 +130,32 @@ struct VolumeHandle: ~Copyable {
 
   var name: String { unsafe String(cString: clv_volume_name(pointer)) }
 
-  func path() throws(LibvirtFault) -> String {
+  func path() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_volume_path(pointer, $0, $1) }
   }
 
-  func xml() throws(LibvirtFault) -> String {
+  func xml() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_volume_xml(pointer, $0, $1) }
   }
 
   /// Returns the volume's virtual size.
   ///
   /// For a raw volume, this is the size of the file.
-  func capacity() throws(LibvirtFault) -> ByteCount {
+  func capacity() throws(LibvirtError) -> ByteCount {
     var info = virStorageVolInfo()
     try unsafe checked { unsafe clv_volume_info(pointer, &info, $0) }
     return ByteCount(bytes: Int64(clamping: info.capacity))
   }
 
-  func resize(to size: ByteCount) throws(LibvirtFault) {
+  func resize(to size: ByteCount) throws(LibvirtError) {
     try unsafe checked { unsafe clv_volume_resize(pointer, UInt64(size.bytes), $0) }
   }
 
   /// Deletes the volume.
   ///
   /// It is not an error if the volume does not exist.
-  func delete() throws(LibvirtFault) {
-    try unsafe ignoringAbsence { unsafe clv_volume_delete(pointer, $0) }
+  func delete() throws(LibvirtError) {
+    try unsafe ignoringNotFound { unsafe clv_volume_delete(pointer, $0) }
   }
 }
 
@@ -178,14 +178,14 @@ struct StreamHandle: ~Copyable {
   /// Passes the stream to a libvirt call that attaches it to an endpoint, such as a serial console.
   mutating func connect(
     _ call: (OpaquePointer, UnsafeMutablePointer<clv_error>) -> Int32
-  ) throws(LibvirtFault) {
+  ) throws(LibvirtError) {
     try unsafe checked { unsafe call(pointer, $0) }
     isOpen = true
   }
 
   mutating func upload(
     to volume: borrowing VolumeHandle, length: Int64
-  ) throws(LibvirtFault) {
+  ) throws(LibvirtError) {
     try unsafe checked {
       unsafe clv_stream_upload(pointer, volume.pointer, UInt64(clamping: length), $0)
     }
@@ -194,20 +194,20 @@ struct StreamHandle: ~Copyable {
 
   mutating func download(
     from volume: borrowing VolumeHandle, offset: Int64
-  ) throws(LibvirtFault) {
+  ) throws(LibvirtError) {
     try unsafe checked {
       unsafe clv_stream_download(pointer, volume.pointer, UInt64(clamping: offset), $0)
     }
     isOpen = true
   }
 
-  mutating func send(_ bytes: ArraySlice<UInt8>) throws(LibvirtFault) {
+  mutating func send(_ bytes: ArraySlice<UInt8>) throws(LibvirtError) {
     var rest = bytes
     while !rest.isEmpty { rest = rest.dropFirst(try sendSome(rest)) }
   }
 
   /// Sends as many bytes as the stream accepts in one call, and returns their number.
-  mutating func sendSome(_ bytes: ArraySlice<UInt8>) throws(LibvirtFault) -> Int {
+  mutating func sendSome(_ bytes: ArraySlice<UInt8>) throws(LibvirtError) -> Int {
     var error = clv_error()
     let count = unsafe bytes.withUnsafeBytes {
       unsafe clv_stream_send(pointer, $0.baseAddress, $0.count, &error)
@@ -215,7 +215,7 @@ struct StreamHandle: ~Copyable {
     if count == CLV_NOT_YET { return 0 }
     guard count >= 0 else {
       isOpen = false
-      throw LibvirtFault(error)
+      throw LibvirtError(error)
     }
     return Int(count)
   }
@@ -223,12 +223,12 @@ struct StreamHandle: ~Copyable {
   /// Returns the next bytes, at most 64 KiB.
   ///
   /// Returns an empty array at the end of the stream.
-  mutating func receive() throws(LibvirtFault) -> [UInt8] { try receiveNow() ?? [] }
+  mutating func receive() throws(LibvirtError) -> [UInt8] { try receiveNow() ?? [] }
 
   /// Returns the next bytes, at most 64 KiB, or an empty array at the end of the stream.
   ///
   /// Returns nil if a nonblocking stream has no data yet.
-  mutating func receiveNow() throws(LibvirtFault) -> [UInt8]? {
+  mutating func receiveNow() throws(LibvirtError) -> [UInt8]? {
     var error = clv_error()
     var count: Int32 = 0
     let bytes = unsafe [UInt8](unsafeUninitializedCapacity: 65536) { room, filled in
@@ -238,13 +238,13 @@ struct StreamHandle: ~Copyable {
     if count == CLV_NOT_YET { return nil }
     guard count >= 0 else {
       isOpen = false
-      throw LibvirtFault(error)
+      throw LibvirtError(error)
     }
     return bytes
   }
 
   /// Closes the stream, and waits until the other side has received all data.
-  mutating func finish() throws(LibvirtFault) {
+  mutating func finish() throws(LibvirtError) {
     isOpen = false
     try unsafe checked { unsafe clv_stream_finish(pointer, $0) }
   }

@@ -29,7 +29,7 @@ extension CommandChannel {
   ) async throws(ForgeError) -> CommandResult {
     CommandResult(
       try await perform(
-        task, collects: true, limit: task.outputLimit, timeout: timeout, output: output))
+        task, collectsOutput: true, limit: task.outputLimit, timeout: timeout, output: output))
   }
 
   /// Runs a task on the node and passes its output to `output` without keeping it.
@@ -40,35 +40,38 @@ extension CommandChannel {
     var limit: Int? = task.outputLimit
     if case .shell = task { limit = nil }
     return try await perform(
-      task, input: input, collects: false, limit: limit, timeout: timeout, output: output
+      task, input: input, collectsOutput: false, limit: limit, timeout: timeout, output: output
     ).status
   }
 
   private func perform(
-    _ task: NodeTask, input: CommandInput? = nil, collects: Bool, limit: Int?, timeout: Duration,
+    _ task: NodeTask, input: CommandInput? = nil, collectsOutput: Bool, limit: Int?,
+    timeout: Duration,
     output: (@Sendable (OutputChunk) async throws(ForgeError) -> Void)?
   ) async throws(ForgeError) -> CommandOutcome {
     let nonce = RemoteCommand.nonce()
     let interpreter: RemoteCommand.Interpreter =
       if case .shell = task { .loginShell } else { .rootBash(sudo: endpoint.sudo) }
     let (command, script) = try RemoteCommand.scriptRunner(
-      task.script, interpreter, nonce: nonce, readsOn: input != nil)
+      task.script, interpreter, nonce: nonce, passesRemainingInput: input != nil)
     let reader = InputReader(
       input?.content ?? .bytes([]), after: script, progress: input?.progress)
     return try await perform(
-      command, nonce: nonce, input: reader, collects: collects,
-      quotesEnd: !collects && !interpreter.isPrivileged, limit: limit,
+      command, nonce: nonce, input: reader, collectsOutput: collectsOutput,
+      includesTailInErrors: !collectsOutput && !interpreter.isPrivileged, limit: limit,
       isPrivileged: interpreter.isPrivileged, timeout: timeout, output: output)
   }
 
   func perform(
     _ command: String, nonce: String = RemoteCommand.nonce(), input: InputReader? = nil,
-    collects: Bool = true, quotesEnd: Bool = false, limit: Int? = nil, isPrivileged: Bool = false,
+    collectsOutput: Bool = true, includesTailInErrors: Bool = false, limit: Int? = nil,
+    isPrivileged: Bool = false,
     timeout: Duration, output: OutputHandler? = nil
   ) async throws(ForgeError) -> CommandOutcome {
     let request = CommandRequest(
       line: Array(try RemoteCommand.framed(command, nonce: nonce).utf8), nonce: nonce,
-      hasInput: input != nil, collects: collects, quotesEnd: quotesEnd, streams: output != nil,
+      hasInput: input != nil, collectsOutput: collectsOutput,
+      includesTailInErrors: includesTailInErrors, streams: output != nil,
       limit: limit, isPrivileged: isPrivileged, timeout: timeout)
     return try await perform(request, input: input, output: output)
   }

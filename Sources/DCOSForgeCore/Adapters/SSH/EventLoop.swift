@@ -28,11 +28,11 @@ final class EventLoop: SerialExecutor {
   private let poller: cssh2_poller
   private let threadID = Atomic<Int32>(0)
 
-  init() throws(SSHFault) {
+  init() throws(SSHLibraryError) {
     var error = cssh2_error()
     var poller = cssh2_poller()
     guard cssh2_start() == 0, unsafe cssh2_poller_open(&poller, &error) == 0 else {
-      throw SSHFault(error)
+      throw SSHLibraryError(error)
     }
     self.poller = poller
     self.mailbox = Locked(Mailbox())
@@ -46,7 +46,7 @@ final class EventLoop: SerialExecutor {
   /// Starts the thread.
   ///
   /// Call this method only once.
-  func start(_ handler: @escaping Handler) throws(SSHFault) {
+  func start(_ handler: @escaping Handler) throws(SSHLibraryError) {
     final class Start {
       let loop: EventLoop
       let handler: Handler
@@ -65,7 +65,7 @@ final class EventLoop: SerialExecutor {
       }, context.toOpaque(), &error)
     guard code == 0 else {
       unsafe context.release()
-      throw SSHFault(error)
+      throw SSHLibraryError(error)
     }
   }
 
@@ -76,11 +76,11 @@ final class EventLoop: SerialExecutor {
   }
 
   /// Watches a socket with edge-triggered epoll until the socket is closed.
-  func watch(_ descriptor: Int32, as id: UInt64) throws(SSHFault) {
+  func watch(_ descriptor: Int32, as id: UInt64) throws(SSHLibraryError) {
     var error = cssh2_error()
     var poller = poller
     guard unsafe cssh2_poller_add(&poller, descriptor, id, &error) == 0 else {
-      throw SSHFault(error)
+      throw SSHLibraryError(error)
     }
   }
 

@@ -14,7 +14,7 @@ private enum Transfer {
   /// During an upload, the node may print at most this many bytes.
   ///
   /// Normally it prints no more than one tool's error line.
-  static let answerLimit = 64 << 10
+  static let outputLimit = 64 << 10
 
   /// This script writes a file atomically, and creates any missing parent directories.
   ///
@@ -106,7 +106,7 @@ extension CommandChannel {
       Transfer.receive, [path, String(content.count), String(mode & 0o7777, radix: 8)])
     let outcome = try await perform(
       line, input: InputReader(content, trailer: .checksum, progress: progress),
-      limit: Transfer.answerLimit, isPrivileged: true, timeout: timeout)
+      limit: Transfer.outputLimit, isPrivileged: true, timeout: timeout)
     guard outcome.status != .exited(0) else { return }
     let said = CommandResult(outcome).standardError
     throw ForgeError(
@@ -134,7 +134,7 @@ extension CommandChannel {
     }
     let incoming = Locked(IncomingFile())
     let outcome = try await perform(
-      rootShell(Transfer.send, [path]), collects: false, isPrivileged: true, timeout: timeout
+      rootShell(Transfer.send, [path]), collectsOutput: false, isPrivileged: true, timeout: timeout
     ) { (chunk) throws(ForgeError) in
       let taken: (RemoteFile, [UInt8])?
       do throws(IncomingFile.Refusal) {
@@ -167,7 +167,7 @@ struct IncomingFile: ~Copyable {
     var reason: String
   }
 
-  private static let saidLimit = 4096
+  private static let standardErrorLimit = 4096
   /// The header line contains only the size, the mode and a newline.
   private static let headLimit = 64
   /// This byte limit applies to a file that reports a size of 0, as files in `/proc` and `/sys` do.
@@ -193,19 +193,19 @@ struct IncomingFile: ~Copyable {
   mutating func take(_ chunk: OutputChunk) throws(Refusal) -> (RemoteFile, [UInt8])? {
     switch chunk {
     case .standardError(let bytes):
-      errors = Array((errors + bytes).suffix(Self.saidLimit))
+      errors = Array((errors + bytes).suffix(Self.standardErrorLimit))
       return nil
     case .standardOutput(let bytes):
       if let file { return try take(bytes, of: file) }
       head += bytes
       guard let end = head.prefix(Self.headLimit).firstIndex(of: 0x0A) else {
-        guard head.count < Self.headLimit else { throw Self.noHead }
+        guard head.count < Self.headLimit else { throw Self.missingHeader }
         return nil
       }
       let words = String(decoding: head[..<end], as: UTF8.self).split(separator: " ")
       guard words.count == 2, let size = NodeNumbers.Size.read(words[0]),
         let mode = UInt16(words[1], radix: 8)
-      else { throw Self.noHead }
+      else { throw Self.missingHeader }
       let file = RemoteFile(size: size, mode: mode & 0o777)
       self.file = file
       let piece = Array(head[(end + 1)...])
@@ -228,7 +228,8 @@ struct IncomingFile: ~Copyable {
     return (file, piece)
   }
 
-  private static let noHead = Refusal(reason: "the node did not send the file's size and mode")
+  private static let missingHeader = Refusal(
+    reason: "the node did not send the file's size and mode")
 }
 
 extension SSHErrors {

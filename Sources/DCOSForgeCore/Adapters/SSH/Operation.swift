@@ -10,10 +10,10 @@ struct CommandRequest: Sendable {
   /// If this is false, the command's standard input is empty.
   var hasInput = false
   /// If this is true, all output is kept and returned in the outcome.
-  var collects = true
+  var collectsOutput = true
   /// If this is true, error messages quote the end of the output, even though the output is not
   /// otherwise kept.
-  var quotesEnd = false
+  var includesTailInErrors = false
   /// If this is true, output is passed to the caller in chunks as it arrives.
   var streams = false
   /// The command is terminated if it prints more than this many bytes.
@@ -74,10 +74,10 @@ final class Operation {
   ///
   /// Bash prints a message when a child receives SIGHUP. If the stream were already closed, that
   /// write would kill bash before its traps had run.
-  static let endingLimit: Duration = .seconds(2)
+  static let hangUpGracePeriod: Duration = .seconds(2)
   /// A command that was terminated for printing too much gets only this long to run its traps after
   /// the hang-up.
-  private static let floodEndingLimit: Duration = .milliseconds(200)
+  private static let floodGracePeriod: Duration = .milliseconds(200)
 
   let id: UInt64
   let request: CommandRequest
@@ -111,7 +111,7 @@ final class Operation {
   private(set) var isAbandoned = false
   /// This is the time at which the hang-up was sent, or nil if none has been sent.
   var hungUpAt: ContinuousClock.Instant?
-  private var listeningTime = endingLimit
+  private var gracePeriod = hangUpGracePeriod
 
   init(
     id: UInt64, request: CommandRequest, endpoint: NodeEndpoint, signalGrace: Duration,
@@ -140,7 +140,7 @@ final class Operation {
     if outcome == nil {
       return isPaused ? deadline : min(deadline, signal?.reportAt ?? deadline)
     }
-    return phase == .running ? hungUpAt.map { $0 + listeningTime } : nil
+    return phase == .running ? hungUpAt.map { $0 + gracePeriod } : nil
   }
 
   // MARK: The caller's side
@@ -155,11 +155,11 @@ final class Operation {
   /// Resumes the continuation as soon as the next event is available.
   func wait(_ continuation: CheckedContinuation<OperationEvent, Never>) {
     waiter = continuation
-    offer()
+    deliverNextEvent()
   }
 
   /// Resumes the waiting caller if there is output, an outcome, or a need for more input.
-  func offer() {
+  func deliverNextEvent() {
     guard let waiter else { return }
     let event: OperationEvent
     if !pending.isEmpty {
@@ -182,7 +182,7 @@ final class Operation {
     guard outcome == nil else { return }
     outcome = result
     if phase == .queued { phase = .done }
-    offer()
+    deliverNextEvent()
   }
 
   /// Fails the operation for the caller immediately, although the remote command may keep running.
@@ -201,7 +201,7 @@ final class Operation {
   /// Returns the last lines of output, for use in error messages.
   var tail: String {
     let kept = standardError.isEmpty ? standardOutput : standardError
-    let bytes = request.quotesEnd ? recent : kept
+    let bytes = request.includesTailInErrors ? recent : kept
     let text = String(decoding: bytes.suffix(Self.tailLength), as: UTF8.self)
     return text.split(whereSeparator: \.isNewline).suffix(3).joined(separator: " / ")
   }
@@ -211,7 +211,8 @@ final class Operation {
   /// Sends pending input and reads available output.
   ///
   /// Returns true if any progress was made.
-  func step(_ transport: borrowing Transport, now: ContinuousClock.Instant) throws(SSHFault) -> Bool
+  func step(_ transport: borrowing Transport, now: ContinuousClock.Instant) throws(SSHLibraryError)
+    -> Bool
   {
     guard phase == .running, let channel else { return false }
     var moved = try send(transport, channel)
@@ -224,13 +225,13 @@ final class Operation {
     } else if !isPaused {
       try checkEnd(transport, channel, now: now)
     }
-    offer()
+    deliverNextEvent()
     return moved || phase != .running
   }
 
   private func send(
     _ transport: borrowing Transport, _ channel: ChannelHandle
-  ) throws(SSHFault) -> Bool {
+  ) throws(SSHLibraryError) -> Bool {
     var moved = false
     while !input.isEmpty, transport.unsent < Self.unsentLimit {
       guard let count = try transport.write(input, to: channel), count > 0 else { break }
@@ -247,7 +248,7 @@ final class Operation {
   private func receive(
     _ transport: borrowing Transport, _ channel: ChannelHandle, stream: Int32,
     into reader: inout FrameReader
-  ) throws(SSHFault) -> Bool {
+  ) throws(SSHLibraryError) -> Bool {
     var moved = false
     for _ in 0..<Self.readsPerStep where !isPaused {
       guard let bytes = try transport.read(channel, stream: stream, limit: Self.readSize),
@@ -262,9 +263,10 @@ final class Operation {
 
   private func count(_ bytes: [UInt8]) {
     guard let limit = request.limit, !isAbandoned else { return }
-    received += request.collects ? String(decoding: bytes, as: UTF8.self).utf8.count : bytes.count
+    received +=
+      request.collectsOutput ? String(decoding: bytes, as: UTF8.self).utf8.count : bytes.count
     guard received > limit else { return }
-    listeningTime = Self.floodEndingLimit
+    gracePeriod = Self.floodGracePeriod
     abandon(.tooMuchOutput(limit, on: endpoint.node))
     // A hang-up command is never hung up itself, so close its channel directly.
     if request.isControl { phase = .closing }
@@ -276,10 +278,10 @@ final class Operation {
       pending.append(stream == 0 ? .standardOutput(body) : .standardError(body))
       pendingCount += body.count
     }
-    if request.collects {
+    if request.collectsOutput {
       if stream == 0 { standardOutput += body } else { standardError += body }
     }
-    if request.quotesEnd {
+    if request.includesTailInErrors {
       recent += body.suffix(Self.tailLength)
       recent.removeFirst(max(0, recent.count - Self.tailLength))
     }
@@ -289,8 +291,8 @@ final class Operation {
   /// shell or no shell ran at all.
   private func checkEnd(
     _ transport: borrowing Transport, _ channel: ChannelHandle, now: ContinuousClock.Instant
-  ) throws(SSHFault) {
-    if let hungUpAt, now >= hungUpAt + listeningTime {
+  ) throws(SSHLibraryError) {
+    if let hungUpAt, now >= hungUpAt + gracePeriod {
       phase = .closing
     } else if hungUpAt == nil, let name = signal?.name ?? transport.exitSignal(channel) {
       end(.signalled(name), now)
@@ -303,7 +305,7 @@ final class Operation {
       phase = .closing
       finish(
         .failure(
-          SSHErrors.endUnknown(
+          SSHErrors.missingExitStatus(
             endpoint, observed: words.isEmpty ? status : "\(status); printed: \(words)")))
     }
   }

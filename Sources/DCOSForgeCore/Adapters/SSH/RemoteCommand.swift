@@ -46,13 +46,13 @@ package enum RemoteCommand {
   /// Returns a command that reads a script from standard input and runs it, together with the input
   /// to send.
   ///
-  /// If `readsOn` is true, the script can read any input that follows. Otherwise, its standard
+  /// If `passesRemainingInput` is true, the script can read any input that follows. Otherwise, its standard
   /// input is `/dev/null`.
   ///
   /// `head -c` consumes exactly the script, and the nonce must follow it. A truncated script is
   /// therefore never run.
   static func scriptRunner(
-    _ script: String, _ interpreter: Interpreter, nonce: String, readsOn: Bool = false
+    _ script: String, _ interpreter: Interpreter, nonce: String, passesRemainingInput: Bool = false
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
     guard !script.utf8.contains(0) else {
       throw ForgeError(
@@ -64,7 +64,7 @@ package enum RemoteCommand {
     let runner =
       (isLine ? "IFS= read -r s" : "s=$(head -c \(script.utf8.count))")
       + " && read -r e && [ \"$e\" = \(nonce) ] || exit 255;"
-      + "unset e;\(readsOn ? "" : "exec </dev/null;")eval \"$s\""
+      + "unset e;\(passesRemainingInput ? "" : "exec </dev/null;")eval \"$s\""
     let command =
       switch interpreter {
       case .loginShell: runner
@@ -145,7 +145,7 @@ package struct FrameReader {
     var body: [UInt8] = []
     while state != .ended {
       guard let start = Self.find(marker, in: rest) else {
-        let keep = startOfPossibleMark(in: rest)
+        let keep = startOfPossibleMarker(in: rest)
         take(rest[..<keep], into: &body)
         held = Array(rest[keep...])
         break
@@ -189,7 +189,7 @@ package struct FrameReader {
 
   /// Returns the index at which an incomplete marker may begin at the end of `bytes`, or `endIndex`
   /// if there is none.
-  private func startOfPossibleMark(in bytes: ArraySlice<UInt8>) -> Int {
+  private func startOfPossibleMarker(in bytes: ArraySlice<UInt8>) -> Int {
     let tail = bytes.suffix(marker.count - 1)
     guard let start = tail.lastIndex(of: marker[0]), marker.starts(with: tail[start...]) else {
       return bytes.endIndex

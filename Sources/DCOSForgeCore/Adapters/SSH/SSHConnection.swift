@@ -27,7 +27,7 @@ package final class SSHConnection: CommandChannel {
   ///
   /// Abandoned commands are hung up first, and get at most two seconds to exit.
   package func close() async {
-    await reactor.awaitEnds(session)
+    await reactor.waitForAbandonedCommands(session)
     await reactor.close(session)
   }
 
@@ -40,11 +40,12 @@ package final class SSHConnection: CommandChannel {
   /// Throws a `configuration` error if the quoted command line exceeds
   /// ``RemoteCommand/lengthLimit``.
   package func execute(
-    _ command: String, input: ByteSource? = nil, timeout: Duration, collects: Bool = true,
+    _ command: String, input: ByteSource? = nil, timeout: Duration, collectsOutput: Bool = true,
     output: (@Sendable (OutputChunk) -> Void)? = nil
   ) async throws(ForgeError) -> CommandResult {
     let outcome = try await perform(
-      command, input: input.map { InputReader($0) }, collects: collects, timeout: timeout,
+      command, input: input.map { InputReader($0) }, collectsOutput: collectsOutput,
+      timeout: timeout,
       output: output)
     return CommandResult(outcome)
   }

@@ -13,7 +13,7 @@ package enum SSHErrors {
       disposition: disposition, code: code)
   }
 
-  static func cannotConnect(_ endpoint: NodeEndpoint, _ fault: SSHFault) -> ForgeError {
+  static func cannotConnect(_ endpoint: NodeEndpoint, _ fault: SSHLibraryError) -> ForgeError {
     // libssh2's error codes are negative, so they cannot be confused with errno values.
     if fault.code == EMFILE || fault.code == ENFILE {
       return ForgeError(
@@ -79,13 +79,13 @@ package enum SSHErrors {
   ///
   /// `head` contains the first bytes that the server sent, which are used to explain the failure.
   static func handshakeFailed(
-    _ endpoint: NodeEndpoint, _ fault: SSHFault, head: [UInt8]
+    _ endpoint: NodeEndpoint, _ fault: SSHLibraryError, head: [UInt8]
   ) -> ForgeError {
     // A forwarded socket accepts every connection, and closes it without data if the hypervisor
     // cannot reach the node.
     if endpoint.socket != nil, head.isEmpty {
       return cannotConnect(
-        endpoint, SSHFault(code: 0, text: "not reachable from the hypervisor host"))
+        endpoint, SSHLibraryError(code: 0, text: "not reachable from the hypervisor host"))
     }
     let words = fault.text.isEmpty ? "libssh2 error \(fault.code)" : fault.text
     switch ServerOffer.read(head) {
@@ -112,7 +112,7 @@ package enum SSHErrors {
     }
   }
 
-  static func lost(_ endpoint: NodeEndpoint, _ fault: SSHFault) -> ForgeError {
+  static func lost(_ endpoint: NodeEndpoint, _ fault: SSHLibraryError) -> ForgeError {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: fault.text.isEmpty ? "libssh2 error \(fault.code)" : fault.text,
@@ -130,13 +130,13 @@ package enum SSHErrors {
     unreachable(endpoint.node, "the SSH connection to \(endpoint.place) is closed")
   }
 
-  static func endUnknown(_ endpoint: NodeEndpoint, observed: String) -> ForgeError {
+  static func missingExitStatus(_ endpoint: NodeEndpoint, observed: String) -> ForgeError {
     unreachable(
       endpoint.node, "a command ended without reporting its exit status", observed: observed,
       advice: "the node may be shutting down; the account's login shell must be a POSIX shell")
   }
 
-  static func commandRefused(_ endpoint: NodeEndpoint, _ fault: SSHFault) -> ForgeError {
+  static func commandRefused(_ endpoint: NodeEndpoint, _ fault: SSHLibraryError) -> ForgeError {
     unreachable(
       endpoint.node, "sshd refused to run a command", observed: fault.text,
       advice: "check MaxSessions and ForceCommand in the node's sshd_config")

@@ -26,7 +26,7 @@ actor SSHReactor {
   /// No session has a deadline earlier than this time.
   private var nextTick: ContinuousClock.Instant?
 
-  init(settings: SSHSettings, signer: SigningKey) throws(SSHFault) {
+  init(settings: SSHSettings, signer: SigningKey) throws(SSHLibraryError) {
     self.settings = settings
     self.signer = signer
     self.loop = try EventLoop()
@@ -56,7 +56,7 @@ actor SSHReactor {
     // call.
     if Task.isCancelled { return .failure(SSHErrors.cancelled(endpoint)) }
     let session: Session
-    do throws(SSHFault) {
+    do throws(SSHLibraryError) {
       session = try Session(
         id: id, endpoint: endpoint, settings: settings, signer: signer, timeout: timeout,
         now: .now)
@@ -94,9 +94,9 @@ actor SSHReactor {
   }
 
   /// Waits at most two seconds for the session's abandoned commands to exit.
-  func awaitEnds(_ id: UInt64) async {
-    let limit = ContinuousClock.now + Operation.endingLimit
-    while let session = sessions[id], session.awaitsEnds, ContinuousClock.now < limit {
+  func waitForAbandonedCommands(_ id: UInt64) async {
+    let limit = ContinuousClock.now + Operation.hangUpGracePeriod
+    while let session = sessions[id], session.hasAbandonedCommands, ContinuousClock.now < limit {
       // The task is unstructured, because the caller may be canceled, and a canceled sleep returns
       // immediately.
       await Task { try? await Task.sleep(for: .milliseconds(10)) }.value

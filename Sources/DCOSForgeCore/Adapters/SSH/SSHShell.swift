@@ -28,7 +28,7 @@ package final class SSHShell: RemoteShell {
     identity: KeyPair, settings: SSHSettings = SSHSettings(), tunnel: Tunnel? = nil
   ) throws(ForgeError) {
     self.tunnel = tunnel
-    do throws(SSHFault) {
+    do throws(SSHLibraryError) {
       self.reactor = try SSHReactor(settings: settings, signer: identity.privateKey)
     } catch {
       throw ForgeError(

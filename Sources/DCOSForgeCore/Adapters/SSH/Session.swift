@@ -21,7 +21,7 @@ final class Session {
   private static let handshakeBytesLimit = 256 << 10
   /// A session gives up its handshake slot if its TCP connection is not established within this
   /// time.
-  private static let patience = Duration.milliseconds(200)
+  private static let slotTimeout = Duration.milliseconds(200)
 
   let id: UInt64
   let endpoint: NodeEndpoint
@@ -42,7 +42,7 @@ final class Session {
   var isScheduled = false
 
   private var connectWaiter: CheckedContinuation<Result<Void, ForgeError>, Never>?
-  private var ended: SSHFault?
+  private var ended: SSHLibraryError?
   private var lastHeard: ContinuousClock.Instant
   private var lastPing: ContinuousClock.Instant
 
@@ -61,7 +61,7 @@ final class Session {
   init(
     id: UInt64, endpoint: NodeEndpoint, settings: SSHSettings, signer: SigningKey,
     timeout: Duration, now: ContinuousClock.Instant
-  ) throws(SSHFault) {
+  ) throws(SSHLibraryError) {
     var inProgress = false
     self.transport = try Transport(to: endpoint, settings: settings, inProgress: &inProgress)
     self.id = id
@@ -70,7 +70,7 @@ final class Session {
     self.signer = signer
     self.connectTimeout = timeout
     self.connectDeadline = now + timeout
-    self.slotDeadline = now + min(timeout, Self.patience)
+    self.slotDeadline = now + min(timeout, Self.slotTimeout)
     self.phase = inProgress ? .connecting : .exchangingKeys
     self.lastHeard = now
     self.lastPing = now
@@ -80,7 +80,7 @@ final class Session {
 
   func awaitOpen(_ continuation: CheckedContinuation<Result<Void, ForgeError>, Never>) {
     connectWaiter = continuation
-    if let failure { answerConnect(.failure(failure)) }
+    if let failure { finishConnect(.failure(failure)) }
   }
 
   func start(_ operation: Operation) {
@@ -120,10 +120,10 @@ final class Session {
     }
     operations.removeAll(where: \.isDelivered)
     transport.shut()
-    answerConnect(.failure(error))
+    finishConnect(.failure(error))
   }
 
-  private func answerConnect(_ result: Result<Void, ForgeError>) {
+  private func finishConnect(_ result: Result<Void, ForgeError>) {
     connectWaiter?.resume(returning: result)
     connectWaiter = nil
   }
@@ -243,7 +243,7 @@ final class Session {
     }
   }
 
-  private func fail(_ fault: SSHFault) {
+  private func fail(_ fault: SSHLibraryError) {
     switch phase {
     case .connecting: fail(with: SSHErrors.cannotConnect(endpoint, fault))
     case .exchangingKeys:
@@ -271,18 +271,18 @@ final class Session {
 
   // MARK: States
 
-  private func advance(_ now: ContinuousClock.Instant) throws(SSHFault) -> Bool {
+  private func advance(_ now: ContinuousClock.Instant) throws(SSHLibraryError) -> Bool {
     switch phase {
     case .connecting, .failed: return false
     case .exchangingKeys:
       guard try transport.handshake() else {
         if transport.received > Self.handshakeBytesLimit {
-          throw SSHFault(code: 0, text: "too many bytes without a key exchange")
+          throw SSHLibraryError(code: 0, text: "too many bytes without a key exchange")
         }
         return false
       }
       guard let shown = transport.hostKey else {
-        throw SSHFault(code: 0, text: "the host key format does not match its algorithm")
+        throw SSHLibraryError(code: 0, text: "the host key format does not match its algorithm")
       }
       guard shown == endpoint.hostKey else {
         fail(with: SSHErrors.wrongHostKey(endpoint, shown: shown))
@@ -293,7 +293,7 @@ final class Session {
     case .loggingIn:
       guard try transport.authenticate(user: endpoint.user, signer: signer) else { return false }
       phase = .open
-      answerConnect(.success(()))
+      finishConnect(.success(()))
       return true
     case .open: return try advanceOperations(now)
     }

@@ -7,7 +7,7 @@ extension Session {
       + (isOpening ? 1 : 0)
   }
 
-  func advanceOperations(_ now: ContinuousClock.Instant) throws(SSHFault) -> Bool {
+  func advanceOperations(_ now: ContinuousClock.Instant) throws(SSHLibraryError) -> Bool {
     var moved = try requestNext()
     var isRead = false
     for operation in operations where operation.phase == .running {
@@ -16,7 +16,7 @@ extension Session {
     }
     moved = try openChannel(now) || moved
     if !isRead { try readIdle() }
-    moved = try giveBackChannels() || moved
+    moved = try freeClosedChannels() || moved
     return hangUpAbandoned(now) || moved
   }
 
@@ -26,7 +26,7 @@ extension Session {
   ///
   /// Only one request is outstanding at a time, because libssh2 1.10 mistakes the reply to one
   /// channel's request for the failure of another pending request.
-  private func requestNext() throws(SSHFault) -> Bool {
+  private func requestNext() throws(SSHLibraryError) -> Bool {
     var moved = false
     if !operations.contains(where: { $0.phase == .requesting }), let channel = spare,
       let next = nextQueued
@@ -61,7 +61,7 @@ extension Session {
   ///
   /// sshd may refuse, because it allows fewer sessions than expected, or because it still counts a
   /// session whose channel has been closed. The request is then retried with exponential backoff.
-  private func openChannel(_ now: ContinuousClock.Instant) throws(SSHFault) -> Bool {
+  private func openChannel(_ now: ContinuousClock.Instant) throws(SSHLibraryError) -> Bool {
     let isRetryDue = now >= (retryOpening?.at ?? now)
     guard isOpening || (spare == nil && channelsInUse < settings.channelLimit && isRetryDue)
     else { return false }
@@ -89,7 +89,7 @@ extension Session {
   }
 
   /// Lets libssh2 process incoming data, such as keepalive responses, while no command is reading.
-  private func readIdle() throws(SSHFault) {
+  private func readIdle() throws(SSHLibraryError) {
     guard let channel = spare, !operations.contains(where: { $0.phase == .requesting }) else {
       return
     }
@@ -102,7 +102,7 @@ extension Session {
     }
   }
 
-  private func giveBackChannels() throws(SSHFault) -> Bool {
+  private func freeClosedChannels() throws(SSHLibraryError) -> Bool {
     var moved = false
     for operation in operations where operation.phase == .closing {
       if let channel = operation.channel, try transport.free(channel) {
@@ -136,7 +136,7 @@ extension Session {
         let line = try? RemoteCommand.framed(text, nonce: nonce)
       else { continue }
       let request = CommandRequest(
-        line: Array(line.utf8), nonce: nonce, collects: false, limit: Self.hangUpAnswerLimit,
+        line: Array(line.utf8), nonce: nonce, collectsOutput: false, limit: Self.hangUpOutputLimit,
         isControl: true, timeout: Self.hangUpTimeout)
       operations.append(
         Operation(
@@ -148,7 +148,7 @@ extension Session {
 
   /// This is true while an abandoned command is still running, or while a hang-up has not been
   /// completed.
-  var awaitsEnds: Bool {
+  var hasAbandonedCommands: Bool {
     phase == .open
       && operations.contains {
         ($0.isAbandoned && ($0.phase == .requesting || $0.phase == .running))
@@ -160,5 +160,5 @@ extension Session {
   /// A hang-up command may print at most this many bytes.
   ///
   /// Its only output is error messages from `kill`.
-  private static let hangUpAnswerLimit = 64 << 10
+  private static let hangUpOutputLimit = 64 << 10
 }

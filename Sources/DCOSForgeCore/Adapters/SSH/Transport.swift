@@ -5,7 +5,7 @@ import ForgeSupport
 /// Describes a low-level SSH failure.
 ///
 /// A negative `code` comes from libssh2, and a positive one is an errno value.
-package struct SSHFault: Error, Hashable {
+package struct SSHLibraryError: Error, Hashable {
   var code: Int32
   var text: String
 
@@ -38,7 +38,7 @@ package struct SSHFault: Error, Hashable {
   enum Fill {
     case nothing
     case bytes(Int)
-    case ended(SSHFault)
+    case ended(SSHLibraryError)
   }
 
   private let raw: OpaquePointer
@@ -49,9 +49,9 @@ package struct SSHFault: Error, Hashable {
   /// On return, `inProgress` is true if the caller must wait for the socket to become ready.
   init(
     to endpoint: NodeEndpoint, settings: SSHSettings, inProgress: inout Bool
-  ) throws(SSHFault) {
+  ) throws(SSHLibraryError) {
     guard let port = UInt16(exactly: endpoint.port), port != 0 else {
-      throw SSHFault(code: 0, text: "invalid port \(endpoint.port)")
+      throw SSHLibraryError(code: 0, text: "invalid port \(endpoint.port)")
     }
     let seconds = Int32(clamping: max(1, settings.keepaliveInterval.components.seconds))
     let limit = settings.silenceLimit.components
@@ -67,10 +67,10 @@ package struct SSHFault: Error, Hashable {
       } else {
         unsafe cssh2_connect(endpoint.address.rawValue, port, &tcp, &pending, &error)
       }
-    guard descriptor >= 0 else { throw SSHFault(error) }
+    guard descriptor >= 0 else { throw SSHLibraryError(error) }
     guard let raw = unsafe cssh2_session_new(descriptor, settings.memoryLimit, &error) else {
       cssh2_close(descriptor)
-      throw SSHFault(error)
+      throw SSHLibraryError(error)
     }
     unsafe self.raw = raw
     self.descriptor = descriptor
@@ -87,9 +87,9 @@ package struct SSHFault: Error, Hashable {
   // MARK: Bytes
 
   /// Throws if the nonblocking connection attempt has failed.
-  func checkConnected() throws(SSHFault) {
+  func checkConnected() throws(SSHLibraryError) {
     var error = cssh2_error()
-    guard unsafe cssh2_connect_result(descriptor, &error) == 0 else { throw SSHFault(error) }
+    guard unsafe cssh2_connect_result(descriptor, &error) == 0 else { throw SSHLibraryError(error) }
   }
 
   func fill() -> Fill {
@@ -98,13 +98,13 @@ package struct SSHFault: Error, Hashable {
     switch unsafe Int(cssh2_fill(raw, &count, &error)) {
     case CSSH2_FILL_SOME: return .bytes(count)
     case CSSH2_FILL_NONE: return .nothing
-    default: return .ended(SSHFault(error))
+    default: return .ended(SSHLibraryError(error))
     }
   }
 
-  func flush() throws(SSHFault) {
+  func flush() throws(SSHLibraryError) {
     var error = cssh2_error()
-    guard unsafe cssh2_flush(raw, &error) >= 0 else { throw SSHFault(error) }
+    guard unsafe cssh2_flush(raw, &error) >= 0 else { throw SSHLibraryError(error) }
   }
 
   /// Counts the buffered bytes that have not been written to the socket yet.
@@ -125,15 +125,15 @@ package struct SSHFault: Error, Hashable {
 
   private func attempt(
     _ call: (inout cssh2_error) -> Int32
-  ) throws(SSHFault) -> Bool {
+  ) throws(SSHLibraryError) -> Bool {
     var error = cssh2_error()
     let code = call(&error)
     if code == CSSH2_AGAIN { return false }
-    guard code >= 0 else { throw SSHFault(error) }
+    guard code >= 0 else { throw SSHLibraryError(error) }
     return true
   }
 
-  func handshake() throws(SSHFault) -> Bool {
+  func handshake() throws(SSHLibraryError) -> Bool {
     try attempt { unsafe cssh2_handshake(raw, &$0) }
   }
 
@@ -143,7 +143,7 @@ package struct SSHFault: Error, Hashable {
     return unsafe cssh2_host_key(raw, &key) == 0 ? key : nil
   }
 
-  func authenticate(user: String, signer: SigningKey) throws(SSHFault) -> Bool {
+  func authenticate(user: String, signer: SigningKey) throws(SSHLibraryError) -> Bool {
     try attempt { error in
       unsafe cssh2_authenticate(
         raw, user, signer.publicKey,
@@ -160,7 +160,7 @@ package struct SSHFault: Error, Hashable {
     }
   }
 
-  func sendKeepalive() throws(SSHFault) {
+  func sendKeepalive() throws(SSHLibraryError) {
     _ = try attempt { unsafe cssh2_keepalive(raw, &$0) }
   }
 
@@ -168,7 +168,7 @@ package struct SSHFault: Error, Hashable {
 
   // MARK: Channels
 
-  func openChannel() throws(SSHFault) -> ChannelHandle? {
+  func openChannel() throws(SSHLibraryError) -> ChannelHandle? {
     var channel: OpaquePointer?
     guard try attempt({ unsafe cssh2_channel_open(raw, &channel, &$0) }),
       let channel = unsafe channel
@@ -176,7 +176,7 @@ package struct SSHFault: Error, Hashable {
     return unsafe ChannelHandle(raw: channel)
   }
 
-  func execute(_ command: [UInt8], on channel: ChannelHandle) throws(SSHFault) -> Bool {
+  func execute(_ command: [UInt8], on channel: ChannelHandle) throws(SSHLibraryError) -> Bool {
     try attempt { unsafe cssh2_channel_exec(raw, channel.raw, command, command.count, &$0) }
   }
 
@@ -185,7 +185,7 @@ package struct SSHFault: Error, Hashable {
   /// Returns an empty array at the end of the stream, and nil if no data is available yet.
   func read(
     _ channel: ChannelHandle, stream: Int32, limit: Int
-  ) throws(SSHFault) -> [UInt8]? {
+  ) throws(SSHLibraryError) -> [UInt8]? {
     var error = cssh2_error()
     var got = 0
     let bytes = unsafe [UInt8](unsafeUninitializedCapacity: limit) { buffer, count in
@@ -193,33 +193,34 @@ package struct SSHFault: Error, Hashable {
       count = max(0, got)
     }
     if got == Int(CSSH2_AGAIN) { return nil }
-    guard got >= 0 else { throw SSHFault(error) }
+    guard got >= 0 else { throw SSHLibraryError(error) }
     return bytes
   }
 
   /// Writes to the channel and returns the number of bytes accepted.
   ///
   /// Returns nil if the write would block. The next call must then pass the same bytes.
-  func write(_ bytes: ArraySlice<UInt8>, to channel: ChannelHandle) throws(SSHFault) -> Int? {
+  func write(_ bytes: ArraySlice<UInt8>, to channel: ChannelHandle) throws(SSHLibraryError) -> Int?
+  {
     var error = cssh2_error()
     let put = unsafe bytes.withUnsafeBytes { buffer in
       unsafe cssh2_channel_write(raw, channel.raw, buffer.baseAddress, buffer.count, &error)
     }
     if put == Int(CSSH2_AGAIN) { return nil }
-    guard put >= 0 else { throw SSHFault(error) }
+    guard put >= 0 else { throw SSHLibraryError(error) }
     return put
   }
 
-  func sendEOF(_ channel: ChannelHandle) throws(SSHFault) -> Bool {
+  func sendEOF(_ channel: ChannelHandle) throws(SSHLibraryError) -> Bool {
     try attempt { unsafe cssh2_channel_send_eof(raw, channel.raw, &$0) }
   }
 
   func isAtEOF(_ channel: ChannelHandle) -> Bool { unsafe cssh2_channel_at_eof(channel.raw) != 0 }
 
-  func isClosed(_ channel: ChannelHandle) throws(SSHFault) -> Bool {
+  func isClosed(_ channel: ChannelHandle) throws(SSHLibraryError) -> Bool {
     var error = cssh2_error()
     let code = unsafe cssh2_channel_closed(raw, channel.raw, &error)
-    guard code >= 0 else { throw SSHFault(error) }
+    guard code >= 0 else { throw SSHLibraryError(error) }
     return code == 1
   }
 
@@ -236,7 +237,7 @@ package struct SSHFault: Error, Hashable {
   /// Closes and frees a channel.
   ///
   /// Returns false if the node has not confirmed the close yet.
-  func free(_ channel: ChannelHandle) throws(SSHFault) -> Bool {
+  func free(_ channel: ChannelHandle) throws(SSHLibraryError) -> Bool {
     try attempt { unsafe cssh2_channel_free(raw, channel.raw, &$0) }
   }
 }

@@ -77,11 +77,11 @@ package struct Artifacts: Sendable {
     }
     do throws(ForgeError) {
       var local = try await blocking { () throws(ForgeError) in
-        try prove(source, at: path, artifact)
+        try verifyArtifact(source, at: path, artifact)
       }
       if artifact == .nginxArchive, local.damage == nil {
         let archive = await DockerArchive(
-          path, cache: "\(cache)/images-\(local.sum).json", isReadOnly: !mayKeepResults)
+          path, cache: "\(cache)/images-\(local.sum).json", isReadOnly: !canCacheResults)
         local.tags = archive.tags
         local.damage = archive.fault(artifact.name, on: source.place)
       }
@@ -96,7 +96,7 @@ package struct Artifacts: Sendable {
     }
   }
 
-  private func prove(
+  private func verifyArtifact(
     _ source: ArtifactSource, at path: String, _ artifact: Artifact
   ) throws(ForgeError) -> LocalArtifact {
     let local = try inspect(path, source, artifact)
@@ -129,7 +129,7 @@ package struct Artifacts: Sendable {
   /// Results are cached only in an existing state directory of the current user.
   ///
   /// Saving time does not justify creating one, or writing into another user's.
-  private var mayKeepResults: Bool { !isReadOnly && stateDirectory.isOwn }
+  private var canCacheResults: Bool { !isReadOnly && stateDirectory.isOwn }
 
   private var recordPath: String { cache + "/checksums.json" }
 
@@ -144,7 +144,7 @@ package struct Artifacts: Sendable {
       file = try FileDescriptor.open(
         FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
     } catch {
-      let advice = NearFile.advice(
+      let advice = SimilarFiles.advice(
         for: path,
         else: "copy it to that path, or set its path or URL in \(artifact.key)" + artifact.recovery)
       throw ForgeError(
@@ -192,7 +192,7 @@ package struct Artifacts: Sendable {
     known.removeAll { $0.path == path }
     known.append(stamp)
     // Errors are ignored, because the cache only saves computing the checksum again.
-    if mayKeepResults, let json = try? JSONEncoder().encode(known),
+    if canCacheResults, let json = try? JSONEncoder().encode(known),
       (try? PrivateFile.makeDirectory(cache)) != nil
     {
       try? PrivateFile.write(json, to: recordPath)
@@ -262,7 +262,7 @@ package struct Artifacts: Sendable {
   }
 
   /// Returns true if ``fetch(_:as:)`` would not need to download anything.
-  package func isAtHand(_ source: ArtifactSource) -> Bool {
+  package func isAvailableLocally(_ source: ArtifactSource) -> Bool {
     let source = Self.effective(source)
     moveInstallers()
     return !source.isRemote || downloaded(source) != nil
@@ -296,7 +296,7 @@ package struct Artifacts: Sendable {
   ///
   /// An installer that cannot be moved is used in place.
   private func moveInstallers() {
-    guard mayKeepResults else { return }
+    guard canCacheResults else { return }
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
     for name in names where name.allSatisfy(\.isHexDigit) {
       let path = "\(cache)/\(name)"
@@ -349,7 +349,7 @@ package struct Artifacts: Sendable {
     let copy =
       source.isRemote
       ? "set \(artifact.key) to a local copy"
-      : NearFile.advice(for: localPath(source), else: "put a copy at \(localPath(source))")
+      : SimilarFiles.advice(for: localPath(source), else: "put a copy at \(localPath(source))")
     let cause =
       URLAuthority(of: effective(source).location).host == PublishedInstaller.host
       ? "the vendor may have shut down \(PublishedInstaller.host);"

@@ -98,13 +98,13 @@ extension BackupArchive {
     archive.hasOverlay = contents.sums.keys.contains { $0.hasPrefix("overlay_replicated_log/") }
     archive.missing = (manifest?.missing ?? "").shortened(to: 200).printable
     archive.listings = contents.documents
-    let verdicts: [(BackupStore, Soundness)] = [
-      (.zooKeeper, contents.zooKeeper.soundness),
-      (.users, contents.soundness(of: "iam.sql")), (.etcd, contents.soundness(of: "etcd.db")),
-      (.etcd, contents.soundness(of: "etcd-v2.json")),
+    let verdicts: [(BackupStore, FileIntegrity)] = [
+      (.zooKeeper, contents.zooKeeper.integrity),
+      (.users, contents.integrity(of: "iam.sql")), (.etcd, contents.integrity(of: "etcd.db")),
+      (.etcd, contents.integrity(of: "etcd-v2.json")),
     ]
-    for (store, soundness) in verdicts where only.isEmpty || only.contains(store) {
-      switch soundness {
+    for (store, integrity) in verdicts where only.isEmpty || only.contains(store) {
+      switch integrity {
       case .intact: break
       case .damaged(let why): throw tarball.corrupt("\(store.name) would not load: \(why)")
       case .unknownFormat: if archive.unverified.last != store { archive.unverified.append(store) }

@@ -86,8 +86,8 @@ final class BackupContents {
   /// Returns the integrity of an etcd or IAM database file.
   ///
   /// A file that is not in the archive counts as intact, because these files are optional.
-  func soundness(of name: String) -> Soundness {
-    sums[name] == nil ? .intact : dumps[name]?.soundness(as: name) ?? etcd.soundness
+  func integrity(of name: String) -> FileIntegrity {
+    sums[name] == nil ? .intact : dumps[name]?.integrity(as: name) ?? etcd.integrity
   }
 
   func text(of name: String) -> String { String(decoding: documents[name] ?? [], as: UTF8.self) }

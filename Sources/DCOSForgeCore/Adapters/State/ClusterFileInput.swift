@@ -30,13 +30,13 @@ package struct ClusterFileInput: Sendable {
   {
     let directory = FileManager.default.currentDirectoryPath
     let variable = environment[variable].flatMap { $0.isEmpty ? nil : $0 }
-    let name = (path ?? variable ?? ClusterFileReader.usualName).expandingHome(environment)
+    let name = (path ?? variable ?? ClusterFileReader.defaultName).expandingHome(environment)
     if name == "-" {
       let bytes = try read(.standardInput, name: "standard input")
       return ClusterFileInput(name: "<stdin>", bytes: bytes, baseDirectory: directory)
     }
     let file = FilePath(locate(FilePath(directory).pushing(FilePath(name)).string))
-    let near = path == nil && variable == nil ? NearFile.beside(file.string) : nil
+    let near = path == nil && variable == nil ? SimilarFiles.beside(file.string) : nil
     // A dangling symbolic link counts as an unreadable file, and not as a missing one.
     if let near, (try? FileManager.default.attributesOfItem(atPath: file.string)) == nil {
       if let other = near.first {
@@ -105,7 +105,7 @@ package struct ClusterFileInput: Sendable {
       next: [
         .external(
           .provideFile,
-          NearFile.advice(
+          SimilarFiles.advice(
             for: name,
             else: "create one with `dcosforge init`, or select one with -c or \(variable)"))
       ])

@@ -44,7 +44,7 @@ struct Download: Sendable {
   ) async throws(ForgeError) {
     guard !isDone else { return }
     guard let (file, _) = try PrivateFile.open(partial, for: .updating) else {
-      throw unkept("the file cannot be created")
+      throw saveError("the file cannot be created")
     }
     defer { try? file.close() }
     let failure = await withTaskGroup(of: Void.self) { group -> (any Error)? in
@@ -69,7 +69,7 @@ struct Download: Sendable {
       throw ForgeError(
         .configuration, "\(what) cannot be downloaded", on: source.place,
         observed: "curl is not installed", advice: "apt-get install curl")
-    case let error?: throw unkept("\(error)")
+    case let error?: throw saveError("\(error)")
     }
   }
 
@@ -89,7 +89,7 @@ struct Download: Sendable {
 
   private func transfer(to file: FileDescriptor, advice: String) async throws {
     var most = size(of: file)
-    var fruitless = 0
+    var attemptsWithoutProgress = 0
     while true {
       // Start over if there is no validator and no checksum, because the partial file may not match
       // what the server has now.
@@ -106,22 +106,23 @@ struct Download: Sendable {
       let status: Int32 = if case .exited(let code) = result.terminationStatus { code } else { -1 }
       let message: String = result.standardError
       if status == 0, offset == 0 || size(of: file) == length ?? size(of: file) { return }
-      if status == Self.cannotWrite { throw unkept(message) }
+      if status == Self.cannotWrite { throw saveError(message) }
       if offset > 0, status == 0 || status == Self.cannotResume || message.contains("error: 416") {
         try file.resize(to: 0)
         continue
       }
-      fruitless = size(of: file) > most ? 0 : fruitless + 1
+      attemptsWithoutProgress = size(of: file) > most ? 0 : attemptsWithoutProgress + 1
       most = max(most, size(of: file))
-      let isPassing = Self.interruptions.contains(status) || message.contains("error: 5")
-      guard isPassing, fruitless < Self.attempts else {
-        let resumes = isPassing && size(of: file) > 0 && (validator != nil || source.sha256 != nil)
+      let isTransient = Self.interruptions.contains(status) || message.contains("error: 5")
+      guard isTransient, attemptsWithoutProgress < Self.attempts else {
+        let resumes =
+          isTransient && size(of: file) > 0 && (validator != nil || source.sha256 != nil)
         throw ForgeError(
           .configuration, "\(what) cannot be downloaded", on: source.place, observed: message,
           advice: resumes ? "run the command again to resume the download" : advice,
           disposition: .retry, code: .downloadFailed)
       }
-      try await clock.sleep(for: .seconds(fruitless))
+      try await clock.sleep(for: .seconds(attemptsWithoutProgress))
     }
   }
 
@@ -147,15 +148,15 @@ struct Download: Sendable {
     header("etag").flatMap { $0.hasPrefix("W/") ? nil : $0 } ?? header("last-modified")
   }
 
-  private func unkept(_ observed: String) -> ForgeError {
-    unkept(observed, room: DirectoryInfo(path: partial).room)
+  private func saveError(_ observed: String) -> ForgeError {
+    saveError(observed, room: DirectoryInfo(path: partial).room)
   }
 
   /// Returns the error for a download that could not be saved.
   ///
   /// curl does not say why a write failed, so the free space in `room` is used to detect a full
   /// disk.
-  func unkept(_ observed: String, room: ByteCount?) -> ForgeError {
+  func saveError(_ observed: String, room: ByteCount?) -> ForgeError {
     let isFull = room.map { $0 < .mebibytes(1) } ?? false
     return ForgeError(
       .configuration, "the download of \(what) cannot be saved", on: partial,

@@ -17,7 +17,7 @@ package enum EvidenceArchive {
     let directory = FileManager.default.temporaryDirectory.path + "/dcosforge-evidence-\(UUID())"
     defer { try? FileManager.default.removeItem(atPath: directory) }
     do {
-      try lay(bundle, in: directory)
+      try writeFiles(bundle, in: directory)
       let result = try await Subprocess.run(
         .name("tar"), arguments: ["-C", directory, "-czf", "-", bundle.name],
         output: .fileDescriptor(archive.file, closeAfterSpawningProcess: false),
@@ -36,7 +36,7 @@ package enum EvidenceArchive {
   }
 
   /// Writes the bundle's files and manifest into a directory that only its owner can access.
-  private static func lay(_ bundle: EvidenceBundle, in directory: String) throws {
+  private static func writeFiles(_ bundle: EvidenceBundle, in directory: String) throws {
     let all = bundle.files.map { ($0.path, $0.text) } + [("MANIFEST.txt", bundle.manifest)]
     for (path, text) in all {
       let place = FilePath("\(directory)/\(bundle.name)/\(path)")

@@ -91,7 +91,7 @@ enum FileFormat: String, CaseIterable {
   /// The order matters, because an ISO image may begin like a disk image.
   ///
   /// The signatures come from the magic files of file(1) and from QEMU's docs/interop/qcow2.txt.
-  private static let signs: [(form: FileFormat, offset: Int, bytes: [UInt8])] = [
+  private static let signatures: [(form: FileFormat, offset: Int, bytes: [UInt8])] = [
     (.disk, 0, [0x51, 0x46, 0x49, 0xFB, 0, 0, 0, 1]),  // qcow, version 1
     (.qcow2, 0, [0x51, 0x46, 0x49, 0xFB]),
     (.xz, 0, [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0]),
@@ -114,7 +114,7 @@ enum FileFormat: String, CaseIterable {
   /// Identifies the format from the first ``headLength`` bytes of a file, or from all of a shorter
   /// file.
   init(head: [UInt8]) {
-    let sign = Self.signs.first { head.dropFirst($0.offset).starts(with: $0.bytes) }
+    let sign = Self.signatures.first { head.dropFirst($0.offset).starts(with: $0.bytes) }
     switch sign?.form {
     case .qcow2: self = Self.needsAnotherFile(head) ? .dependentImage : .qcow2
     case .script: self = InstallerHeader(head) != nil ? .installer : .script

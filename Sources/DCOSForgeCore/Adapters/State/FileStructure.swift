@@ -18,7 +18,7 @@ struct FileStructure {
     ///
     /// The decompressor's messages take precedence, because tar sees only that its input has ended.
     init?(reportedIn errors: String) {
-      let signs: [(text: String, damage: Damage)] = [
+      let signatures: [(text: String, damage: Damage)] = [
         ("unexpected end of", .truncated), ("ends unexpectedly", .truncated),
         ("premature end", .truncated), ("invalid compressed data", .malformed),
         ("data is corrupt", .malformed), ("data integrity error", .malformed),
@@ -26,7 +26,7 @@ struct FileStructure {
         ("skipping to next header", .malformed),
       ]
       let errors = errors.lowercased()
-      guard let sign = signs.first(where: { errors.contains($0.text) }) else { return nil }
+      guard let sign = signatures.first(where: { errors.contains($0.text) }) else { return nil }
       self = sign.damage
     }
 

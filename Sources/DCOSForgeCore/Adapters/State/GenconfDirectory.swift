@@ -88,7 +88,7 @@ package struct GenconfDirectory: Sendable {
 
   /// This is true if there is no configuration file, not even one with a similar name.
   package var isAbsent: Bool {
-    Self.configNames.allSatisfy { !exists($0) && NearFile.beside(path + "/" + $0).isEmpty }
+    Self.configNames.allSatisfy { !exists($0) && SimilarFiles.beside(path + "/" + $0).isEmpty }
   }
 
   /// Reads the directory for evaluation.
@@ -121,7 +121,7 @@ package struct GenconfDirectory: Sendable {
     return Contents(
       configPath: path + "/" + name, config: config, files: files,
       checkDirectoryHasSubdirectory: hasDirectory,
-      warnings: nearNames.filter { files[$0.name] == nil }.map {
+      warnings: similarNames.filter { files[$0.name] == nil }.map {
         Finding(
           id: "ignored-file", severity: .warning, "\(path)/\($0.name) is ignored",
           hint: "the file must be named \($0.wanted); rename or remove it")
@@ -139,9 +139,11 @@ package struct GenconfDirectory: Sendable {
   }
 
   /// Lists the files whose names resemble an expected file's name, each with that expected name.
-  private var nearNames: [(name: String, wanted: String)] {
+  private var similarNames: [(name: String, wanted: String)] {
     (Self.configNames + ["ip-detect", "check_bins"]).flatMap { wanted in
-      NearFile.beside(path + "/" + wanted).filter { !NumberedCopy.isCopy($0) }.map { ($0, wanted) }
+      SimilarFiles.beside(path + "/" + wanted).filter { !NumberedCopy.isCopy($0) }.map {
+        ($0, wanted)
+      }
     }
   }
 
@@ -170,7 +172,7 @@ package struct GenconfDirectory: Sendable {
       next: [
         .external(
           .provideFile,
-          nearNames.first { !exists($0.wanted) }.map { "rename \($0.name) to \($0.wanted)" }
+          similarNames.first { !exists($0.wanted) }.map { "rename \($0.name) to \($0.wanted)" }
             ?? "set dcos.genconf in the cluster file, or create genconf/ with `dcosforge init`")
       ]
     )

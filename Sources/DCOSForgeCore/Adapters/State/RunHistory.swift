@@ -62,13 +62,13 @@ package struct RunHistory: Sendable {
 extension RunHistory {
   /// Estimates use only this many recent runs, because older ones may belong to a different
   /// cluster.
-  private static let counted = 10
+  private static let estimateRunCount = 10
 
   /// Estimates the plan's duration from recent runs.
   ///
   /// Returns nil if they do not allow an estimate.
   package func estimate(_ plan: Plan, _ limits: ParallelSpec) -> RunEstimate? {
-    let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.counted)
+    let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.estimateRunCount)
     return RunEstimate(plan, limits, from: past.map(\.records))
   }
 }
@@ -93,7 +93,7 @@ extension StateDirectory {
     if reader.unreadable > 0 {
       gaps.append("\(reader.unreadable.of("line")) of the journal could not be read")
     }
-    if reader.isCut {
+    if reader.isTruncated {
       gaps.append(
         "only the last \(JournalReader.limit >> 20) MiB of the journal were read; runs are "
           + "numbered from there"

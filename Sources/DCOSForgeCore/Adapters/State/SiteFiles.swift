@@ -10,7 +10,7 @@ package struct SiteFiles: Sendable {
   package private(set) var texts: [String: String] = [:]
   /// Contains one `configuration` error for each file that cannot be used.
   package private(set) var errors: [ForgeError] = []
-  private var doubts: [ForgeError] = []
+  private var contentWarnings: [ForgeError] = []
   /// Lists the latest expiry among each file's certificates, in seconds since 1970.
   private var expiries: [(path: String, seconds: Int64)] = []
 
@@ -30,7 +30,7 @@ package struct SiteFiles: Sendable {
   ///
   /// `now` is in milliseconds since 1970.
   package func warnings(at now: Int64) -> [ForgeError] {
-    doubts
+    contentWarnings
       + expiries.filter { $0.seconds < now / 1000 }.map {
         ForgeError(
           .configuration, "the CA certificate has expired", on: $0.path,
@@ -44,8 +44,8 @@ package struct SiteFiles: Sendable {
       throw ForgeError(
         .configuration, "the script is not UTF-8 text", on: path, advice: "save it as UTF-8")
     }
-    if let hidden = Self.hiddenCharacter(in: text, where: \.isBlankLike) {
-      doubts.append(
+    if let hidden = Self.hiddenCharacter(in: text, where: \.isInvisibleOrSpace) {
+      contentWarnings.append(
         ForgeError(.configuration, hidden, on: path, advice: "remove it, unless it is intended"))
     }
     return text
@@ -80,13 +80,13 @@ package struct SiteFiles: Sendable {
       }
       if isAltered {
         let cause = ("its self-signature does not verify", "export it again")
-        doubts.append(fault("certificate \(number) may be corrupt", cause))
+        contentWarnings.append(fault("certificate \(number) may be corrupt", cause))
       }
       latest = max(latest, expiry)
       blocks.append(([begin] + lines.map(String.init) + [end]).joined(separator: "\n"))
     }
     if text.matches(of: /END\s(?:[A-Z0-9]+\s)?(?:CERTIFICATE|PKCS7)-/).count > blocks.count {
-      doubts.append(fault("a certificate is skipped", Self.cause(in: text)))
+      contentWarnings.append(fault("a certificate is skipped", Self.cause(in: text)))
     }
     expiries.append((path, latest))
     return blocks.joined(separator: "\n")
@@ -166,7 +166,7 @@ package struct SiteFiles: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "\(what) cannot be read", on: path, observed: "\(error)",
-        advice: NearFile.advice(for: path, else: "it must be a regular file of at most 1 MiB"))
+        advice: SimilarFiles.advice(for: path, else: "it must be a regular file of at most 1 MiB"))
     }
     if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw ForgeError(

@@ -109,16 +109,16 @@ extension StateDirectory {
 
   /// Deletes the nodes' corrupt generation and host key files, so that they count as missing from
   /// then on.
-  package func removeGarbled(of nodes: [NodeSpec]) throws(ForgeError) {
+  package func removeCorruptFiles(of nodes: [NodeSpec]) throws(ForgeError) {
     for node in nodes.map(\.name) {
       if let text = try text(of: generationPath(node)), Self.count(text) == nil {
         try? FileManager.default.removeItem(atPath: generationPath(node))
       }
-      try removeGarbledKey(at: hostKeyPath(node, try generation(of: node)))
+      try removeCorruptKey(at: hostKeyPath(node, try generation(of: node)))
     }
   }
 
-  private func removeGarbledKey(at path: String) throws(ForgeError) {
+  private func removeCorruptKey(at path: String) throws(ForgeError) {
     if let text = try text(of: path), (try? KeyPair(privateKeyFile: text)) == nil {
       try? FileManager.default.removeItem(atPath: path)
     }
@@ -130,15 +130,15 @@ extension StateDirectory {
   /// file with all new generations then commits the change, after which each node's own generation
   /// file is updated.
   package func retire(_ standing: [NodeName: Int]) throws(ForgeError) {
-    try Self.deciding.withLock { (_) throws(ForgeError) in try decide(standing) }
+    try Self.deciding.withLock { (_) throws(ForgeError) in try commitGenerations(standing) }
   }
 
   /// This lock serializes generation changes, because `adopt` retires several nodes concurrently.
   private static let deciding = Locked(())
 
-  private func decide(_ standing: [NodeName: Int]) throws(ForgeError) {
+  private func commitGenerations(_ standing: [NodeName: Int]) throws(ForgeError) {
     try make()
-    try settle()
+    try applyCommittedGenerations()
     var lines: [String] = []
     for (node, generation) in standing.sorted(by: { $0.key < $1.key }) {
       let next = max(try self.generation(of: node), generation) + 1
@@ -149,22 +149,22 @@ extension StateDirectory {
           next: [.edit("give the node another name")],
           disposition: .final)
       }
-      try removeGarbledKey(at: hostKeyPath(node, next))
+      try removeCorruptKey(at: hostKeyPath(node, next))
       _ = try KeyPair.stored(at: hostKeyPath(node, next), comment: node.description)
       lines.append("\(node) \(next)\n")
     }
-    try PrivateFile.write(lines.joined().utf8, to: decisionPath)
-    try settle()
+    try PrivateFile.write(lines.joined().utf8, to: commitPath)
+    try applyCommittedGenerations()
   }
 
   /// Copies the committed generations into each node's own file, and then removes the commit file.
-  private func settle() throws(ForgeError) {
-    let decided = try decided()
-    for node in decided.keys.sorted() {
-      let generation = try generation(of: node, deciding: decided)
+  private func applyCommittedGenerations() throws(ForgeError) {
+    let committedGenerations = try committedGenerations()
+    for node in committedGenerations.keys.sorted() {
+      let generation = try generation(of: node, deciding: committedGenerations)
       try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
     }
-    try? FileManager.default.removeItem(atPath: decisionPath)
+    try? FileManager.default.removeItem(atPath: commitPath)
   }
 
   /// Returns the generations that have been committed, but may not have been copied to each node's
@@ -172,9 +172,9 @@ extension StateDirectory {
   ///
   /// A corrupt commit file is treated as never committed. This is safe because nothing acts on a
   /// change before the nodes' own files are updated.
-  private func decided() throws(ForgeError) -> [NodeName: Int] {
+  private func committedGenerations() throws(ForgeError) -> [NodeName: Int] {
     var counts: [NodeName: Int] = [:]
-    for line in try text(of: decisionPath)?.split(separator: "\n") ?? [] {
+    for line in try text(of: commitPath)?.split(separator: "\n") ?? [] {
       let words = line.split(separator: " ")
       guard words.count == 2, let node = NodeName(String(words[0])),
         let count = Self.count(words[1])
@@ -187,7 +187,7 @@ extension StateDirectory {
   /// Resets nodes to earlier generations, whose host keys are still in the state directory.
   package func restore(generations: [NodeName: Int]) throws(ForgeError) {
     try make()
-    try settle()
+    try applyCommittedGenerations()
     for (node, generation) in generations.sorted(by: { $0.key < $1.key }) {
       try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
     }
@@ -209,17 +209,19 @@ extension StateDirectory {
   }
 
   private func generation(of node: NodeName) throws(ForgeError) -> Int {
-    try generation(of: node, deciding: try decided())
+    try generation(of: node, deciding: try committedGenerations())
   }
 
   private func generation(
     of node: NodeName, deciding counts: [NodeName: Int]
   ) throws(ForgeError) -> Int {
     let path = generationPath(node)
-    let decided = counts[node]
-    guard let text = try text(of: path) else { return decided ?? 1 }
-    guard let own = Self.count(text) ?? decided else { throw Self.garbled(path) }
-    return max(own, decided ?? 1)
+    let committedGenerations = counts[node]
+    guard let text = try text(of: path) else { return committedGenerations ?? 1 }
+    guard let own = Self.count(text) ?? committedGenerations else {
+      throw Self.corruptFileError(path)
+    }
+    return max(own, committedGenerations ?? 1)
   }
 
   /// Parses a generation number.
@@ -238,14 +240,14 @@ extension StateDirectory {
   ) throws(ForgeError) -> KeyPair? {
     guard let text = try text(of: path) else { return nil }
     guard let pair = try? KeyPair(privateKeyFile: text) else {
-      throw Self.garbled(path, advice: advice)
+      throw Self.corruptFileError(path, advice: advice)
     }
     return pair
   }
 
   private static let remedy = "recover it from the node: dcosforge adopt"
 
-  private static func garbled(_ path: String, advice: String = remedy) -> ForgeError {
+  private static func corruptFileError(_ path: String, advice: String = remedy) -> ForgeError {
     ForgeError(
       .configuration, "a file in the state directory is corrupt", on: path, advice: advice)
   }
@@ -260,5 +262,5 @@ extension StateDirectory {
   private func generationPath(_ node: NodeName) -> String {
     "\(generationsPath)/\(node).generation"
   }
-  private var decisionPath: String { generationsPath + "/decided" }
+  private var commitPath: String { generationsPath + "/decided" }
 }

@@ -11,7 +11,7 @@ package struct ClusterLease: Sendable {
   package static let renewalInterval = Duration.seconds(5)
   /// A run that has failed to renew its lease for this long starts no new operations until a
   /// renewal succeeds.
-  static let lateLimit = Duration.seconds(15)
+  static let overdueThreshold = Duration.seconds(15)
   /// dcosforge releases up to f3c29dd take over a lease that has not been renewed for this long.
   static let earliestTakeover = Duration.seconds(20)
   /// A run that has failed to renew its lease for this long stops itself.
@@ -19,16 +19,16 @@ package struct ClusterLease: Sendable {
   /// A lease that has not been renewed for this long may be taken over.
   ///
   /// This is longer than ``holdLimit``, so its holder has stopped by then.
-  package static let deathLimit = Duration.seconds(65)
+  package static let takeoverDelay = Duration.seconds(65)
   /// A heartbeat still counts as fresh if its timestamp is at most this far in the future.
   package static let clockTolerance = Duration.seconds(5)
   /// Another run's lease is polled at this interval, and a failed renewal is retried at the same
   /// interval.
-  package static let lookInterval = Duration.seconds(1)
+  package static let pollInterval = Duration.seconds(1)
   /// A call whose connection breaks is attempted at most this many times.
   static let attempts = 3
   /// A run gives up after losing the race for a free or expired lease this many times.
-  static let contestLimit = 5
+  static let maxAcquireAttempts = 5
 
   private let mine: Lease
   private let store: any LeaseStore
@@ -51,7 +51,7 @@ package struct ClusterLease: Sendable {
     report: @escaping @Sendable (String) -> Void
   ) {
     mine = Lease(
-      cluster: cluster, uuid: uuid, holder: holder, origin: origin, beat: 0,
+      cluster: cluster, uuid: uuid, holder: holder, origin: origin, renewalCount: 0,
       renewed: clock.wallMilliseconds)
     self.store = store
     self.clock = clock
@@ -133,14 +133,14 @@ package struct ClusterLease: Sendable {
   /// The returned time is from just before the lease was created, so the lease's age is never
   /// underestimated.
   private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
-    for _ in 1...Self.contestLimit {
+    for _ in 1...Self.maxAcquireAttempts {
       if let dead = try await deadLease(until: deadline) {
-        try await insisting { () async throws(ForgeError) in
+        try await retryingOnDisconnect { () async throws(ForgeError) in
           try await store.removeLease(uuid: dead.uuid)
         }
         if dead.origin != mine.origin {
           report(
-            "took over the lease from \(dead.holder): no heartbeat for \(Self.deathLimit.brief)")
+            "took over the lease from \(dead.holder): no heartbeat for \(Self.takeoverDelay.brief)")
         }
       }
       let start = clock.now
@@ -154,7 +154,7 @@ package struct ClusterLease: Sendable {
     }
     throw ForgeError(
       .locked, "cannot acquire the lease: too much contention", on: mine.cluster,
-      observed: "lost to other runs \(Self.contestLimit) times", next: [.retry()])
+      observed: "lost to other runs \(Self.maxAcquireAttempts) times", next: [.retry()])
   }
 
   /// Waits until the lease is free or its holder is dead.
@@ -164,26 +164,28 @@ package struct ClusterLease: Sendable {
   /// Throws a `locked` error if the holder is still running at the deadline.
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
-    var holderRuns = false
+    var isHolderRunning = false
     // Measure from when each query was sent, because a delayed response says nothing about the time
     // after that.
     var asked = clock.now
     while let found = try await read() {
       if found.origin == mine.origin { return found }
-      if let last = seen, (last.lease.uuid, last.lease.beat) == (found.uuid, found.beat) {
-        if asked.since(last.at) >= Self.deathLimit { return found }
+      if let last = seen,
+        (last.lease.uuid, last.lease.renewalCount) == (found.uuid, found.renewalCount)
+      {
+        if asked.since(last.at) >= Self.takeoverDelay { return found }
       } else {
         // A changed heartbeat count shows that the holder is running. On the first read, only the
         // timestamp can show this.
         let wasSeen = seen != nil
-        holderRuns = wasSeen || looksFresh(found)
+        isHolderRunning = wasSeen || looksFresh(found)
         seen = (found, clock.now)
-        if !wasSeen { announce(found, runs: holderRuns, waits: clock.now < deadline) }
+        if !wasSeen { announce(found, runs: isHolderRunning, waits: clock.now < deadline) }
       }
-      if holderRuns && clock.now >= deadline {
+      if isHolderRunning && clock.now >= deadline {
         throw .locked(by: describe(found), on: mine.cluster)
       }
-      do { try await clock.sleep(for: Self.lookInterval) } catch { throw .stopped }
+      do { try await clock.sleep(for: Self.pollInterval) } catch { throw .stopped }
       asked = clock.now
     }
     return nil
@@ -192,7 +194,7 @@ package struct ClusterLease: Sendable {
   private func announce(_ other: Lease, runs: Bool, waits: Bool) {
     if !runs {
       report(
-        "\(describe(other)): waiting up to \(Self.deathLimit.brief) to see if it is still running …"
+        "\(describe(other)): waiting up to \(Self.takeoverDelay.brief) to see if it is still running …"
       )
     } else if waits {
       report("waiting for \(describe(other)) …")
@@ -240,7 +242,7 @@ package struct ClusterLease: Sendable {
     during body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     let last = Locked(start)
-    let fence = LeaseFence(on: clock) { last.withLock(\.at).advanced(by: Self.lateLimit) }
+    let fence = LeaseFence(on: clock) { last.withLock(\.at).advanced(by: Self.overdueThreshold) }
     return try await withThrowingTaskGroup(of: Value?.self) { group in
       group.addTask {
         try await LeaseFence.$all.withValue(fences + [fence]) { try await body() }
@@ -270,12 +272,12 @@ package struct ClusterLease: Sendable {
     var previous = last.withLock(\.at)
     var exists = last.withLock(\.exists)
     var pause: Duration {
-      let isFresh = clock.now.since(last.withLock(\.at)) < Self.lookInterval
-      return isFresh && exists ? Self.renewalInterval : Self.lookInterval
+      let isFresh = clock.now.since(last.withLock(\.at)) < Self.pollInterval
+      return isFresh && exists ? Self.renewalInterval : Self.pollInterval
     }
     while (try? await clock.sleep(for: pause)) != nil {
       let start = clock.now
-      lease.beat += 1
+      lease.renewalCount += 1
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         exists = try await save(lease, exists: exists)
@@ -309,7 +311,7 @@ package struct ClusterLease: Sendable {
       // though saving it failed.
       let found = try await store.lease(of: mine.cluster)
       if let found, found.uuid != lease.uuid { throw await lost() }
-      guard !exists || found?.beat == lease.beat else { throw error }
+      guard !exists || found?.renewalCount == lease.renewalCount else { throw error }
       return found != nil
     }
   }
@@ -341,17 +343,17 @@ package struct ClusterLease: Sendable {
           advice: "no further steps were started",
           disposition: .retry)
       }
-      let late = renewal.at.advanced(by: Self.lateLimit)
+      let late = renewal.at.advanced(by: Self.overdueThreshold)
       let isLate = clock.now >= late
       if isLate, !wasLate {
         report(
           "renewing the lease is slow: starting nothing for up to "
-            + "\((Self.holdLimit - Self.lateLimit).brief) …")
+            + "\((Self.holdLimit - Self.overdueThreshold).brief) …")
       } else if wasLate, !isLate {
         report("renewed the lease: continuing")
       }
       wasLate = isLate
-      let next = isLate ? min(limit, clock.now.advanced(by: Self.lookInterval)) : late
+      let next = isLate ? min(limit, clock.now.advanced(by: Self.pollInterval)) : late
       do { try await clock.sleep(until: next) } catch { return }
     }
   }
@@ -360,27 +362,27 @@ package struct ClusterLease: Sendable {
 
   /// Removes the lease, even in a canceled task.
   ///
-  /// If that fails, other runs can take the lease over after ``deathLimit``.
+  /// If that fails, other runs can take the lease over after ``takeoverDelay``.
   private func release() async {
     do throws(ForgeError) {
-      try await insisting { () async throws(ForgeError) in
+      try await retryingOnDisconnect { () async throws(ForgeError) in
         try await store.removeLease(uuid: mine.uuid)
       }
     } catch {
-      report("could not release the lease, which expires in \(Self.deathLimit.brief): \(error)")
+      report("could not release the lease, which expires in \(Self.takeoverDelay.brief): \(error)")
     }
   }
 
   // MARK: Helpers
 
   private func read() async throws(ForgeError) -> Lease? {
-    try await insisting { () async throws(ForgeError) in
+    try await retryingOnDisconnect { () async throws(ForgeError) in
       try await store.lease(of: mine.cluster)
     }
   }
 
   /// Runs `call`, and retries it if its connection breaks.
-  private func insisting<Value: Sendable>(
+  private func retryingOnDisconnect<Value: Sendable>(
     _ call: @Sendable () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
     var attempt = 1
@@ -392,7 +394,7 @@ package struct ClusterLease: Sendable {
       }
       attempt += 1
       // A canceled task retries without a pause.
-      try? await clock.sleep(for: Self.lookInterval)
+      try? await clock.sleep(for: Self.pollInterval)
     }
   }
 
@@ -401,7 +403,7 @@ package struct ClusterLease: Sendable {
   }
 
   private func looksFresh(_ other: Lease) -> Bool {
-    (.zero - Self.clockTolerance...Self.deathLimit).contains(age(other))
+    (.zero - Self.clockTolerance...Self.takeoverDelay).contains(age(other))
   }
 
   private func describe(_ other: Lease) -> String {

@@ -22,7 +22,7 @@ package struct FaultWatch {
   /// This limit bounds the cost of a check while many agents are starting.
   private static let journalsPerCheck = 5
   /// These faults end the wait if they appear in two consecutive checks.
-  private static let states: Set<FaultCode> = [
+  private static let persistentFaults: Set<FaultCode> = [
     .machineGone, .machineOff, .machinePaused, .machineCrashed, .linkDown, .vmDetached, .readOnly,
     .ioError, .replicatedLogLost,
   ]
@@ -52,7 +52,7 @@ package struct FaultWatch {
     guard clock.now.since(since) >= Self.interval else { return .pending(status, timeout) }
     lastCheck = clock.now
     lastCode = timeout.code
-    if let code = earlierCode, Self.states.contains(code),
+    if let code = earlierCode, Self.persistentFaults.contains(code),
       let fault = KnownFaults.named(code.rawValue)
     {
       return .failed(Self.error(fault, on: timeout.subject, observed: timeout.observed))

@@ -55,7 +55,7 @@ extension HealthReader {
     guard let name = context.hypervisors.names.first,
       let lease = try? await context.hypervisors.named(name).lease(of: spec.name)
     else { return nil }
-    let limit = (ClusterLease.lateLimit + ClusterLease.clockTolerance).wholeMilliseconds
+    let limit = (ClusterLease.overdueThreshold + ClusterLease.clockTolerance).wholeMilliseconds
     return lease.renewed > context.clock.wallMilliseconds - limit ? lease.holder : nil
   }
 }

@@ -79,7 +79,7 @@ package struct HealthReader: Sendable {
   ///
   /// If a service times out, this reads again with a longer timeout, after which the service counts
   /// as hung.
-  package func readPatiently() async -> ClusterHealth {
+  package func readWaitingForSlowServices() async -> ClusterHealth {
     let health = await read()
     let isSlow = health.nodes.contains { node in
       node.components.contains { $0.state == .unknown && $0.codes.contains(.probeTimeout) }
@@ -173,7 +173,7 @@ package struct HealthReader: Sendable {
       health.obstacle = ForgeError(
         .hypervisor, "libvirt is unreachable, and the state directory has no SSH keys",
         observed: errors + "\n" + keys.missingUserKey(on: spec.name).observed,
-        next: [.startHypervisor] + Remedy.findingKeys.prefix(2), code: .libvirtOutOfReach)
+        next: [.startHypervisor] + Remedy.missingKeyRemedies.prefix(2), code: .libvirtOutOfReach)
     }
     return health
   }
@@ -309,8 +309,10 @@ package struct HealthReader: Sendable {
     // With a subset of the nodes, the free capacity would be overstated.
     guard own.allSatisfy({ spec.node($0.metadata.node) != nil }) else { return nil }
     let placed = Dictionary(own.map { ($0.metadata.node, $0.record.hypervisor) }) { one, _ in one }
-    return Placement(spec, standing: placed, room: Placement.room(for: spec, on: hosts, domains))
-      .survival(of: spec)
+    return Placement(
+      spec, fixedHypervisors: placed, room: Placement.room(for: spec, on: hosts, domains)
+    )
+    .survival(of: spec)
   }
 
   /// Returns the addresses that the hypervisor knows for a running VM that SSH cannot reach.

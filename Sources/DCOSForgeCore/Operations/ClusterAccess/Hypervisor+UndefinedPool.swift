@@ -25,7 +25,7 @@ extension Hypervisor {
       guard let files = directory?.contents.all, !files.isEmpty else { continue }
       if identity.hasNodeVolumes(among: files, domains: domains) { return (directory, []) }
       listings[path] = Array(files)
-      if files.allSatisfy(identity.isOursByName) { imagesOnly = imagesOnly ?? directory }
+      if files.allSatisfy(identity.isManagedVolumeName) { imagesOnly = imagesOnly ?? directory }
     }
     let path = identity.pool(on: host, pools: pools, domains: domains).path
     return (imagesOnly, imagesOnly == nil ? listings[path] ?? [] : [])

@@ -12,7 +12,7 @@ extension Hypervisors {
   ///
   /// NFS caches timestamps, so the loss gate still requires a ``PoolProbe`` before it touches such
   /// a disk.
-  func comparingCopies(
+  func markingStaleCopies(
     in all: [String: Result<ObservedHypervisor, ForgeError>], of identity: ClusterIdentity
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
     let kept = Set(all.values.flatMap { (try? $0.get())?.keptDisks.map(\.id.name) ?? [] })

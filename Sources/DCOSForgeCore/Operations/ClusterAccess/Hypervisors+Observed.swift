@@ -15,7 +15,7 @@ extension Hypervisors {
       try await hypervisor.observed(
         as: name, for: identity, clock: clock, seed: seed, forRemoval: forRemoval)
     }
-    return await comparingCopies(in: all, of: identity)
+    return await markingStaleCopies(in: all, of: identity)
   }
 }
 
@@ -30,11 +30,11 @@ extension Hypervisor {
       attempt += 1
       do throws(ForgeError) {
         var storage = try await storage(as: name, of: identity, forRemoval: forRemoval)
-        let isGoing = identity.owned(among: storage.domains).contains {
-          $0.metadata.isCondemned || $0.metadata.isReimaging
+        let isRemovingVMs = identity.owned(among: storage.domains).contains {
+          $0.metadata.isPendingReplacement || $0.metadata.isReimaging
             || identity.spec.node($0.metadata.node) == nil
         }
-        if isGoing, !forRemoval {
+        if isRemovingVMs, !forRemoval {
           storage = try await self.storage(as: name, of: identity, forRemoval: true)
         }
         let networks = try await networks()
@@ -49,7 +49,7 @@ extension Hypervisor {
         found.dataPools = storage.dataPools
         found.files = storage.files
         found.keptDisks = try await keptDisks(as: name, of: identity, found, storage.directory)
-        if isGoing || forRemoval { found.snapshots = try await snapshots() }
+        if isRemovingVMs || forRemoval { found.snapshots = try await snapshots() }
         return found
       } catch {
         guard error.disposition == .retry, attempt < policy.attempts else { throw error }
@@ -89,7 +89,7 @@ extension Hypervisor {
     let paths = Set(listed + found.domains.flatMap(\.disks).compactMap(\.chain.last)).filter {
       path in
       !["-seed.iso", "-console.log", ".xml"].contains { path.hasSuffix($0) }
-        && (forRemoval || !identity.isOursByName(path.fileName))
+        && (forRemoval || !identity.isManagedVolumeName(path.fileName))
     }
     if !paths.isEmpty { found.add(try await files(at: paths)) }
     return found

@@ -33,7 +33,7 @@ struct PoolProbe: Sendable {
   private let context: ForgeContext
   /// Caches the VMs that use each file, keyed by file name.
   private let users = Locked<Users?>(nil)
-  private let proven = Locked<Set<Set<Pool>>>([])
+  private let verifiedPairs = Locked<Set<Set<Pool>>>([])
   private let isBusy = Locked(false)
 
   init(_ identity: ClusterIdentity, context: ForgeContext) {
@@ -54,7 +54,7 @@ struct PoolProbe: Sendable {
           path.isSamePath(as: "\($0.path ?? "")/\(volume.name)")
         }
         let other = try await pool(on: volume.hypervisor) { $0.name == volume.pool }
-        try await prove(own, isNot: other)
+        try await verifyDistinct(own, isNot: other)
       } catch {
         guard error.category == .hypervisor, error.disposition != .retry else { throw error }
         return ForgeError(
@@ -88,8 +88,8 @@ struct PoolProbe: Sendable {
     return Pool(host: host, name: pool.name, uuid: pool.uuid)
   }
 
-  private func prove(_ first: Pool, isNot second: Pool) async throws(ForgeError) {
-    guard !proven.withLock({ $0.contains([first, second]) }) else { return }
+  private func verifyDistinct(_ first: Pool, isNot second: Pool) async throws(ForgeError) {
+    guard !verifiedPairs.withLock({ $0.contains([first, second]) }) else { return }
     do throws(ForgeError) {
       // One of the pools may be full. If the other one accepts the probe volume, they cannot be on
       // the same file system.
@@ -115,7 +115,7 @@ struct PoolProbe: Sendable {
       throw error
     }
     try await remove(from: [first, second])
-    proven.withLock { _ = $0.insert([first, second]) }
+    verifiedPairs.withLock { _ = $0.insert([first, second]) }
   }
 
   /// Creates the probe volume.

@@ -23,7 +23,7 @@ extension LossGate {
       $0.refusal(running: metadata.node, at: metadata.address, mac: "\(domain.mac)")
     }
     let system =
-      metadata.hasAnswered ? [VolumeID(domain.diskVolume, in: domain.pool, on: host)] : []
+      metadata.hasCompletedFirstBoot ? [VolumeID(domain.diskVolume, in: domain.pool, on: host)] : []
     for volume in system
       + domain.dataVolumes.map({ VolumeID($0.volume.name, in: $0.pool, on: host) })
     {

@@ -17,10 +17,10 @@ package final class LossGate: Sendable {
   let context: ForgeContext
   let usage: UsageCache
   let probe: PoolProbe
-  private let erased: Set<String>
+  private let erasedDiskNames: Set<String>
   /// Each entry lists the persistent volumes that are lost when the node's disks are erased.
   private let contents: [NodeName?: [Loss]]
-  private let happened = Locked<Set<Loss.Key>>([])
+  private let incurredKeys = Locked<Set<Loss.Key>>([])
 
   package init(_ losses: [Loss], identity: ClusterIdentity, context: ForgeContext) {
     declared = losses
@@ -32,15 +32,15 @@ package final class LossGate: Sendable {
     self.context = context
     usage = UsageCache(identity, context: context)
     probe = PoolProbe(identity, context: context)
-    erased = Set(disks.keys.map(\.name))
+    erasedDiskNames = Set(disks.keys.map(\.name))
     contents = Dictionary(
-      grouping: losses.filter { $0.isOfDisks && $0.erasedDisk == nil }, by: \.key.node)
+      grouping: losses.filter { $0.erasesDiskData && $0.erasedDisk == nil }, by: \.key.node)
   }
 
   /// Returns the declared losses that have occurred so far in the run.
   package var incurred: [Loss] {
-    let happened = happened.withLock(\.self)
-    return declared.filter { happened.contains($0.key) }
+    let incurredKeys = incurredKeys.withLock(\.self)
+    return declared.filter { incurredKeys.contains($0.key) }
   }
 
   /// Runs `body`, which causes `losses`, and records those losses as incurred.
@@ -53,7 +53,7 @@ package final class LossGate: Sendable {
       throw Self.undeclared("\(loss.kind.rawValue) \(loss.object.name)", on: loss.node)
     }
     let value = try await body()
-    happened.withLock { $0.formUnion(losses) }
+    incurredKeys.withLock { $0.formUnion(losses) }
     return value
   }
 
@@ -67,19 +67,19 @@ package final class LossGate: Sendable {
   // MARK: VMs
 
   /// Returns the losses that stopping the VM would cause.
-  private func stopping(_ vm: DomainRecord) -> [Loss.Key] {
-    guard vm.state.hasMemory, !vm.isBlank else { return [] }
+  private func lossesOfStopping(_ vm: DomainRecord) -> [Loss.Key] {
+    guard vm.state.hasLiveMemoryState, !vm.isBlank else { return [] }
     return [Loss.Key(.powerOff, .vm, of: vm.metadata?.node)]
-      + detaching(vm.transientDevices, of: vm)
+      + lossesOfDetaching(vm.transientDevices, of: vm)
   }
 
-  private func detaching(_ devices: [String], of vm: DomainRecord) -> [Loss.Key] {
+  private func lossesOfDetaching(_ devices: [String], of vm: DomainRecord) -> [Loss.Key] {
     devices.map { Loss.Key(.detach, .device($0), of: vm.metadata?.node) }
   }
 
   package func shutDown(_ vm: DomainRecord) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(vm.hypervisor)
-    try await incur(stopping(vm)) { () async throws(ForgeError) in
+    try await incur(lossesOfStopping(vm)) { () async throws(ForgeError) in
       if vm.state == .saved { try await start(vm) }
       if vm.state == .paused { try await hypervisor.startDomain(uuid: vm.uuid) }
       try await hypervisor.shutDownDomain(uuid: vm.uuid, at: context.clock.wallMilliseconds / 1000)
@@ -91,7 +91,7 @@ package final class LossGate: Sendable {
     // the plan allows that loss.
     let mayStop = vm.isBlank || keys.contains(Loss.Key(.powerOff, .vm, of: vm.metadata?.node))
     guard vm.state != .shutoff || mayStop else { return }
-    try await incur(stopping(vm)) { () async throws(ForgeError) in
+    try await incur(lossesOfStopping(vm)) { () async throws(ForgeError) in
       try await context.hypervisors.named(vm.hypervisor).destroyDomain(uuid: vm.uuid)
     }
   }
@@ -104,7 +104,7 @@ package final class LossGate: Sendable {
     let snapshots = keys.filter { key in
       if case .snapshot = key.object { key.node == node } else { false }
     }
-    let losses = [removal] + detaching(vm.extraDevices, of: vm) + snapshots
+    let losses = [removal] + lossesOfDetaching(vm.extraDevices, of: vm) + snapshots
     let isExempt = vm.isBlank && !keys.contains(removal)
     try await incur(isExempt ? [] : losses) {
       () async throws(ForgeError) in
@@ -134,7 +134,7 @@ package final class LossGate: Sendable {
     if PreparedLayer.owns(volume.name), disks[volume] == nil {
       return try await delete(volume, besides: own)
     }
-    guard identity.holdsData(volume.name) || disks[volume] != nil else {
+    guard identity.isNodeDisk(volume.name) || disks[volume] != nil else {
       return try await context.hypervisors.named(volume.hypervisor)
         .deleteVolume(volume.name, in: volume.pool)
     }
@@ -148,7 +148,7 @@ package final class LossGate: Sendable {
 
   private func delete(_ volume: VolumeID, besides own: Set<String>) async throws(ForgeError) {
     try await usage.checkDisks(on: volume.hypervisor, forRemoval: true) {
-      $0.refusal(erasing: volume, besides: own, with: erased)
+      $0.refusal(erasing: volume, besides: own, with: erasedDiskNames)
     }
     try await context.hypervisors.named(volume.hypervisor).deleteVolume(
       volume.name, in: volume.pool)
@@ -157,10 +157,11 @@ package final class LossGate: Sendable {
   /// Deletes the cluster's volumes whose creation was interrupted.
   ///
   /// No VM can have used such a volume, so this is not a loss.
-  package func discardTornVolumes(on name: String) async throws(ForgeError) {
+  package func discardPartialVolumes(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
-    let torn = try await hypervisor.poolContents(uuid: identity.poolUUID)?.torn ?? []
-    for volume in torn where identity.isOursByName(volume) {
+    let partialVolumes =
+      try await hypervisor.poolContents(uuid: identity.poolUUID)?.partialVolumes ?? []
+    for volume in partialVolumes where identity.isManagedVolumeName(volume) {
       try await hypervisor.deleteVolume(volume, in: identity.poolName)
     }
   }
@@ -170,7 +171,7 @@ package final class LossGate: Sendable {
   /// The pool is not removed while it contains a node's disk.
   package func erasePool(on name: String) async throws(ForgeError) {
     try await context.hypervisors.named(name).removePool(uuid: identity.poolUUID) { [identity] in
-      identity.isOursByName($0) && !identity.holdsData($0)
+      identity.isManagedVolumeName($0) && !identity.isNodeDisk($0)
     }
   }
 
@@ -196,5 +197,7 @@ package final class LossGate: Sendable {
 extension DomainRecord {
   /// This is true for a dcosforge VM that has no data worth keeping, because the VM has never been
   /// reachable or only builds a prepared layer.
-  fileprivate var isBlank: Bool { metadata.map { !$0.hasAnswered || $0.preparesLayer } ?? false }
+  fileprivate var isBlank: Bool {
+    metadata.map { !$0.hasCompletedFirstBoot || $0.isLayerBuilder } ?? false
+  }
 }

@@ -14,7 +14,7 @@ package final class MasterLeaseStore: LeaseStore {
   private let masters: Locked<[NodeSpec]>
   private let hasBegun = Locked(false)
 
-  /// This timeout is well below ``ClusterLease/lateLimit``, so that a hung master does not stall
+  /// This timeout is well below ``ClusterLease/overdueThreshold``, so that a hung master does not stall
   /// the run.
   private static let renewalTimeout = Duration.seconds(8)
 

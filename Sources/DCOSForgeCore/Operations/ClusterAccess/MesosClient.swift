@@ -102,7 +102,7 @@ package struct MesosClient: Sendable {
   /// Queries all masters at once and returns the first valid response, so that an operator never
   /// waits for a master that is down.
   package func firstResponse<Response: Sendable>(
-    to question: ClusterQuestion, timeout: Duration,
+    to question: ClusterQuery, timeout: Duration,
     parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
   ) async throws(ForgeError) -> Response {
     try await withTaskGroup(of: Result<Response, ForgeError>.self) { group in
@@ -133,11 +133,11 @@ package struct MesosClient: Sendable {
   ///
   /// The category and advice come from a master that was reachable, if there is one.
   private static func combined(_ errors: [ForgeError]) -> ForgeError {
-    let furthest = errors.first { $0.category != .unreachable } ?? errors.first
+    let mostInformative = errors.first { $0.category != .unreachable } ?? errors.first
     return ForgeError(
-      furthest?.category ?? .internalFault, "the query failed on every master",
+      mostInformative?.category ?? .internalFault, "the query failed on every master",
       observed: errors.map(\.description).sorted().joined(separator: "\n"),
-      advice: furthest?.advice ?? "", disposition: .retry)
+      advice: mostInformative?.advice ?? "", disposition: .retry)
   }
 
   // MARK: agents
@@ -150,7 +150,7 @@ package struct MesosClient: Sendable {
   }
 
   private func query(
-    _ question: ClusterQuestion, on node: NodeSpec, timeout: Duration? = nil
+    _ question: ClusterQuery, on node: NodeSpec, timeout: Duration? = nil
   ) async throws(ForgeError) -> CommandResult {
     try await run(.ask(question, at: node.address), on: node, timeout: timeout)
   }

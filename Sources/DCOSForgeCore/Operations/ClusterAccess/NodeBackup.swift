@@ -46,8 +46,8 @@ package struct NodeBackup: Sendable {
     do throws(ForgeError) {
       return try await BackupArchive.read(path)
     } catch  where error.code == .backupCorrupt {
-      let aside = corruptPath(path, of: master)
-      let kept = unsafe rename(path, aside) == 0 ? aside : path
+      let renamedPath = corruptPath(path, of: master)
+      let kept = unsafe rename(path, renamedPath) == 0 ? renamedPath : path
       throw ForgeError(
         .step, "the backup is corrupt", on: "\(master)", observed: error.observed,
         advice: "it is kept as \(kept); run the command again", disposition: .retry,
@@ -158,7 +158,7 @@ package struct NodeBackup: Sendable {
     }
     // The archive on the node contains secrets. If this removal fails, the next backup removes the
     // archive.
-    request.removes = true
+    request.onlyRemovesArchive = true
     _ = try? await connections.run(.backUp(request), on: node, timeout: connections.queryTimeout)
     if let failure { throw failure }
     return report

@@ -69,8 +69,8 @@ package actor NodeConnections {
     _ artifact: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec,
     timeout: Duration, progress: @escaping @Sendable (Int64) -> Void = { _ in }
   ) async throws(ForgeError) -> Bool {
-    let there = try await run(.checksum(path: path), on: node, timeout: timeout)
-    if ChecksumReport(there).sum == artifact.sum.description { return false }
+    let remoteChecksum = try await run(.checksum(path: path), on: node, timeout: timeout)
+    if ChecksumReport(remoteChecksum).sum == artifact.sum.description { return false }
     try await with(node) { (connection) async throws(ForgeError) in
       try await connection.upload(
         artifact.content, to: path, mode: mode, timeout: timeout, progress: progress)

@@ -32,7 +32,7 @@ extension Observer {
       // If no hypervisor is excluded, the run holds every lease, including the leases of the
       // masters' hypervisors, so the masters need not be located.
       if !context.hypervisors.excluded.isEmpty {
-        observed = try await Self.holdings(of: spec, context, reachableOnly: true)
+        observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
       }
       if observed.unlocatedNodes(of: spec).contains(where: { $0.role == .master }) { break }
       let answers = await connections.describe(spec.nodes(.master))
@@ -43,8 +43,10 @@ extension Observer {
     case .snapshot(.create, _):
       observed = try await observeHypervisors(awaitingShutdowns: awaits, forRemoval: true)
       observed.masterOrder = await connections.closing { await readMasters(stopping: []).order }
-    case .snapshot, .destroy, .undoWipe: observed = try await Self.holdings(of: spec, context)
-    case .deleteDisks: observed = try await Self.holdings(of: spec, context, reachableOnly: true)
+    case .snapshot, .destroy, .undoWipe:
+      observed = try await Self.readHypervisorObjects(of: spec, context)
+    case .deleteDisks:
+      observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
     }
     if [.wipe, .disks, .destroy].contains(blueprint.request.command) {
       await addVolumes(to: &observed)
@@ -55,7 +57,7 @@ extension Observer {
   /// Reads the cluster's objects on the hypervisors.
   ///
   /// This needs no reachable node, SSH key or input file.
-  package static func holdings(
+  package static func readHypervisorObjects(
     of spec: ClusterSpec, _ context: ForgeContext, reachableOnly: Bool = false
   )
     async throws(ForgeError) -> ObservedCluster
@@ -70,10 +72,10 @@ extension Observer {
 
   private func adapting(_ earlier: ObservedCluster) async throws(ForgeError) -> ObservedCluster {
     var observed = earlier
-    observed.unasked = blueprint.request.extent.unasked(of: spec)
-    for name in observed.unasked { observed.nodes[name] = nil }
+    observed.uninspected = blueprint.request.extent.uninspected(of: spec)
+    for name in observed.uninspected { observed.nodes[name] = nil }
     guard !blueprint.replacement.nodes.isEmpty else { return observed }
-    observed.hypervisors = try await Self.holdings(of: spec, context).hypervisors
+    observed.hypervisors = try await Self.readHypervisorObjects(of: spec, context).hypervisors
     return observed
   }
 
@@ -93,7 +95,8 @@ extension Observer {
     // A migration leaves the VM's definition on the old hypervisor, so a VM that looks off may be
     // running on a hypervisor that is unreachable.
     if !observed.unreachable.isEmpty, action != .stop {
-      observed.strays = await strays(among: selected(on: false), observed)
+      observed.nodesRespondingWithoutVM = await nodesRespondingWithoutVM(
+        among: selected(on: false), observed)
       await connections.close()
     }
     let masters = selected(on: true).filter { $0.role == .master }.map(\.name)
@@ -116,19 +119,19 @@ extension Observer {
     if blueprint.replacement.nodes.isEmpty, !rebooting.isEmpty, masters.count > 1 {
       return await readMasters(stopping: rebooting).quorum
     }
-    let going = masters.map(\.name).filter(blueprint.replacement.nodes.contains)
-    guard !going.isEmpty, !request.force,
+    let wipedMasters = masters.map(\.name).filter(blueprint.replacement.nodes.contains)
+    guard !wipedMasters.isEmpty, !request.force,
       let wipe = WipeCommit(blueprint.wanted, request, blueprint.replacement, observed)
     else { return nil }
     let round = await connections.readQuorum(masters)
-    var standings = QuorumGuard.standings(masters, wiping: going, round)
-    for name in wipe.emptyMasters { standings[name] = .neverInstalled }
-    let isEnsemble = blueprint.mayBeEnsemble(
+    var standings = QuorumGuard.standings(masters, wiping: wipedMasters, round)
+    for name in wipe.mastersWithoutData { standings[name] = .neverInstalled }
+    let isEnsemble = blueprint.mayHaveFormedEnsemble(
       among: observed.domains, volumes: observed.volumes(inPool: blueprint.identity.poolUUID))
     let reader = HealthReader(gating: spec, context: context, connections: connections)
     return QuorumGuard(
       masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
-      replicas: isEnsemble ? await reader.replicas(after: round, removing: going) : [:])
+      replicas: isEnsemble ? await reader.replicas(after: round, removing: wipedMasters) : [:])
   }
 
   /// Returns the agents' persistent volumes that are missing from the ZooKeeper data of at least

@@ -24,13 +24,15 @@ extension Observer {
     let agents = vms.filter { nodes.contains($0.metadata.node) && $0.metadata.role.isAgent }
     let running = Set(vms.filter { $0.record.state == .running }.map(\.metadata.node))
     // A node that was already found unreachable is skipped, to avoid waiting for it twice.
-    func mayAnswer(_ node: NodeSpec) -> Bool {
+    func mayBeReachable(_ node: NodeSpec) -> Bool {
       if case .unreachable? = observed.nodes[node.name] { return false }
       return node.existing != nil || running.contains(node.name)
     }
     let mesos = MesosClient(spec, connections: connections)
-    let asked = agents.filter(\.metadata.hasAnswered).compactMap { spec.node($0.metadata.node) }
-    let states = await connections.onEach(asked.filter(mayAnswer)) {
+    let asked = agents.filter(\.metadata.hasCompletedFirstBoot).compactMap {
+      spec.node($0.metadata.node)
+    }
+    let states = await connections.onEach(asked.filter(mayBeReachable)) {
       (agent) async throws(ForgeError) in
       _ = try await connections.connection(to: agent, timeout: Self.volumeLoginTimeout)
       return try await mesos.state(of: agent)
@@ -40,7 +42,7 @@ extension Observer {
       agents.contains { observed.agents[$0.metadata.node] == nil && $0.metadata.mayHaveVolumes }
       || keptDisks.contains { $0.metadata?.mayHaveVolumes == true }
     guard isIncomplete else { return }
-    for master in spec.nodes(.master).filter(mayAnswer)
+    for master in spec.nodes(.master).filter(mayBeReachable)
     where (try? await connections.connection(to: master, timeout: Self.volumeLoginTimeout)) != nil {
       // Every master forwards to the same leader.
       let list = try? await mesos.agents(via: master)

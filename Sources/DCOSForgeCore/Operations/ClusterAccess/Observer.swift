@@ -33,18 +33,18 @@ package struct Observer: Sendable {
   /// Throws only if a hypervisor cannot be queried.
   func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
     let request = blueprint.request
-    let unasked = request.extent.unasked(of: blueprint.wanted.spec)
+    let uninspected = request.extent.uninspected(of: blueprint.wanted.spec)
     let forRemoval = request.command == .wipe || !blueprint.replacement.nodes.isEmpty
     // If the base image is missing on the workstation, its virtual size is read from the pool.
     let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
     var observed = try await observeHypervisors(
       awaitingShutdowns: awaitingShutdowns, forRemoval: readsFiles)
-    observed.unasked = unasked
+    observed.uninspected = uninspected
     let domains = blueprint.identity.candidates(among: observed.domains)
     var restarting: [NodeSpec] = []
     var missing: [NodeSpec] = []
     let running = blueprint.wanted.spec.nodes.filter {
-      guard !unasked.contains($0.name) else { return false }
+      guard !uninspected.contains($0.name) else { return false }
       let transition = blueprint.transition($0, among: domains[$0.name, default: []])
       if case .restart = transition { restarting.append($0) }
       if transition == .create, domains[$0.name, default: []].isEmpty { missing.append($0) }
@@ -54,10 +54,10 @@ package struct Observer: Sendable {
       case .create, .remake, .start, .replace, .foreign: false
       }
     }
-    observed.nodes = await connections.onEach(running) { await ask($0) }
+    observed.nodes = await connections.onEach(running) { await readFacts($0) }
       .compactMapValues { try? $0.get() }
     observed.seedKeys = await context.hypervisors.seedKeys(observed, blueprint)
-    observed.strays = await strays(among: missing, observed)
+    observed.nodesRespondingWithoutVM = await nodesRespondingWithoutVM(among: missing, observed)
     observed.generatedConfig = await generatedConfig(observed)
     if restarting.contains(where: { $0.role == .master }) {
       observed.masterOrder = await readMasters(stopping: []).order
@@ -79,7 +79,7 @@ package struct Observer: Sendable {
     _ observed: ObservedCluster
   ) async -> [NodeName: Result<SystemVolumes, ForgeError>] {
     let vmMetadata = blueprint.identity.owned(among: observed.domains).filter { record, metadata in
-      record.state == .running && !observed.unasked.contains(metadata.node)
+      record.state == .running && !observed.uninspected.contains(metadata.node)
         && (blueprint.request.reimaging.contains(metadata.node)
           || metadata.pending.contains(.reimage))
     }.map(\.metadata)
@@ -122,12 +122,16 @@ package struct Observer: Sendable {
   /// The check is skipped before the first quorum, when most VMs have yet to be created. On a
   /// bridged network it always runs, because the whole cluster may be running on a hypervisor that
   /// the cluster file does not list.
-  func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName> {
+  func nodesRespondingWithoutVM(among missing: [NodeSpec], _ observed: ObservedCluster) async
+    -> Set<NodeName>
+  {
     let vmMetadata =
       missing.isEmpty ? [] : blueprint.identity.owned(among: observed.domains).map(\.metadata)
     guard
       blueprint.wanted.spec.network.mode == .bridge
-        || vmMetadata.contains(where: { $0.hasAnswered && !$0.pending.contains(.installation) })
+        || vmMetadata.contains(where: {
+          $0.hasCompletedFirstBoot && !$0.pending.contains(.installation)
+        })
     else { return [] }
     let answers = await connections.onEach(missing) { (node) async throws(ForgeError) in
       do throws(ForgeError) {
@@ -236,7 +240,7 @@ package struct Observer: Sendable {
     return (quorum, quorum.order(mesosLeader: masters.first { "\($0.address)" == leader }?.name))
   }
 
-  private func ask(_ node: NodeSpec) async -> ObservedCluster.Node {
+  private func readFacts(_ node: NodeSpec) async -> ObservedCluster.Node {
     do throws(ForgeError) {
       let result = try await connections.run(
         .facts(blueprint.factsRequest(node)), on: node,

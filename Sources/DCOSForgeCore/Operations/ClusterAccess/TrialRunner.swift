@@ -18,10 +18,10 @@ package struct TrialRunner: Sendable {
   /// polling request.
   private var round = 0
   /// This is the reason why no further agent can be tested, or nil while testing can continue.
-  private var obstacle: String?
+  private var blockingReason: String?
   private var hasUncheckedVolumes = false
   /// This is true as long as Marathon has confirmed the deletion of every trial app.
-  package private(set) var isClean = true
+  package private(set) var hasDeletedAllApps = true
 
   /// The timeout allows for another framework holding a Mesos offer for two minutes.
   private static let launchTimeout = Duration.seconds(180)
@@ -46,19 +46,19 @@ package struct TrialRunner: Sendable {
   /// Throws only if the operator interrupts the run.
   package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {
     let restore = await pendingRestore()
-    obstacle = restore.reason
+    blockingReason = restore.reason
     var list = AgentsReport(agents: nil, source: "no master responded")
-    if obstacle == nil { await read(&list, awaiting: agents) }
+    if blockingReason == nil { await read(&list, awaiting: agents) }
     hasUncheckedVolumes = list.readable.contains { !$0.volumes.isEmpty }
     if hasUncheckedVolumes, let master = restore.unreachable {
-      obstacle =
+      blockingReason =
         "agents have persistent volumes, and \(master) cannot say whether a restore is pending"
     }
     var results: [TrialResult] = []
     for start in stride(from: 0, to: agents.count, by: LimitSpec.trialBatch) {
       let batch = Array(agents[start...].prefix(LimitSpec.trialBatch))
-      if let obstacle {
-        results += batch.map { TrialResult($0.name, .notTested, obstacle) }
+      if let blockingReason {
+        results += batch.map { TrialResult($0.name, .notTested, blockingReason) }
       } else if !context.stop.isRaised {
         let tested = await test(batch, list)
         results += tested
@@ -92,7 +92,7 @@ package struct TrialRunner: Sendable {
       if list.agents == nil { round += 1 }
       return list.agents != nil && addresses.isDisjoint(with: list.awaited)
     }
-    if list.agents == nil { obstacle = "cannot list the agents: \(list.source)".printable }
+    if list.agents == nil { blockingReason = "cannot list the agents: \(list.source)".printable }
   }
 
   private mutating func test(_ agents: [NodeSpec], _ list: AgentsReport) async -> [TrialResult] {
@@ -111,11 +111,11 @@ package struct TrialRunner: Sendable {
       }
       let (report, reason) = await send(.launch(missing, hasVolumes: hasUncheckedVolumes), run)
       guard let apps = report?.apps else {
-        obstacle = reason
+        blockingReason = reason
         isRefused = report?.isRefused == true
         return isRefused
       }
-      obstacle = nil
+      blockingReason = nil
       hasUncheckedVolumes = false
       // An app that Marathon has listed is never launched again, because after a switch to another
       // master, the first master's watchdog deletes the apps.
@@ -128,8 +128,8 @@ package struct TrialRunner: Sendable {
     }
     let isDeleted = await delete(ids, run)
     let launchedNothing = isRefused && listed.isEmpty
-    if !isDeleted, !launchedNothing { isClean = false }
-    guard let reason = obstacle else { return trials.map(\.result) }
+    if !isDeleted, !launchedNothing { hasDeletedAllApps = false }
+    guard let reason = blockingReason else { return trials.map(\.result) }
     return trials.map { trial in
       trial.isDecided || trial.result.outcome == .failed
         ? trial.result : TrialResult(trial.result.node, .notTested, reason)
@@ -203,12 +203,12 @@ private struct AgentTrial {
 
   /// A task must keep running for this long to pass, because a Mesos executor reports
   /// `TASK_RUNNING` immediately after it forks.
-  private static let settling = Duration.seconds(2)
+  private static let minimumRunningTime = Duration.seconds(2)
   /// A task counts as stuck once its status has been unchanged for this long.
   ///
   /// A task that was launched closer to the timeout is reported as not tested.
-  private static let staging = Duration.seconds(55)
-  private static let unoffered = "Marathon got no suitable offer"
+  private static let stagingTimeout = Duration.seconds(55)
+  private static let noOfferReason = "Marathon got no suitable offer"
 
   init(_ node: NodeSpec, id: String, _ list: AgentsReport) {
     let listed = list.agents(at: node.address)
@@ -219,7 +219,7 @@ private struct AgentTrial {
     if agent?.isDeactivated == true { reason = "the agent is drained or deactivated" }
     self.id = id
     hostname = agent?.customHostname ?? node.address.description
-    result = TrialResult(node.name, .notTested, reason ?? Self.unoffered)
+    result = TrialResult(node.name, .notTested, reason ?? Self.noOfferReason)
     isDecided = reason != nil
   }
 
@@ -232,7 +232,7 @@ private struct AgentTrial {
     }
     let node = result.node
     let age = now.since(unchangedSince)
-    if current?.state == "TASK_RUNNING", age >= Self.settling {
+    if current?.state == "TASK_RUNNING", age >= Self.minimumRunningTime {
       result = TrialResult(node, .passed)
       isDecided = true
     } else if let failure = app?.lastTaskFailure,
@@ -240,10 +240,10 @@ private struct AgentTrial {
     {
       result = TrialResult(node, .failed, failure.text)
       isDecided = true
-    } else if let current, age >= Self.staging {
+    } else if let current, age >= Self.stagingTimeout {
       result = TrialResult(node, .failed, "the task is stuck in \(current.text)")
     } else {
-      let reason = current == nil ? Self.unoffered : "the task was launched too late"
+      let reason = current == nil ? Self.noOfferReason : "the task was launched too late"
       // A master failover can lose a task even on a healthy agent. Marathon then launches another
       // task.
       result = TrialResult(node, .notTested, app?.lastTaskFailure?.text ?? reason)

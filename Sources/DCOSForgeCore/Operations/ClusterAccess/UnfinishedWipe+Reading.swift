@@ -13,13 +13,14 @@ extension UnfinishedWipe {
     context: ForgeContext, listsPools: Bool = false
   ) async -> [UnfinishedWipe] {
     let settled = vms.map(\.metadata).filter {
-      $0.isCondemned || !$0.pending.contains(.installation)
+      $0.isPendingReplacement || !$0.pending.contains(.installation)
     }
     let wiped = Set(keys.hosts.filter { $0.value.generation > 1 }.keys)
       .intersection(spec.nodes.map(\.name))
     var disks: [KeptDisk] = []
     if !wiped.subtracting(listsPools ? [] : settled.map(\.node)).isEmpty {
-      let observed = try? await Observer.holdings(of: spec, context, reachableOnly: true)
+      let observed = try? await Observer.readHypervisorObjects(
+        of: spec, context, reachableOnly: true)
       disks = observed?.keptDisks ?? []
     }
     return all(in: spec, keys: keys, vms: vms, keptDisks: disks)

@@ -62,14 +62,14 @@ package struct Engine: Sendable {
     return await withTaskGroup(of: (Int, StepRecord).self) { group in
       while true {
         let isStopping = context.stop.isRaised || Task.isCancelled
-        announce(scheduler.skipSteps(isStopping: isStopping, at: elapsed))
+        emitFinished(scheduler.skipSteps(isStopping: isStopping, at: elapsed))
         for index in scheduler.start() {
           group.addTask { (index, await attempt(plan.steps[index])) }
         }
         guard let (index, record) = await group.next() else { break }
         scheduler.finish(index, record)
       }
-      announce(scheduler.failBlockedSteps(at: elapsed))
+      emitFinished(scheduler.failBlockedSteps(at: elapsed))
       return scheduler.records
     }
   }
@@ -77,7 +77,7 @@ package struct Engine: Sendable {
   private var elapsed: Duration { context.clock.now.since(context.start) }
 
   /// Emits a `stepFinished` event for each of the given steps, which never started.
-  private func announce(_ records: ArraySlice<StepRecord>) {
+  private func emitFinished(_ records: ArraySlice<StepRecord>) {
     for record in records { context.emit(.stepFinished(record.step.id, record.outcome)) }
   }
 
@@ -99,7 +99,7 @@ package struct Engine: Sendable {
     while true {
       let waits = number == 1 ? step.waits : []
       context.emit(.stepStarted(step.id, limit: step.limit, attempt: number, after: waits))
-      outcome = await PollLag.$total.withValue(lag) { await once(step, deadline) }
+      outcome = await PollLag.$total.withValue(lag) { await runAttempt(step, deadline) }
       guard case .failed(let error) = outcome, error.disposition == .retry,
         number < policy.attempts, !context.stop.isRaised
       else { break }
@@ -118,7 +118,7 @@ package struct Engine: Sendable {
       ended: context.clock.now.since(context.start))
   }
 
-  private func once(_ step: PlannedStep, _ deadline: Moment) async -> StepOutcome {
+  private func runAttempt(_ step: PlannedStep, _ deadline: Moment) async -> StepOutcome {
     let perform = self.perform
     do throws(ForgeError) {
       return try await withDeadline(deadline, on: context.clock, expired: { Self.expired(step) }) {

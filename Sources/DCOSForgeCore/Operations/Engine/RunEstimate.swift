@@ -13,10 +13,10 @@ package struct RunEstimate: Hashable, Sendable {
   package let last: Duration?
   /// This is true if no earlier run was recorded, so that the estimate uses only each step kind's
   /// default duration.
-  private let isGuessed: Bool
+  private let usesDefaultDurations: Bool
 
   /// Identifies a group of steps that take about the same time.
-  private struct Work: Hashable {
+  private struct StepGroup: Hashable {
     let kind: StepKind
     /// This is true for a `quorum` or `health` gate in a run that starts no masters.
     ///
@@ -33,19 +33,19 @@ package struct RunEstimate: Hashable, Sendable {
     steps.contains { $0.id.kind == .quorum && !$0.waits.isEmpty }
   }
 
-  private typealias Times = [Work: [Duration]]
+  private typealias Times = [StepGroup: [Duration]]
 
   /// At most this many runs are simulated.
   ///
   /// Large plans get fewer simulations.
-  private static let draws = 100
+  private static let maximumSimulations = 100
   private static let steps = 50_000
   /// A whole run may be this many percent faster or slower than earlier runs, because the load on
   /// the machines varies.
-  private static let spread = 22
+  private static let speedSpreadPercent = 22
   private static let usualVerification = Duration.seconds(10)
   /// Recorded durations are capped at this value.
-  private static let longest = Duration.seconds(7 * 24 * 3600)
+  private static let maximumStepDuration = Duration.seconds(7 * 24 * 3600)
 
   /// Simulates the plan many times, using the durations that each kind of step had in the `past`
   /// runs.
@@ -58,23 +58,24 @@ package struct RunEstimate: Hashable, Sendable {
     let all = runs.reduce(into: Times()) { $0.merge($1, uniquingKeysWith: +) }
     guard plan.hasChanges, !runs.isEmpty || !plan.isEmulated else { return nil }
     let startsMasters = Self.startsMasters(plan.steps)
-    let counts = Dictionary(grouping: plan.steps) { Work($0, startsMasters: startsMasters) }
+    let counts = Dictionary(grouping: plan.steps) { StepGroup($0, startsMasters: startsMasters) }
       .mapValues(\.count)
     let same = past.last { Self.times($0).mapValues(\.count) == counts }
-    last = same?.map { min(max($0.ended, .zero), Self.longest) }.max()
-    isGuessed = runs.isEmpty
+    last = same?.map { min(max($0.ended, .zero), Self.maximumStepDuration) }.max()
+    usesDefaultDurations = runs.isEmpty
     let pace = Self.pace(of: all)
     var generator = SeededGenerator(seed: 1)
-    let count = min(Self.draws, max(5, Self.steps / plan.steps.count))
+    let count = min(Self.maximumSimulations, max(5, Self.steps / plan.steps.count))
     let beginning = Scheduler(plan: plan, limits: limits)
     let lengths = (0..<count).map { draw in
       // The past runs and the speeds are used in turn, because random sampling would add noise to
       // the range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
-      let speed = 100 - Self.spread + (2 * draw + 1) * Self.spread / count
+      let speed = 100 - Self.speedSpreadPercent + (2 * draw + 1) * Self.speedSpreadPercent / count
       return Self.length(of: plan, from: beginning) { step in
-        let work = Work(step, startsMasters: startsMasters)
-        let usual = (work.isOnlyVerified ? Self.usualVerification : work.kind.row.usualTime) * pace
+        let work = StepGroup(step, startsMasters: startsMasters)
+        let usual =
+          (work.isOnlyVerified ? Self.usualVerification : work.kind.row.typicalDuration) * pace
         let times = run[work] ?? all[work] ?? [usual]
         return times[generator.index(below: times.count)] * speed / 100
       }
@@ -89,8 +90,8 @@ package struct RunEstimate: Hashable, Sendable {
       switch record.outcome {
       case .changed, .unchanged:
         // The duration is clamped, because the journal may contain any number.
-        let time = min(max(record.ended - record.started, .zero), longest)
-        times[Work(record.step, startsMasters: startsMasters), default: []].append(time)
+        let time = min(max(record.ended - record.started, .zero), maximumStepDuration)
+        times[StepGroup(record.step, startsMasters: startsMasters), default: []].append(time)
       case .failed, .skipped, .stopped: break
       }
     }
@@ -105,13 +106,13 @@ package struct RunEstimate: Hashable, Sendable {
     var usual = Duration.zero
     for (work, durations) in times where work.kind != .quorum {
       recorded = durations.reduce(recorded, +)
-      usual += work.kind.row.usualTime * durations.count
+      usual += work.kind.row.typicalDuration * durations.count
     }
     return usual > .zero ? min(recorded / usual, 100) : 1
   }
 
   /// Records when a running step of the simulation will finish.
-  private struct End: Comparable {
+  private struct StepCompletion: Comparable {
     var time: Duration
     var index: Int
 
@@ -125,10 +126,10 @@ package struct RunEstimate: Hashable, Sendable {
   ) -> Duration {
     var run = beginning
     var now = Duration.zero
-    var ends = Heap<End>()
+    var ends = Heap<StepCompletion>()
     while true {
       for index in run.start() {
-        ends.insert(End(time: now + duration(plan.steps[index]), index: index))
+        ends.insert(StepCompletion(time: now + duration(plan.steps[index]), index: index))
       }
       guard let end = ends.removeFirst() else { return now }
       now = end.time
@@ -150,6 +151,6 @@ package struct RunEstimate: Hashable, Sendable {
     return "Takes about \(number(likely)) \(isShort ? "s" : "min")"
       + (least == most ? "" : " (\(least) to \(most))")
       + (last.map { ", last run \($0.brief)" } ?? "")
-      + (isGuessed ? " (simulated estimate; no earlier runs)." : ".")
+      + (usesDefaultDurations ? " (simulated estimate; no earlier runs)." : ".")
   }
 }

@@ -9,9 +9,9 @@ import ForgeSupport
 struct Scheduler: Sendable {
   private let steps: [PlannedStep]
   private let lanes: [Int]
-  private let prepares: [Bool]
+  private let usesPreparationSlot: [Bool]
   private let nodes: [NodeName?]
-  private let waits: StepWaits
+  private let waits: StepGraph
   private let limits: ParallelSpec
   /// An element is true while the step with that index has neither started nor finished.
   private var isWaiting: [Bool]
@@ -44,10 +44,10 @@ struct Scheduler: Sendable {
   }
 
   init(plan: Plan, limits: ParallelSpec) {
-    let waits = StepWaits(plan.steps)
+    let waits = StepGraph(plan.steps)
     steps = plan.steps
     lanes = steps.map(\.id.kind.row.lane.rawValue)
-    prepares = steps.map(\.prepares)
+    usesPreparationSlot = steps.map(\.usesPreparationSlot)
     nodes = steps.map(\.id.node)
     freeSlots = Lane.allCases.map { $0.limit(limits) }
     self.waits = waits
@@ -112,7 +112,7 @@ struct Scheduler: Sendable {
       isWaiting[index] = false
       running += 1
       freeSlots[lanes[index]] -= 1
-      if prepares[index], let node = nodes[index] { preparing.insert(node) }
+      if usesPreparationSlot[index], let node = nodes[index] { preparing.insert(node) }
       started.append(index)
     }
     return started
@@ -122,7 +122,9 @@ struct Scheduler: Sendable {
   private mutating func dequeue() -> Int? {
     var first: (index: Int, queue: Queue)?
     for queue in Queue.all {
-      while let index = ready[queue]?.first, !isWaiting[index] || isDemoted(index, from: queue) {
+      while let index = ready[queue]?.first,
+        !isWaiting[index] || hasLostPreparationSlot(index, from: queue)
+      {
         _ = ready[queue]?.removeFirst()
         if isWaiting[index] { enqueue(index) }
       }
@@ -135,12 +137,12 @@ struct Scheduler: Sendable {
 
   /// Returns true if the step was queued to continue preparing a node that has since lost its
   /// preparation slot.
-  private func isDemoted(_ index: Int, from queue: Queue) -> Bool {
+  private func hasLostPreparationSlot(_ index: Int, from queue: Queue) -> Bool {
     queue.startsNode == false && self.queue(of: index) != queue
   }
 
   private func needsPreparationSlot(_ index: Int) -> Bool {
-    prepares[index] && !steps[index].mayExceedPreparations
+    usesPreparationSlot[index] && !steps[index].mayExceedPreparationLimit
   }
 
   private func hasSlot(for index: Int) -> Bool {
@@ -166,7 +168,7 @@ struct Scheduler: Sendable {
       pendingDependencies[follower] -= 1
       if pendingDependencies[follower] == 0 {
         enqueue(follower)
-        let preparesSameNode = prepares[follower] && nodes[follower] == nodes[index]
+        let preparesSameNode = usesPreparationSlot[follower] && nodes[follower] == nodes[index]
         keepsSlot = keepsSlot || preparesSameNode
       }
     }
@@ -175,7 +177,7 @@ struct Scheduler: Sendable {
         skipped.append((follower, outcome))
       }
     }
-    if prepares[index], !keepsSlot, let node = nodes[index] { preparing.remove(node) }
+    if usesPreparationSlot[index], !keepsSlot, let node = nodes[index] { preparing.remove(node) }
   }
 }
 

@@ -40,7 +40,7 @@ package struct StatusMetrics: Sendable {
       + metric(
         "dcosforge_node_machine_running", "Whether the node's VM is running.",
         health.nodes.compactMap { node in
-          Self.runs(node.machine).map { (labels(node), $0 ? 1 : 0) }
+          Self.isRunning(node.machine).map { (labels(node), $0 ? 1 : 0) }
         })
       + metric(
         "dcosforge_node_answer_seconds", "The node's response time in seconds.",
@@ -79,7 +79,7 @@ package struct StatusMetrics: Sendable {
   /// Returns whether the node's VM is running.
   ///
   /// Returns nil if the node is an existing machine, or if its hypervisor did not respond.
-  private static func runs(_ machine: NodeObservation.Machine) -> Bool? {
+  private static func isRunning(_ machine: NodeObservation.Machine) -> Bool? {
     switch machine {
     case .domain(let state): state == .running
     case .absent, .foreign: false

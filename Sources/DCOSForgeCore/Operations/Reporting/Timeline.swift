@@ -28,7 +28,7 @@ package struct Timeline: Sendable {
     let end = records.map(\.ended).max() ?? .zero
     let path = CriticalPath(records)
     let critical = Set(path.steps)
-    let followers = StepWaits(records.map(\.step)).followers
+    let followers = StepGraph(records.map(\.step)).followers
     var slack = Array(repeating: Duration.zero, count: records.count)
     // A step's dependents finished after it, so iterating in reverse computes their slack first.
     for place in records.indices.reversed() {

@@ -42,7 +42,7 @@ package struct StepRunner: Sendable {
     gate = LossGate(plan.losses, identity: blueprint.identity, context: context)
     machines = Provisioner(
       blueprint, context: context, connections: connections, gate: gate,
-      placement: plan.placement ?? Placement(spec, standing: [:], room: [:]), hosts: hosts)
+      placement: plan.placement ?? Placement(spec, fixedHypervisors: [:], room: [:]), hosts: hosts)
     rebuild = Locked(Restoration(rebuilding: spec))
     installer = StepOutput(.installerChecksum, observed: servedInstaller)
   }
@@ -196,9 +196,10 @@ package struct StepRunner: Sendable {
       DestroyStep(hypervisor: try hypervisor(), losses: planned.losses, keepsImage: keepsImage)
     case .reachable(let isAssumed): ReachableStep(node: try node(), isAssumedInstalled: isAssumed)
     case .upgradeGate(let leaving, let excused): UpgradeGateStep(leaving: leaving, excused: excused)
-    case .generate(let witnesses, let releases):
+    case .generate(let referenceNodes, let releases):
       GenerateStep(
-        node: try node(), witnesses: witnesses.compactMap(spec.node), upgradesFrom: releases,
+        node: try node(), referenceNodes: referenceNodes.compactMap(spec.node),
+        upgradesFrom: releases,
         upgradeScripts: upgradeScripts)
     case .upgradeMasters(let releases):
       UpgradeMastersStep(

@@ -7,7 +7,7 @@ package struct ClusterFile: Hashable, Sendable {
   static let supportedVersion = 1
 
   /// Commands look for a file with this name by default, and `init` writes it.
-  static let usualName = "dcosforge.yaml"
+  static let defaultName = "dcosforge.yaml"
 
   var version = supportedVersion
   var cluster = "dcos_gsi"

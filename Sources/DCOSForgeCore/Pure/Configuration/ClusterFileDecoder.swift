@@ -17,9 +17,9 @@ struct ClusterFileDecoder {
   /// The values of these keys started with `~/` before they were expanded.
   private(set) var homePaths: Set<String> = []
   /// The values at these paths are invalid.
-  private var broken: Set<String> = []
+  private var invalidPaths: Set<String> = []
   /// Each of these paths is an ancestor of a path with an invalid value.
-  private var tainted: Set<String> = []
+  private var ancestorsOfInvalidPaths: Set<String> = []
 
   init(environment: [String: String]) {
     references = EnvironmentReferences(environment: environment)
@@ -43,21 +43,21 @@ struct ClusterFileDecoder {
   private mutating func refuse(
     _ path: String, _ id: String, _ message: String, hint: String = "", at position: SourcePosition
   ) {
-    markBroken(path)
+    markInvalid(path)
     report(Finding(id: id, message, hint: hint, at: position))
   }
 
-  private mutating func markBroken(_ path: String) {
-    broken.insert(path)
-    tainted.formUnion(Self.ancestors(of: path))
+  private mutating func markInvalid(_ path: String) {
+    invalidPaths.insert(path)
+    ancestorsOfInvalidPaths.formUnion(Self.ancestors(of: path))
   }
 
   /// Returns true if the value at `path` is valid, and so are its ancestors and descendants.
   ///
   /// Rules should check only such values.
-  func isSound(_ path: String) -> Bool {
-    !broken.contains(path) && !tainted.contains(path)
-      && broken.isDisjoint(with: Self.ancestors(of: path))
+  func isValid(_ path: String) -> Bool {
+    !invalidPaths.contains(path) && !ancestorsOfInvalidPaths.contains(path)
+      && invalidPaths.isDisjoint(with: Self.ancestors(of: path))
   }
 
   /// Returns the ancestors of a path.
@@ -95,7 +95,7 @@ struct ClusterFileDecoder {
         places[keyPath] = value.position
         key.decode(value, keyPath, &self, &root)
       } else if guessed.contains(key.name) {
-        markBroken(keyPath)
+        markInvalid(keyPath)
       } else if key.isRequired {
         refuse(
           keyPath, "missing-key", "\(label(path)) is missing the required key \"\(key.name)\"",
@@ -271,11 +271,11 @@ struct ClusterFileDecoder {
     }
     let text: String
     do throws(Finding) { text = try references.replace(in: written, of: node) } catch {
-      markBroken(path)
+      markInvalid(path)
       report(error)
       return nil
     }
-    guard style == .plain || !type.isPlainOnly || text != written else {
+    guard style == .plain || !type.mustBeUnquoted || text != written else {
       refuse(
         path, "wrong-type", "\(label(path)) must be \(type.name), not a quoted string",
         hint: "remove the quotes", at: node.position)
@@ -301,11 +301,12 @@ struct ClusterFileDecoder {
       text = text.expandingHome(references.environment)
       homePaths.insert(path)
     }
-    do throws(ScalarFault) {
+    do throws(ScalarError) {
       let value = try type.read(text)
       // An invisible character is only a warning, because a path may legitimately contain one,
       // although that is rarely intended.
-      if let name = text.unicodeScalars.lazy.filter(\.isBlankLike).compactMap(SavedText.name).first
+      if let name = text.unicodeScalars.lazy.filter(\.isInvisibleOrSpace).compactMap(SavedText.name)
+        .first
       {
         report(
           Finding(

@@ -20,13 +20,13 @@ package struct ClusterFileReader: Sendable {
     /// This is the position of `dcos.version` in the file.
     ///
     /// It is nil if the file omits that key or has errors.
-    package var releasePlace: SourcePosition?
+    package var dcosVersionPosition: SourcePosition?
   }
 
   /// This minimal file describes the built-in cluster, and is used when there is no cluster file.
   package static let emptyFile = Array("version: \(ClusterFile.supportedVersion)\n".utf8)
   /// Commands look for a file with this name unless another file is given.
-  package static let usualName = ClusterFile.usualName
+  package static let defaultName = ClusterFile.defaultName
 
   /// These variables are substituted for `${env:NAME}` references.
   private let environment: [String: String]
@@ -78,7 +78,7 @@ package struct ClusterFileReader: Sendable {
     let settings = JSONValue.values(of: ClusterFile.keys.map { $0.describe(resolved.filledIn) })
     var reading = finish(
       (ClusterRules.cluster(of: resolved, nodes: nodes), settings), findings, bytes, file)
-    reading.releasePlace = rules.decoder.places["dcos.version"]
+    reading.dcosVersionPosition = rules.decoder.places["dcos.version"]
     return reading
   }
 

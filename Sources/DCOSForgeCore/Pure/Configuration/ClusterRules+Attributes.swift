@@ -4,7 +4,7 @@
 /// They follow Constraints.scala in Marathon.
 extension ClusterRules {
   mutating func checkAttributes(_ attributes: [String], at path: String) {
-    guard decoder.isSound(path) else { return }
+    guard decoder.isValid(path) else { return }
     var names: Set<Substring> = []
     for (index, attribute) in attributes.enumerated() {
       let id = "unmatched-attribute"

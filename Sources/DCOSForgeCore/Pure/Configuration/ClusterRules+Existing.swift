@@ -20,7 +20,7 @@ extension ClusterFile.Existing {
 /// These rules validate existing machines and imported clusters.
 extension ClusterRules {
   mutating func checkExisting(_ set: ClusterFile.Nodes, count: Int, at path: String) {
-    guard decoder.isSound("imported.cluster_id") else { return }
+    guard decoder.isValid("imported.cluster_id") else { return }
     guard !file.isImported else {
       refuse(Self.machineKeys + ["existing.host_key"], at: path, "in an imported cluster")
       if count > 1 { refuse(["existing.host"], at: path, "for several nodes") }
@@ -28,7 +28,7 @@ extension ClusterRules {
     }
     refuse(["existing.host"], at: path, "unless the cluster is imported")
     guard set.existing.hostKey != nil else {
-      if let position = decoder.places["\(path).existing"], decoder.isSound("\(path).existing") {
+      if let position = decoder.places["\(path).existing"], decoder.isValid("\(path).existing") {
         error(
           "missing-key", "\(path).existing is missing the required key \"host_key\"", at: position)
       }
@@ -39,7 +39,7 @@ extension ClusterRules {
         "shared-host-key", "\(count) machines cannot share one host key",
         hint: "give each machine its own entry", at: place("\(path).existing.host_key"))
     }
-    if file.network.mode != .bridge, decoder.isSound("network.mode") {
+    if file.network.mode != .bridge, decoder.isValid("network.mode") {
       error(
         "separate-networks",
         "an existing machine cannot join a libvirt \(file.network.mode.rawValue) network",

@@ -5,7 +5,7 @@ extension ClusterRules {
   mutating func checkHypervisor(_ hypervisor: HypervisorSpec, at path: String) {
     let uri = hypervisor.uri
     let mode = file.network.mode
-    guard decoder.isSound("\(path).uri") else { return }
+    guard decoder.isValid("\(path).uri") else { return }
     let place = place("\(path).uri", path)
     // A URI has the form driver[+transport]://[user@][host]/path[?parameters]
     // (libvirt.org/uri.html). dcosforge defines QEMU domains, and libvirt's test driver accepts
@@ -16,7 +16,7 @@ extension ClusterRules {
         "hypervisor-driver", "the \(driver) driver is not supported: the VMs require QEMU",
         hint: "use qemu:///system, or qemu+ssh://HOST/system", at: place)
     } else if driver == "qemu", uri.prefix(while: { $0 != "?" }).hasSuffix("/session"),
-      mode != .bridge, decoder.isSound("network.mode")
+      mode != .bridge, decoder.isValid("network.mode")
     {
       // The session driver has only the privileges of the user's account
       // (libvirt.org/drvqemu.html).
@@ -66,7 +66,7 @@ extension ClusterRules {
   /// Validates the `hypervisors` list as a whole, including duplicates and the network mode.
   mutating func checkHypervisors() {
     let all = file.hypervisors
-    guard !all.isEmpty, decoder.isSound("hypervisors") else { return }
+    guard !all.isEmpty, decoder.isValid("hypervisors") else { return }
     if decoder.places["hypervisor"] != nil {
       error(
         "two-hypervisor-keys", "hypervisor and hypervisors are both set",
@@ -91,7 +91,7 @@ extension ClusterRules {
         "closed-hypervisors", "every hypervisor is closed, so no VM can be created",
         hint: "leave at least one open", at: place("hypervisors"))
     }
-    if all.count > 1, file.network.mode != .bridge, decoder.isSound("network.mode") {
+    if all.count > 1, file.network.mode != .bridge, decoder.isValid("network.mode") {
       error(
         "separate-networks",
         "with several hypervisors the network cannot be \(file.network.mode.rawValue): each host "
@@ -120,7 +120,7 @@ extension ClusterRules {
   /// Verifies that the hypervisor to which a node set is pinned is listed in the cluster file.
   mutating func checkHypervisor(of set: ClusterFile.Nodes, at path: String) {
     let names = file.hypervisors.map(\.name)
-    guard let wanted = set.hypervisor, !names.contains(wanted), decoder.isSound("hypervisors")
+    guard let wanted = set.hypervisor, !names.contains(wanted), decoder.isValid("hypervisors")
     else { return }
     error(
       "unknown-hypervisor", "unknown hypervisor \(wanted)",

@@ -7,7 +7,7 @@ extension ClusterRules {
   ///
   /// `json_lines` in settings.sh reads at most 300 kB, which must also cover keys that were added
   /// by hand.
-  private static let keyListLimit = 250_000
+  private static let maximumKeyListBytes = 250_000
   /// The value is Linux's `HOST_NAME_MAX`.
   private static let hostnameLimit = 64
   /// cloud-init cannot create a login with any of these names.
@@ -43,16 +43,16 @@ extension ClusterRules {
   private mutating func checkKeys() {
     let path = "ssh.authorized_keys"
     let lines = file.ssh.authorizedKeys
-    guard decoder.isSound(path) else { return }
+    guard decoder.isValid(path) else { return }
     let review = KeyEntryReview(image: file.image.name)
     for (index, line) in lines.enumerated() {
       guard let fault = review.fault(in: line) else { continue }
       warn(fault.id, ofItem: "\(path)[\(index)]", fault.message, hint: fault.hint)
     }
-    guard lines.joined(separator: "\n").utf8.count > Self.keyListLimit else { return }
+    guard lines.joined(separator: "\n").utf8.count > Self.maximumKeyListBytes else { return }
     warn(
       "too-many-keys",
-      "\(path) exceeds \(Self.keyListLimit / 1000) kB; dcosforge may be unable to read it back",
+      "\(path) exceeds \(Self.maximumKeyListBytes / 1000) kB; dcosforge may be unable to read it back",
       hint: "list fewer keys, or one CA's key with the option cert-authority", at: place(path))
   }
 
@@ -60,8 +60,8 @@ extension ClusterRules {
   /// if its config.yaml sets its own resolvers.
   private mutating func checkResolvers(_ nodes: [NodeSpec]) {
     let path = "network.resolvers"
-    guard decoder.isSound(path) else { return }
-    let faults = ResolverFault.all(
+    guard decoder.isValid(path) else { return }
+    let faults = ResolverProblem.all(
       in: file.network.resolvers.map(\.description), nodes: nodes.map(\.address.description))
     for fault in faults.prefix(Self.maximumItemWarnings) {
       let position = place(fault.index.map { "\(path)[\($0)]" } ?? path, path)

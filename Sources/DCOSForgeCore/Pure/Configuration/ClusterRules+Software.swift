@@ -7,7 +7,7 @@ extension ClusterRules {
   /// would reject only minutes into a run.
   mutating func checkDocker() {
     let written = file.packages.dockerVersion
-    guard decoder.isSound("packages.docker.version") else { return }
+    guard decoder.isValid("packages.docker.version") else { return }
     // An RPM version may start with an epoch, as in 3:20.10.24-3.el7.
     let version = written.split(separator: ":").last ?? ""
     let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
@@ -20,7 +20,7 @@ extension ClusterRules {
         "unknown-docker", "unknown Docker version \(written)",
         hint: "use the full package version, such as 18.09.9", at: place("packages.docker.version"))
     }
-    guard decoder.isSound("dcos.version"), file.dcos.version.misreadsDockerVersion,
+    guard decoder.isValid("dcos.version"), file.dcos.version.misreadsDockerVersion,
       numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3)
     else { return }
     warn(
@@ -40,7 +40,7 @@ extension ClusterRules {
     let written = file.packages.dockerVersion
     let numbers = (written.split(separator: ":").last ?? "").split { ".-".contains($0) }
       .prefix(3).compactMap { Int($0) }
-    guard decoder.isSound("packages.docker.version"), !file.isImported, numbers.count == 3,
+    guard decoder.isValid("packages.docker.version"), !file.isImported, numbers.count == 3,
       nginx.image == ClusterFile.Nginx().image, nginx.archive == nil,
       (numbers[0], numbers[1]) <= (17, 9) || numbers.starts(with: [19, 3]) && numbers[2] < 5
     else { return }
@@ -60,7 +60,7 @@ extension ClusterRules {
         at: place("ssh.port"))
     }
     if file.image.name == .rocky8, file.dcos.version.failsWithNetworkManager,
-      decoder.isSound("dcos.version"), file.nodes.contains(where: { $0.existing.hostKey == nil })
+      decoder.isValid("dcos.version"), file.nodes.contains(where: { $0.existing.hostKey == nil })
     {
       warn(
         "network-manager",
@@ -70,7 +70,7 @@ extension ClusterRules {
     for (index, repository) in file.packages.repositories.enumerated()
     where repository.checksSignatures && repository.key == nil {
       let path = "packages.repositories[\(index)]"
-      guard decoder.isSound(path) else { continue }
+      guard decoder.isValid(path) else { continue }
       warn(
         "no-gpgkey", "the repository \(repository.id) checks signatures but has no gpgkey",
         hint: "add it, unless the image has imported the key", at: place("\(path).id"))
@@ -82,7 +82,7 @@ extension ClusterRules {
     let version = file.dcos.version
     for (key, url) in [("source", installer.location), ("url", installer.fallbackURL ?? "")] {
       guard let release = PublishedInstaller.release(at: url), release != version,
-        decoder.isSound("dcos.version")
+        decoder.isValid("dcos.version")
       else { continue }
       warn(
         "installer-release", "this installer is for DC/OS \(release), not \(version)",

@@ -46,12 +46,12 @@ struct ClusterRules {
     checkInstallerURL()
     checkDataDisks()
     let entries = expandNodes()
-    if !file.isImported, decoder.isSound("network.cidr"), decoder.isSound("network.gateway") {
+    if !file.isImported, decoder.isValid("network.cidr"), decoder.isValid("network.gateway") {
       for entry in entries { checkAddress(of: entry) }
     }
     checkUnique(entries)
-    if decoder.isSound("nodes") { checkRoles(entries) }
-    if decoder.isSound("sizes") { checkSizes(entries) }
+    if decoder.isValid("nodes") { checkRoles(entries) }
+    if decoder.isValid("sizes") { checkSizes(entries) }
     let nodes = entries.map(\.node)
     checkSeed(of: nodes)
     return nodes
@@ -88,7 +88,7 @@ struct ClusterRules {
   // MARK: sections
 
   private mutating func checkVersion() {
-    guard decoder.isSound("version"), file.version != ClusterFile.supportedVersion else { return }
+    guard decoder.isValid("version"), file.version != ClusterFile.supportedVersion else { return }
     error(
       "config-version", "unsupported cluster file version \(file.version)",
       hint: "this dcosforge reads version \(ClusterFile.supportedVersion)", at: place("version"))
@@ -96,8 +96,8 @@ struct ClusterRules {
 
   private mutating func checkRelease() {
     let version = file.dcos.version
-    guard decoder.isSound("dcos.version") else { return }
-    if let newest = version.newestOfBranch, version > newest {
+    guard decoder.isValid("dcos.version") else { return }
+    if let newest = version.newestPatchRelease, version > newest {
       warn(
         "unknown-release", "DC/OS \(version) was never released",
         hint: "the latest version in that series is \(newest)", at: place("dcos.version"))
@@ -113,7 +113,7 @@ struct ClusterRules {
 
   private mutating func checkNetwork() {
     let network = file.network
-    if network.mode == .bridge, decoder.isSound("network") {
+    if network.mode == .bridge, decoder.isValid("network") {
       if decoder.places["network.name"] == nil {
         error(
           "missing-key", "bridge mode requires network.name, the name of the host bridge",
@@ -124,14 +124,14 @@ struct ClusterRules {
           at: place("network.name"))
       }
     }
-    guard decoder.isSound("network.cidr") else { return }
+    guard decoder.isValid("network.cidr") else { return }
     let reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]
     if let other = reserved.compactMap({ IPv4Network($0) }).first(where: network.cidr.overlaps) {
       error(
         "reserved-network", "\(network.cidr) overlaps the reserved subnet \(other)",
         hint: "use a private subnet such as 10.1.1.0/24", at: place("network.cidr"))
     }
-    if let gateway = network.gateway, decoder.isSound("network.gateway"),
+    if let gateway = network.gateway, decoder.isValid("network.gateway"),
       !network.cidr.isHost(gateway)
     {
       error(
@@ -144,15 +144,15 @@ struct ClusterRules {
     for (key, path) in [
       ("initrd", file.image.initrd), ("kernel_arguments", file.image.kernelArguments),
     ]
-    where path != nil && file.image.kernel == nil && decoder.isSound("image.kernel") {
+    where path != nil && file.image.kernel == nil && decoder.isValid("image.kernel") {
       error(
         "missing-key", "image.\(key) requires image.kernel", at: place("image.\(key)"))
     }
-    if file.proxy.url == nil, !file.proxy.exceptions.isEmpty, decoder.isSound("proxy.url") {
+    if file.proxy.url == nil, !file.proxy.exceptions.isEmpty, decoder.isValid("proxy.url") {
       error("missing-key", "proxy.no_proxy requires proxy.url", at: place("proxy.no_proxy"))
     }
     let nginx = file.dcos.nginx
-    if nginx.archiveSHA256 != nil, nginx.archive == nil, decoder.isSound("dcos.nginx.archive") {
+    if nginx.archiveSHA256 != nil, nginx.archive == nil, decoder.isValid("dcos.nginx.archive") {
       error(
         "missing-key", "dcos.nginx.archive_sha256 requires dcos.nginx.archive",
         at: place("dcos.nginx.archive_sha256"))
@@ -173,7 +173,7 @@ struct ClusterRules {
     for (index, set) in file.nodes.enumerated() {
       let path = "nodes[\(index)]"
       if let mac = set.mac { checkMAC(mac, count: set.names?.count ?? 1, path: path) }
-      guard let names = set.names, decoder.isSound("\(path).address") else { continue }
+      guard let names = set.names, decoder.isValid("\(path).address") else { continue }
       guard entries.count + names.count <= Self.maximumNodes else {
         error(
           "too-many-nodes", "the cluster has more than \(Self.maximumNodes) nodes",

@@ -9,7 +9,7 @@ struct EnvironmentReferences {
 
   let environment: [String: String]
   /// This is the total size of all values substituted so far.
-  private var referenceBytes = 0
+  private var expandedBytes = 0
 
   init(environment: [String: String]) { self.environment = environment }
 
@@ -34,8 +34,8 @@ struct EnvironmentReferences {
           hint: "write $${ for a literal ${", at: node.position)
       }
       let value = try value(of: rest[..<end].dropFirst(4), at: node.position)
-      referenceBytes += value.utf8.count
-      guard referenceBytes <= Self.referenceLimit else {
+      expandedBytes += value.utf8.count
+      guard expandedBytes <= Self.referenceLimit else {
         throw Finding(
           id: "yaml-limit",
           "variables expand the file by more than \(ByteCount(bytes: Int64(Self.referenceLimit)))",

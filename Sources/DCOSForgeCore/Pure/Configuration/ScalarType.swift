@@ -11,19 +11,19 @@ struct ScalarType<Value: Sendable>: Sendable {
   /// Parses a text whose environment references are already expanded.
   ///
   /// The reason of a thrown error is added to the error message.
-  let read: @Sendable (String) throws(ScalarFault) -> Value
+  let read: @Sendable (String) throws(ScalarError) -> Value
   let write: @Sendable (Value) -> JSONValue
   /// If this is true, a leading `~/` is expanded to the home directory.
   var isPath = false
 
   /// This is true for numbers and Booleans, which must not be quoted in YAML.
-  var isPlainOnly: Bool {
+  var mustBeUnquoted: Bool {
     schema.members.contains { $0.name == "type" && $0.value != .string("string") }
   }
 }
 
 /// Reports that a text is not a valid value of a scalar type.
-struct ScalarFault: Error {
+struct ScalarError: Error {
   /// The reason is empty if the type's name already explains the error.
   var reason = ""
 }
@@ -39,8 +39,8 @@ extension ScalarType {
     self.name = name
     self.schema = .object(["type": "string", "pattern": .string(pattern)])
     self.write = { .string(write($0)) }
-    self.read = { text throws(ScalarFault) in
-      guard let value = read(text) else { throw ScalarFault() }
+    self.read = { text throws(ScalarError) in
+      guard let value = read(text) else { throw ScalarError() }
       return value
     }
   }
@@ -50,8 +50,8 @@ extension ScalarType {
   func explained(by reason: @escaping @Sendable (String) -> String) -> ScalarType {
     ScalarType(
       name: name, schema: schema,
-      read: { text throws(ScalarFault) in
-        guard let value = try? read(text) else { throw ScalarFault(reason: reason(text)) }
+      read: { text throws(ScalarError) in
+        guard let value = try? read(text) else { throw ScalarError(reason: reason(text)) }
         return value
       }, write: write, isPath: isPath)
   }
@@ -72,11 +72,11 @@ extension ScalarType where Value == Int {
         "type": "integer", "minimum": .integer(range.lowerBound),
         "maximum": .integer(range.upperBound),
       ]),
-      read: { text throws(ScalarFault) in
+      read: { text throws(ScalarError) in
         let isDecimal =
           (1...18).contains(text.utf8.count) && text.utf8.allSatisfy { (0x30...0x39).contains($0) }
           && (text.utf8.count == 1 || !text.hasPrefix("0"))
-        guard isDecimal, let number = Int(text), range.contains(number) else { throw ScalarFault() }
+        guard isDecimal, let number = Int(text), range.contains(number) else { throw ScalarError() }
         return number
       }, write: { .integer($0) })
   }
@@ -87,11 +87,11 @@ extension ScalarType where Value == Bool {
   static var boolean: ScalarType {
     ScalarType(
       name: "true or false", schema: .object(["type": "boolean"]),
-      read: { text throws(ScalarFault) in
+      read: { text throws(ScalarError) in
         switch text.lowercased() {
         case "true", "yes", "on": return true
         case "false", "no", "off": return false
-        default: throw ScalarFault()
+        default: throw ScalarError()
         }
       }, write: { .boolean($0) })
   }
@@ -112,9 +112,9 @@ extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValu
     return ScalarType(
       name: names.dropLast().joined(separator: ", ") + " or " + last,
       schema: .object(["type": "string", "enum": .array((names + aliases).map { .string($0) })]),
-      read: { text throws(ScalarFault) in
+      read: { text throws(ScalarError) in
         guard let value = read(text) else {
-          throw ScalarFault(
+          throw ScalarError(
             reason: nearest(to: text, among: names).map { "did you mean \($0)?" } ?? "")
         }
         return value
@@ -136,9 +136,9 @@ extension ScalarType where Value == String {
     let check = ScalarType<HealthComponent>.choice
     return ScalarType(
       name: check.name, schema: check.schema,
-      read: { text throws(ScalarFault) in
+      read: { text throws(ScalarError) in
         guard !text.lowercased().hasPrefix("quorum") else {
-          throw ScalarFault(reason: "the quorum gate and the quorum guard cannot be ignored")
+          throw ScalarError(reason: "the quorum gate and the quorum guard cannot be ignored")
         }
         return try check.read(text).rawValue
       }, write: { .string($0) })
@@ -230,7 +230,7 @@ extension ScalarType where Value == DCOSVersion {
     ScalarType("a version such as 1.11.2", pattern: "^[vV]?[0-9]+\\.[0-9]+\\.[0-9]+$") {
       DCOSVersion(spelling: $0)
     }.explained { text in
-      DCOSVersion(spelling: text + ".0")?.newestOfBranch
+      DCOSVersion(spelling: text + ".0")?.newestPatchRelease
         .map { "include the patch number; the latest is \($0)" } ?? ""
     }
   }
@@ -241,9 +241,9 @@ extension ScalarType where Value == NodeSet {
     ScalarType(
       name: "a node name or a set such as lxzk0[1-3]",
       schema: .object(["type": "string", "minLength": .integer(1)]),
-      read: { text throws(ScalarFault) in
+      read: { text throws(ScalarError) in
         do throws(NodeSet.Fault) { return try NodeSet(text) } catch {
-          throw ScalarFault(reason: error.reason)
+          throw ScalarError(reason: error.reason)
         }
       }, write: { .string($0.description) })
   }

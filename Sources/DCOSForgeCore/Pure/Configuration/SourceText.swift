@@ -6,7 +6,7 @@ import ForgeSupport
 /// column.
 package struct SourceText: Hashable, Sendable {
   /// A finding does not quote a line that is longer than this many bytes.
-  static let maximumQuotedLine = 500
+  static let maximumQuotedLineBytes = 500
   /// A value is assumed to span at most this many lines.
   ///
   /// This bounds the searches for secrets and invisible characters.
@@ -28,7 +28,8 @@ package struct SourceText: Hashable, Sendable {
   package func line(at position: SourcePosition) -> String? {
     guard lines.indices.contains(position.line - 1) else { return nil }
     let line = lines[position.line - 1]
-    return line.utf8.count <= Self.maximumQuotedLine && !line.utf8.contains(0) ? String(line) : nil
+    return line.utf8.count <= Self.maximumQuotedLineBytes && !line.utf8.contains(0)
+      ? String(line) : nil
   }
 
   /// Attaches the source line to each finding, and redacts the file's secrets from the line, the
@@ -64,10 +65,10 @@ package struct SourceText: Hashable, Sendable {
       if distance < 2, lines[number - 1].hasPrefix("```") {
         return "line \(number) is a Markdown fence: remove it"
       }
-      let text = lines[number - 1].unicodeScalars.prefix(Self.maximumQuotedLine).prefix {
+      let text = lines[number - 1].unicodeScalars.prefix(Self.maximumQuotedLineBytes).prefix {
         $0 != "#"
       }
-      for (column, scalar) in zip(1..., text) where distance < 2 || scalar.isBlankLike {
+      for (column, scalar) in zip(1..., text) where distance < 2 || scalar.isInvisibleOrSpace {
         guard let name = SavedText.name(of: scalar) else { continue }
         let fix = scalar == "\t" ? "use spaces" : "remove it, or retype it in ASCII"
         return "line \(number) has \(name) in column \(column): \(fix)"
@@ -85,7 +86,7 @@ package struct SourceSecrets {
   private var secrets: [(text: Substring, line: Int)] = []
 
   /// A secret shorter than this is removed only from findings on its own line.
-  private static let shortest = 4
+  private static let minimumSecretLength = 4
   /// A message is searched for at most this many secrets.
   private static let limit = 500
 
@@ -119,9 +120,10 @@ package struct SourceSecrets {
   /// truncated.
   package func removed(from message: String, at position: SourcePosition?) -> String {
     var message = message
-    for (secret, line) in secrets where secret.count >= Self.shortest || line == position?.line {
+    for (secret, line) in secrets
+    where secret.count >= Self.minimumSecretLength || line == position?.line {
       var start = message.startIndex
-      while let head = message[start...].firstRange(of: secret.prefix(Self.shortest)) {
+      while let head = message[start...].firstRange(of: secret.prefix(Self.minimumSecretLength)) {
         let length = zip(message[head.lowerBound...], secret).prefix { $0 == $1 }.count
         let end = message.index(head.lowerBound, offsetBy: length)
         let neighbours = [message[..<head.lowerBound].last, message[end...].first]
@@ -146,7 +148,7 @@ extension String {
   ///
   /// ``Redaction`` misses such a password because it does not recognize the URL.
   var withoutURLPassword: String {
-    guard utf8.count <= SourceText.maximumQuotedLine, contains("@") else { return self }
+    guard utf8.count <= SourceText.maximumQuotedLineBytes, contains("@") else { return self }
     return replacing(/(:\/\/[^:\s]+:|(?:^|url: *["']?)[^:\/\s]+:(?!\/\/| )).+@/) {
       "\($0.1)\(Redaction.placeholder)@"
     }

@@ -127,8 +127,8 @@ package struct Starter: Sendable {
     let size = 1 << (32 - cidr.prefixLength)
     let fitsDefaultLayout = size >= 64 && agents <= 36
     // The first host numbers are those of the bootstrap node, the masters and the agents.
-    let firsts = fitsDefaultLayout ? [8, 49, 13] : [2, 3, 3 + masters]
-    guard firsts[2] + agents < size else {
+    let firstHostNumbers = fitsDefaultLayout ? [8, 49, 13] : [2, 3, 3 + masters]
+    guard firstHostNumbers[2] + agents < size else {
       throw Self.invalid("--cidr", "larger than \(cidr) for \(1 + masters + agents) nodes")
     }
     let names = [
@@ -136,7 +136,8 @@ package struct Starter: Sendable {
     ]
     for index in file.nodes.indices {
       file.nodes[index].names = try? NodeSet(names[index])
-      file.nodes[index].addresses = [cidr.address.advanced(by: firsts[index])].compactMap(\.self)
+      file.nodes[index].addresses = [cidr.address.advanced(by: firstHostNumbers[index])].compactMap(
+        \.self)
     }
     if agents == 0 { file.nodes.removeLast() }
   }
@@ -152,7 +153,7 @@ package struct Starter: Sendable {
   private static func read<Value>(
     _ text: String, _ type: ScalarType<Value>, _ option: String
   ) throws(ForgeError) -> Value {
-    do throws(ScalarFault) { return try type.read(text) } catch {
+    do throws(ScalarError) { return try type.read(text) } catch {
       throw invalid(option, type.name, error.reason)
     }
   }
@@ -168,12 +169,12 @@ package struct Starter: Sendable {
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
-        .map(settingChanges).filter { $0.name != "imported" })
+        .map(adjustedForStarter).filter { $0.name != "imported" })
   }
 
   /// Adjusts a key for the starter file, so that a non-default value is not commented out and its
   /// example matches this cluster.
-  private func settingChanges(
+  private func adjustedForStarter(
     _ key: KeyDescription, _ standard: KeyDescription
   ) -> KeyDescription {
     var key = key
@@ -182,7 +183,7 @@ package struct Starter: Sendable {
       key.example = .string(first.description)
     }
     key.isMinor = key.isMinor && key.value == standard.value
-    key.children = zip(key.children, standard.children).map(settingChanges)
+    key.children = zip(key.children, standard.children).map(adjustedForStarter)
     return key
   }
 }

@@ -4,9 +4,9 @@ import FoundationEssentials
 // These scalar types validate a text and keep it as a `String`.
 extension ScalarType where Value == String {
   private static func text(
-    _ name: String, pattern: String, where isGood: @escaping @Sendable (String) -> Bool
+    _ name: String, pattern: String, where isValid: @escaping @Sendable (String) -> Bool
   ) -> ScalarType {
-    ScalarType(name, pattern: pattern, write: { $0 }, read: { isGood($0) ? $0 : nil })
+    ScalarType(name, pattern: pattern, write: { $0 }, read: { isValid($0) ? $0 : nil })
   }
 
   /// Creates a type for ASCII words.
@@ -160,14 +160,14 @@ extension ScalarType where Value == String {
         || trees.contains { (path + "/").hasPrefix($0 + "/") }
     }
     // DC/OS offers a volume to Mesos only if it is named /dcos/volumeN (make_disk_resources.py).
-    @Sendable func isMisspeltVolume(_ path: String) -> Bool {
+    @Sendable func isMisspelledVolume(_ path: String) -> Bool {
       path.hasPrefix("/dcos/volume") && path.wholeMatch(of: #//dcos/volume[0-9]+/#) == nil
     }
     @Sendable func isUsable(_ path: String) -> Bool {
       let parts = path.split(separator: "/", omittingEmptySubsequences: false)
       let name = word("", first: "A-Za-z0-9_", rest: "A-Za-z0-9_.-", length: 1...60)
       return path.hasPrefix("/") && path.utf8.count <= 120 && !isReserved(path)
-        && !isMisspeltVolume(path)
+        && !isMisspelledVolume(path)
         && parts.dropFirst().allSatisfy { name.accepts($0) }
     }
     return ScalarType("a mount point such as /var/lib/mesos", pattern: "^/[A-Za-z0-9_./-]+$") {
@@ -175,7 +175,7 @@ extension ScalarType where Value == String {
     }.explained {
       isReserved($0.normalizedPath)
         ? "the operating system needs this directory on the system disk"
-        : isMisspeltVolume($0.normalizedPath)
+        : isMisspelledVolume($0.normalizedPath)
           ? "a Mesos MOUNT disk is /dcos/volume0, /dcos/volume1 and so on"
           : "an absolute path of at most 120 letters, digits and _.-/"
     }
@@ -242,7 +242,7 @@ extension ScalarType where Value == String {
     // An unencoded /, ? or # in a password ends the URL's authority early, so the user name is
     // parsed as the host.
     let isCut = fault != nil && text.contains("@") && !authority(of: text).contains("@")
-    return isCut || hasRawPassword(text) ? encodingHint : fault ?? ""
+    return isCut || hasUnencodedCredentials(text) ? encodingHint : fault ?? ""
   }
 
   private static func authority(of url: String) -> Substring {
@@ -251,7 +251,7 @@ extension ScalarType where Value == String {
 
   /// Returns true if the URL's user name or password contains an unencoded `@` or `#`, at which
   /// curl would split the URL.
-  private static func hasRawPassword(_ url: String) -> Bool {
+  private static func hasUnencodedCredentials(_ url: String) -> Bool {
     let authority = authority(of: url)
     let rest = url[authority.endIndex...]
     let hasExtraAtSign = authority.count { $0 == "@" } > 1
@@ -277,18 +277,18 @@ extension ScalarType where Value == String {
         }
         let start = text.firstRange(of: "://")?.upperBound
         let url = start.map { text[..<$0].lowercased() + text[$0...] } ?? "http://" + text
-        let isGood =
-          isURL(url, schemes: ["http", "https", "socks5"]) && hasEncodedUser(url)
+        let isValid =
+          isURL(url, schemes: ["http", "https", "socks5"]) && hasEncodedCredentials(url)
           && !url.contains { "\"\\".contains($0) }
-        return isGood ? url : nil
+        return isValid ? url : nil
       }
-    ).explained { hasEncodedUser($0) ? urlHint($0) : encodingHint }
+    ).explained { hasEncodedCredentials($0) ? urlHint($0) : encodingHint }
   }
 
   /// Returns true if the URL's credentials, if any, are a valid RFC 3986 userinfo.
   ///
   /// Docker (through Go's net/url) requires this of everything before the last `@`.
-  private static func hasEncodedUser(_ url: String) -> Bool {
+  private static func hasEncodedCredentials(_ url: String) -> Bool {
     let parts = url[authority(of: url).startIndex...]
     guard let end = parts.lastIndex(of: "@") else { return true }
     return parts[..<end].replacing(/%[0-9A-Fa-f]{2}/, with: "").utf8
@@ -368,7 +368,7 @@ extension ScalarType where Value == String {
       schemes.contains(scheme)
     else { return false }
     guard scheme == "file" else {
-      return URLAuthority(of: text).fault == nil && !hasRawPassword(text)
+      return URLAuthority(of: text).fault == nil && !hasUnencodedCredentials(text)
     }
     return url.path.hasPrefix("/") && ["", "localhost"].contains(url.host ?? "")
   }

@@ -33,30 +33,31 @@ package struct UpgradeFindings: Sendable {
     guard !UpgradePaths.isDocumented(from: installed, to: wanted) else {
       return warnings([installed, wanted], at: place)
     }
-    let way = UpgradePaths.way(from: installed, to: wanted)
+    let path = UpgradePaths.path(from: installed, to: wanted)
     return [
       Finding(
         id: "undocumented-upgrade",
         "DC/OS documents no direct upgrade from \(installed) to \(wanted)",
-        hint: way.map(hint) ?? (installed > wanted ? Self.noWayBack : Self.noWay), at: place)
-    ] + warnings(way ?? [installed, wanted], at: place)
+        hint: path.map(hint) ?? (installed > wanted ? Self.downgradeHint : Self.noPathHint),
+        at: place)
+    ] + warnings(path ?? [installed, wanted], at: place)
   }
 
-  private func hint(_ way: [DCOSVersion]) -> String {
-    let steps = way.map(\.description).joined(separator: " → ")
+  private func hint(_ path: [DCOSVersion]) -> String {
+    let steps = path.map(\.description).joined(separator: " → ")
     let avoided = UpgradePaths.avoided(from: installed, to: wanted).map(\.description)
     return "shortest documented upgrade path: \(steps)"
       + (avoided.isEmpty ? "" : "; versions to avoid: \(avoided.joined(separator: ", "))")
   }
 
-  private static let noWayBack =
+  private static let downgradeHint =
     "downgrades are not supported: restore a snapshot, or rebuild the cluster; "
     + "see the upgrading guide (`man dcosforge`)"
-  private static let noWay =
+  private static let noPathHint =
     "no documented upgrade path reaches this version; `dcosforge up --accept-risk` upgrades anyway"
 
-  private func warnings(_ way: [DCOSVersion], at place: SourcePosition?) -> [Finding] {
-    zip(way, way.dropFirst()).flatMap { from, to in
+  private func warnings(_ path: [DCOSVersion], at place: SourcePosition?) -> [Finding] {
+    zip(path, path.dropFirst()).flatMap { from, to in
       UpgradePaths.warnings(from: from, to: to).map {
         Finding(id: "upgrade-warning", severity: .warning, "\(from) → \(to): \($0)", at: place)
       }

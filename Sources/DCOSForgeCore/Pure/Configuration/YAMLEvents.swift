@@ -24,7 +24,7 @@ package struct YAMLEvent {
 }
 
 /// Describes the error that stopped libyaml's parser.
-package struct YAMLFault: Error {
+package struct YAMLParseError: Error {
   /// The message comes from libyaml.
   package var problem: String
   /// The location is a line and column, both counted from 1, or a byte offset for an encoding
@@ -42,12 +42,12 @@ package struct YAMLFault: Error {
   private let parser: OpaquePointer
 
   /// Creates a parser over a copy of the bytes.
-  package init(_ bytes: [UInt8]) throws(YAMLFault) {
+  package init(_ bytes: [UInt8]) throws(YAMLParseError) {
     let opened = unsafe bytes.withUnsafeBufferPointer { buffer in
       unsafe cyaml_open(buffer.baseAddress, buffer.count)
     }
     guard let opened = unsafe opened else {
-      throw YAMLFault(problem: "out of memory", place: .byte(0))
+      throw YAMLParseError(problem: "out of memory", place: .byte(0))
     }
     unsafe parser = opened
   }
@@ -57,10 +57,10 @@ package struct YAMLFault: Error {
   /// Returns the next event.
   ///
   /// The last event is `streamEnd`, and this method must not be called again after it.
-  package mutating func next() throws(YAMLFault) -> YAMLEvent {
+  package mutating func next() throws(YAMLParseError) -> YAMLEvent {
     var raw = unsafe cyaml_event()
     var fault = unsafe cyaml_fault()
-    guard unsafe cyaml_next(parser, &raw, &fault) else { throw unsafe YAMLFault(fault) }
+    guard unsafe cyaml_next(parser, &raw, &fault) else { throw unsafe YAMLParseError(fault) }
     return unsafe YAMLEvent(raw)
   }
 }
@@ -98,7 +98,7 @@ extension YAMLEvent {
   }
 }
 
-extension YAMLFault {
+extension YAMLParseError {
   fileprivate init(_ raw: cyaml_fault) {
     let problem = unsafe raw.problem.map { unsafe String(cString: $0) } ?? "malformed YAML"
     let context = unsafe raw.context.map { unsafe " " + String(cString: $0) } ?? ""

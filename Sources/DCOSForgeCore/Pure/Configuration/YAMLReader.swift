@@ -105,7 +105,7 @@ private struct YAMLComposer: ~Copyable {
     self.bytes = bytes
     self.file = file
     self.limits = limits
-    do throws(YAMLFault) { self.events = try YAMLEvents(bytes) } catch {
+    do throws(YAMLParseError) { self.events = try YAMLEvents(bytes) } catch {
       throw Finding(id: "yaml-limit", error.problem)
     }
   }
@@ -125,7 +125,7 @@ private struct YAMLComposer: ~Copyable {
   }
 
   private mutating func next() throws(Finding) -> YAMLEvent {
-    do throws(YAMLFault) { return try events.next() } catch { throw finding(for: error) }
+    do throws(YAMLParseError) { return try events.next() } catch { throw finding(for: error) }
   }
 
   private mutating func compose(_ event: YAMLEvent, depth: Int) throws(Finding) -> YAMLNode {
@@ -213,7 +213,7 @@ private struct YAMLComposer: ~Copyable {
       id: "yaml-limit", "aliases or tags expand the file to more than \(limit)", at: position)
   }
 
-  private func finding(for fault: YAMLFault) -> Finding {
+  private func finding(for fault: YAMLParseError) -> Finding {
     switch fault.place {
     case .line(let line, let column):
       let position = SourcePosition(file: file, line: line, column: column)

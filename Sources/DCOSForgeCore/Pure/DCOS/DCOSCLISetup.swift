@@ -3,14 +3,14 @@ package import ForgeModel
 /// Builds the `dcos cluster setup` command that connects the DC/OS CLI to a cluster.
 package struct DCOSCLISetup: Hashable, Sendable {
   private let dashboard: String
-  private let wantsLogin: Bool
+  private let requiresLogin: Bool
   private let options: [String]
 
   /// `dashboard` is the URL of the DC/OS dashboard, and `options` are extra arguments for `dcos
   /// cluster setup`.
-  package init(dashboard: String, wantsLogin: Bool, options: [String]) {
+  package init(dashboard: String, requiresLogin: Bool, options: [String]) {
     self.dashboard = dashboard
-    self.wantsLogin = wantsLogin
+    self.requiresLogin = requiresLogin
     self.options = options
   }
 
@@ -21,13 +21,14 @@ package struct DCOSCLISetup: Hashable, Sendable {
   /// since dcos-cli 0.5, which shipped with DC/OS 1.10.
   package var words: [String] {
     let place = dashboard.hasSuffix("/") ? String(dashboard.dropLast()) : dashboard
-    let url = wantsLogin ? place.replacing("http://", with: "https://", maxReplacements: 1) : place
-    return ["dcos", "cluster", "setup", url] + (wantsLogin ? ["--insecure"] : []) + options
+    let url =
+      requiresLogin ? place.replacing("http://", with: "https://", maxReplacements: 1) : place
+    return ["dcos", "cluster", "setup", url] + (requiresLogin ? ["--insecure"] : []) + options
   }
 
   /// Returns the warnings to show to the operator before the command runs.
   package var notes: [String] {
-    wantsLogin
+    requiresLogin
       ? [
         "the cluster requires a login; open-source DC/OS 1.11 and 1.12 use a login service "
           + "that may no longer exist (oauth_enabled: 'false' in genconf/cluster.yaml turns "

@@ -18,10 +18,12 @@ extension DCOSVersion {
 
   /// Returns the newest patch release of the same minor version, or nil if that minor version is
   /// not supported.
-  package var newestOfBranch: DCOSVersion? { Self.newest.first(where: isOfBranch) }
+  package var newestPatchRelease: DCOSVersion? { Self.newest.first(where: hasSameMinorVersion) }
 
   /// Returns true if both versions have the same major and minor number, such as 1.11.
-  func isOfBranch(_ other: DCOSVersion) -> Bool { (major, minor) == (other.major, other.minor) }
+  func hasSameMinorVersion(_ other: DCOSVersion) -> Bool {
+    (major, minor) == (other.major, other.minor)
+  }
 
   /// Starting with 1.12, Telegraf replaces dcos-metrics, and dcos-check-runner runs the checks.
   package var hasTelegraf: Bool { self >= DCOSVersion(1, 12, 0) }
@@ -69,7 +71,7 @@ extension DCOSVersion {
   }
 
   /// This is true if the installer's preflight check requires the group `nogroup` to exist.
-  package var demandsNogroup: Bool {
+  package var requiresNogroup: Bool {
     switch (major, minor) {
     case (1, 11): patch <= 11
     case (1, 12): patch <= 4
@@ -99,7 +101,7 @@ extension DCOSVersion {
   /// This is the version of the format in which dcos-net stores its state.
   ///
   /// No DC/OS release can read a newer format than its own.
-  package var netStateForm: Int {
+  package var netStateFormat: Int {
     switch (major, minor, patch) {
     case (2, 2..., _), (3..., _, _): 3
     case (1, 13, 9...), (2, 0, 4...), (2, 1, _): 2

@@ -11,7 +11,7 @@ package struct Endpoint: Hashable, Sendable {
     case mesos = "Mesos"
 
     /// Returns the part of the URL after the host, which is the port and the path.
-    fileprivate var place: String {
+    fileprivate var portAndPath: String {
       switch self {
       case .dashboard: "/"
       case .exhibitor: ":8181/exhibitor/v1/ui/index.html"
@@ -28,7 +28,7 @@ package struct Endpoint: Hashable, Sendable {
   package init(_ service: Service, on node: NodeSpec) {
     self.service = service
     self.node = node.name
-    url = "http://\(node.address)\(service.place)"
+    url = "http://\(node.address)\(service.portAndPath)"
   }
 
   /// Returns the endpoints on all masters, grouped by service.

@@ -75,14 +75,14 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
 
   /// This is true for the services of DC/OS that run on the node, as opposed to the VM and its
   /// operating system.
-  package var isOfDCOS: Bool { self >= .exhibitor && self <= .nodeChecks }
+  package var isDCOSService: Bool { self >= .exhibitor && self <= .nodeChecks }
 
   /// Returns true if a failure of this component can cause a failure of `other` on the same node.
   package func explains(_ other: HealthComponent) -> Bool {
     switch self {
     case .machine, .address, .ssh: other > self
-    case .disk: other == .docker || other.isOfDCOS
-    case .clock: other.isOfDCOS
+    case .disk: other == .docker || other.isDCOSService
+    case .clock: other.isDCOSService
     case .docker: [.mesosAgent, .agentRouter, .otherUnits, .nodeChecks].contains(other)
     default: other > self
     }

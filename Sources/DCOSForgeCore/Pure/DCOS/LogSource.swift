@@ -34,7 +34,7 @@ package struct LogSource: Hashable, Sendable {
   ///
   /// Components such as the VM, its address and its disk have none.
   private static func hasJournal(_ component: HealthComponent) -> Bool {
-    component.isOfDCOS || !component.units(for: .master).isEmpty
+    component.isDCOSService || !component.units(for: .master).isEmpty
   }
 
   /// These units install DC/OS on a node.
@@ -70,12 +70,12 @@ package struct LogSource: Hashable, Sendable {
     }
   }
 
-  private static let endings = [
+  private static let unitSuffixes = [
     ".service", ".socket", ".timer", ".target", ".mount", ".path", ".slice", ".scope",
   ]
 
   private static func unit(named name: String, _ version: DCOSVersion) -> String? {
-    let isUnit = endings.contains { name.hasSuffix($0) && name.count > $0.count }
+    let isUnit = unitSuffixes.contains { name.hasSuffix($0) && name.count > $0.count }
     let isPlain = name.utf8.allSatisfy { byte in
       (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
         || [0x2D, 0x2E, 0x3A, 0x40, 0x5C, 0x5F].contains(byte)

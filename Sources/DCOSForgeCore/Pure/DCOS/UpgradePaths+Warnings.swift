@@ -20,7 +20,7 @@ extension UpgradePaths {
   }
 
   /// Describes a known problem with upgrading to certain versions.
-  private struct Fault: Sendable {
+  private struct KnownProblem: Sendable {
     /// The problem affects only upgrades that start from this version or a later one.
     var source = DCOSVersion(1, 11, 0)
     var targets: [ClosedRange<DCOSVersion>]
@@ -31,20 +31,20 @@ extension UpgradePaths {
   ///
   /// Each range ends before the version that the notes list as fixed.
   private static let faults = [
-    Fault(
+    KnownProblem(
       targets: [DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 0)],
       text: "Marathon in 1.13.0 may disrupt running services: use 1.13.1 or later"),
-    Fault(
+    KnownProblem(
       source: DCOSVersion(1, 13, 9), targets: [DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 3)],
       text: "dcos-net cannot read data stored by 1.13.9 and later: use 2.0.4 or later"),
-    Fault(
+    KnownProblem(
       targets: [DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 0)],
       text: "Marathon in 2.0.0 does not start if a deployment was in progress: use 2.0.1 or later"),
-    Fault(
+    KnownProblem(
       targets: [DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 1)],
       text: "Admin Router on agents needs a CPU with SSE 4.2: on other CPUs, use 2.0.2 or later"
     ),
-    Fault(
+    KnownProblem(
       targets: [
         DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 5),
         DCOSVersion(2, 1, 0)...DCOSVersion(2, 1, 0),
@@ -52,14 +52,14 @@ extension UpgradePaths {
       text: "agents may fail to start tasks because Telegraf's directories get the wrong owner: "
         + "press Ctrl-C while the first agent is upgrading, start a task on it, then run "
         + "`dcosforge up` again"),
-    Fault(
+    KnownProblem(
       targets: [
         DCOSVersion(1, 13, 9)...DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 4)...DCOSVersion(2, 0, 4),
         DCOSVersion(2, 1, 0)...DCOSVersion(2, 1, 0),
       ],
       text: "Metronome may not show existing jobs: compare the list of jobs before and after the "
         + "upgrade"),
-    Fault(
+    KnownProblem(
       targets: [DCOSVersion(2, 2, 0)...DCOSVersion(2, 2, 0)],
       text: "the DC/OS maintainers advise against 2.2.0: use 2.2.1"),
   ]

@@ -21,8 +21,9 @@ package enum UpgradePaths {
       self.cells = cells
     }
 
-    func holds(_ old: DCOSVersion, _ new: DCOSVersion) -> Bool {
-      old.isOfBranch(from) && new.isOfBranch(to) && cells[old.patch]?.contains(new.patch) == true
+    func allowsUpgrade(_ old: DCOSVersion, _ new: DCOSVersion) -> Bool {
+      old.hasSameMinorVersion(from) && new.hasSameMinorVersion(to)
+        && cells[old.patch]?.contains(new.patch) == true
     }
   }
 
@@ -35,7 +36,7 @@ package enum UpgradePaths {
 
   /// The documentation's tables omit this version, so it is never a valid target even where a range
   /// includes it.
-  private static let missing = DCOSVersion(1, 13, 8)
+  private static let omittedRelease = DCOSVersion(1, 13, 8)
 
   /// These tables come from "Upgrading" and "Patching" in the newest documentation of each minor
   /// version (`mesosphere/dcos-docs-site`, `installing/production`).
@@ -86,7 +87,7 @@ package enum UpgradePaths {
   /// Staying on the same version is a configuration change, which is always documented. A downgrade
   /// is never documented.
   package static func isDocumented(from: DCOSVersion, to: DCOSVersion) -> Bool {
-    from == to || to != missing && tables.contains { $0.holds(from, to) }
+    from == to || to != omittedRelease && tables.contains { $0.allowsUpgrade(from, to) }
   }
 
   /// Lists every release in order of preference as an intermediate upgrade step.
@@ -102,7 +103,7 @@ package enum UpgradePaths {
   /// The sources are their release notes, or those of the following release.
   package static func avoided(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion] {
     [
-      DCOSVersion(1, 13, 0), missing, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),
+      DCOSVersion(1, 13, 0), omittedRelease, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),
       DCOSVersion(2, 2, 0),
     ].filter { $0 > from && $0 < to }
   }
@@ -110,18 +111,18 @@ package enum UpgradePaths {
   /// Returns the shortest documented upgrade path, including both ends, or nil if there is none.
   ///
   /// The path contains no version that should be avoided.
-  package static func way(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion]? {
+  package static func path(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion]? {
     let avoided = avoided(from: from, to: to)
-    var ways = [[from]]
+    var paths = [[from]]
     var seen: Set = [from]
-    while !ways.isEmpty {
-      if let way = ways.first(where: { $0.last == to }) { return way }
-      ways = ways.flatMap { way in
-        let last = way[way.count - 1]
+    while !paths.isEmpty {
+      if let path = paths.first(where: { $0.last == to }) { return path }
+      paths = paths.flatMap { path in
+        let last = path[path.count - 1]
         return releases.filter {
           isDocumented(from: last, to: $0) && refusal(from: last, to: $0) == nil
             && !avoided.contains($0) && seen.insert($0).inserted
-        }.map { way + [$0] }
+        }.map { path + [$0] }
       }
     }
     return nil
@@ -136,7 +137,7 @@ package enum UpgradePaths {
     switch (to.major, to.minor, to.patch) {
     case (1, 13, 8): return "networking is broken in this version; use 1.13.9 or later"
     case (2, 0, 3): return "Metronome loses existing jobs; use 2.0.5 or later"
-    case (2, 2, 0) where from.isOfBranch(v2_1):
+    case (2, 2, 0) where from.hasSameMinorVersion(v2_1):
       return "the upgrade restarts Docker and all containers on the agents; use 2.2.1"
     default: return nil
     }

@@ -36,7 +36,7 @@ package struct DetectScripts {
   /// sets it.
   var paths: [(parameter: String, path: String)] {
     Self.parameters.compactMap { path, text in
-      let usual = path == "ip_detect_filename" ? GenconfContents.usualScript : ""
+      let usual = path == "ip_detect_filename" ? GenconfContents.defaultScript : ""
       let written = given[path] ?? usual
       return given[text] != nil || written.isEmpty ? nil : (path, written)
     }

@@ -46,10 +46,10 @@ package struct EvaluatedGenconf: Sendable {
   package func findings(of config: [UInt8], _ version: DCOSVersion) -> [Finding] {
     SourceText(config).quote(
       in: evaluation.findings.map { finding in
-        let speaker = finding.source == .dcos ? "DC/OS \(version) rejects " : ""
+        let prefix = finding.source == .dcos ? "DC/OS \(version) rejects " : ""
         let subject = finding.parameter.isEmpty ? "the file" : finding.parameter
         return Finding(
-          id: finding.id, severity: finding.severity, "\(speaker)\(subject): \(finding.message)",
+          id: finding.id, severity: finding.severity, "\(prefix)\(subject): \(finding.message)",
           hint: finding.fix, at: finding.position)
       })
   }

@@ -68,14 +68,14 @@ package struct GenconfContents: Sendable {
   ///
   /// Removing the key is not suggested for the default script, which DC/OS needs in any case.
   static func fix(of path: String) -> String {
-    path == usualScript ? "add the file" : "add the file or remove the key"
+    path == defaultScript ? "add the file" : "add the file or remove the key"
   }
 
   /// DC/OS reads the script from this path if `ip_detect_filename` is not set.
-  static let usualScript = "genconf/ip-detect"
+  static let defaultScript = "genconf/ip-detect"
 
   /// Throws the crash that DC/OS's installer would have if the path is not a readable UTF-8 file.
-  func requireText(_ path: String) throws(GenconfFault) {
+  func requireText(_ path: String) throws(GenconfError) {
     switch find(path) {
     case .text: return
     case .missing: throw .crash("the file \(path.excerpt) does not exist", fix: Self.fix(of: path))

@@ -53,7 +53,7 @@ package struct GenconfEvaluator: Sendable {
     var values: [String: String] = [:]
     var causes = GenconfCauses(version: version, document: document, values: [:])
     if !texts.faults.isEmpty {
-      let crashes = texts.faults.prefix(GenconfReview.maximumOfAKind).map {
+      let crashes = texts.faults.prefix(GenconfReview.maximumFindingsPerID).map {
         crash(at: document.place(of: $0.key), $0.message, of: $0.key.excerpt, fix: $0.fix)
       }
       evaluation = crashes[0]
@@ -95,16 +95,16 @@ package struct GenconfEvaluator: Sendable {
         verdict: nil, hasCrashed: false, reportedParameters: [], ignoredKeys: [],
         findings: [finding])
     }
-    let isForeign = config.contains { $0 >= 0x80 }
+    let hasNonASCIIBytes = config.contains { $0 >= 0x80 }
     let finding = GenconfFinding(
       id: failure.isCrash ? "generator-crash" : "invalid-yaml", position: failure.position,
       message: failure.message, fix: failure.fix,
       source: .dcos)
     var evaluation = GenconfEvaluation(
       verdict: .rejected, hasCrashed: failure.isCrash,
-      reportedParameters: failure.isCrash && !isForeign ? [] : [""], ignoredKeys: [],
+      reportedParameters: failure.isCrash && !hasNonASCIIBytes ? [] : [""], ignoredKeys: [],
       findings: [finding])
-    guard isForeign else { return evaluation }
+    guard hasNonASCIIBytes else { return evaluation }
     let readable = config.map { $0 >= 0x80 ? UInt8(ascii: "?") : $0 }
     if let document = try? PythonYAML.load(readable, file: file, version: version),
       case .dictionary(let pairs) = document.value
@@ -137,8 +137,8 @@ package struct GenconfEvaluator: Sendable {
       guard let report = outcome.reports[name] else { return missing(name, causes) }
       // When values conflict, report only those that the operator wrote. The others are DC/OS's
       // defaults.
-      let isAside = written[name] == nil && report.shared.contains { written[$0] != nil }
-      return isAside ? nil : finding(report, of: name, causes)
+      let isImplicitDefault = written[name] == nil && report.shared.contains { written[$0] != nil }
+      return isImplicitDefault ? nil : finding(report, of: name, causes)
     }
     return GenconfEvaluation(
       verdict: names.isEmpty ? .accepted : .rejected, hasCrashed: false,

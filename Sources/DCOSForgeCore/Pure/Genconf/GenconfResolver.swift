@@ -56,7 +56,7 @@ struct GenconfResolver {
 
   /// Resolves every parameter in use, then checks the rules that involve several parameters.
   mutating func resolve() -> Outcome {
-    do throws(GenconfFault) {
+    do throws(GenconfError) {
       for name in parameters.keys.sorted() {
         guard let parameter = parameters[name] else { continue }
         try visit(parameter)
@@ -72,20 +72,22 @@ struct GenconfResolver {
   }
 
   /// Resolves the parameter only if a template uses it with the current settings.
-  private mutating func visit(_ parameter: GenconfParameter) throws(GenconfFault) {
+  private mutating func visit(_ parameter: GenconfParameter) throws(GenconfError) {
     switch parameter.use.chosen(for: version) {
-    case .always: try settle(parameter.name)
-    case .ssh where isSSH: try settle(parameter.name)
+    case .always: try resolveIfNeeded(parameter.name)
+    case .ssh where isSSH: try resolveIfNeeded(parameter.name)
     case .when(let alternatives):
-      if isSSH, parameter.name == "master_list" { try settle(parameter.name) }
-      for path in alternatives where try isOpen(path) { try settle(parameter.name) }
+      if isSSH, parameter.name == "master_list" { try resolveIfNeeded(parameter.name) }
+      for path in alternatives where try areConditionsMet(path) {
+        try resolveIfNeeded(parameter.name)
+      }
     case .indirectly, .never, .ssh, .varying: return
     }
   }
 
-  private mutating func isOpen(_ path: [GenconfSwitch]) throws(GenconfFault) -> Bool {
+  private mutating func areConditionsMet(_ path: [GenconfSwitch]) throws(GenconfError) -> Bool {
     for condition in path {
-      try settle(condition.name)
+      try resolveIfNeeded(condition.name)
       guard case .value(condition.value)? = states[condition.name] else { return false }
     }
     return true
@@ -95,9 +97,9 @@ struct GenconfResolver {
   /// failure.
   ///
   /// Throws only if the installer would crash.
-  private mutating func settle(_ name: String) throws(GenconfFault) {
+  private mutating func resolveIfNeeded(_ name: String) throws(GenconfError) {
     guard states[name] == nil else { return }
-    do throws(GenconfFault) {
+    do throws(GenconfError) {
       let value = try calculate(name)
       states[name] = .value(value)
     } catch {
@@ -118,13 +120,13 @@ struct GenconfResolver {
       id: isFixed ? "fixed-parameter" : "invalid-value", message: message, fix: fix)
   }
 
-  private mutating func value(of name: String) throws(GenconfFault) -> String {
-    try settle(name)
+  private mutating func value(of name: String) throws(GenconfError) -> String {
+    try resolveIfNeeded(name)
     guard case .value(let value)? = states[name] else { throw .skipped }
     return value
   }
 
-  private mutating func calculate(_ name: String) throws(GenconfFault) -> String {
+  private mutating func calculate(_ name: String) throws(GenconfError) -> String {
     let parameter = parameters[name]
     var origin = parameter?.origin.chosen(for: version) ?? .required
     if case .fixedIf(let other, let wanted, let formula, let otherwise) = origin {
@@ -133,7 +135,7 @@ struct GenconfResolver {
     if let text = given[name] {
       switch origin {
       case .fixedBy(let formula):
-        for input in formula.inputs { try settle(input) }
+        for input in formula.inputs { try resolveIfNeeded(input) }
         fixedNames.insert(name)
         throw .rejected("computed by DC/OS; remove it from the file")
       case .fixed:
@@ -156,19 +158,19 @@ struct GenconfResolver {
     return text
   }
 
-  private func check(_ text: String, _ parameter: GenconfParameter?) throws(GenconfFault) {
+  private func check(_ text: String, _ parameter: GenconfParameter?) throws(GenconfError) {
     try parameter?.rule.check(text, GenconfRule.Setting(version: version, contents: files))
   }
 
-  private mutating func compute(_ formula: GenconfFormula) throws(GenconfFault) -> String {
-    for input in formula.inputs { try settle(input) }
+  private mutating func compute(_ formula: GenconfFormula) throws(GenconfError) -> String {
+    for input in formula.inputs { try resolveIfNeeded(input) }
     var values: [String: String] = [:]
     for input in formula.inputs { values[input] = try value(of: input) }
     return try formula.compute(
       GenconfFormula.Inputs(values: values, files: files, version: version))
   }
 
-  private mutating func checkCombinations() throws(GenconfFault) {
+  private mutating func checkCombinations() throws(GenconfError) {
     var found: [Report] = []
     for rule in GenconfCrossRule.all
     where rule.span.contains(version) && (isSSH || !rule.isSSH) {
@@ -177,7 +179,7 @@ struct GenconfResolver {
         if case .value(let value)? = states[name] { values[name] = value }
       }
       guard values.count == rule.parameters.count else { continue }
-      do throws(GenconfFault) { try rule.check(values) } catch {
+      do throws(GenconfError) { try rule.check(values) } catch {
         guard case .rejected(let message, let fix) = error else { throw error }
         found.append(
           Report(

@@ -35,10 +35,10 @@ package enum ParameterValue {
       { $0 }, { "'\($0.replacing("'", with: "''"))'" }, { PythonJSON.dump(.string($0)) ?? $0 },
     ]
     var found = quotes.map { [" " + $0(value)] }
-    let truths = [
+    let booleanSpellings = [
       "true": ["True", "TRUE", "yes", "on"], "false": ["False", "FALSE", "no", "off"],
     ]
-    found += truths[value, default: []].map { [" " + $0] }
+    found += booleanSpellings[value, default: []].map { [" " + $0] }
     if case .list(let items)? = try? PythonJSON.load(value) {
       for quote in quotes {
         let texts = items.map { quote($0.shown) }

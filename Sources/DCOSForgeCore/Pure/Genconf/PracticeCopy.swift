@@ -6,7 +6,7 @@ package import ForgeModel
 /// The copy must never join or contact the original cluster.
 package struct PracticeCopy: Sendable {
   /// Represents a range of addresses that the copy's network must not overlap.
-  private struct Obstacle {
+  private struct ReservedRange {
     var name: String
     var span: ClosedRange<UInt32>
   }
@@ -15,7 +15,7 @@ package struct PracticeCopy: Sendable {
   package let omitted: [String]
   private let kept: [FilledGenconf.Entry]
   private let given: [String: String]
-  private let obstacles: [Obstacle]
+  private let reservedRanges: [ReservedRange]
   private let file: String
 
   /// Parses the original cluster's configuration.
@@ -31,12 +31,13 @@ package struct PracticeCopy: Sendable {
         advice: "run `dcosforge validate -c ORIGINAL` to see why")
     }
     let given = GenconfTexts(pairs).texts
-    let tied = Self.tied(among: Array(document.nodes.keys), given: given, to: source)
-    omitted = tied.sorted()
-    kept = document.nodes.filter { !tied.contains($0.key) }
+    let clusterSpecific = Self.clusterSpecific(
+      among: Array(document.nodes.keys), given: given, to: source)
+    omitted = clusterSpecific.sorted()
+    kept = document.nodes.filter { !clusterSpecific.contains($0.key) }
       .sorted { $0.value.position < $1.value.position }
       .map { FilledGenconf.Entry(name: $0.key, value: $0.value, origin: file) }
-    obstacles = Self.obstacles(of: source, given: given)
+    reservedRanges = Self.reservedRanges(of: source, given: given)
     self.given = given
     self.file = file
   }
@@ -49,12 +50,12 @@ package struct PracticeCopy: Sendable {
   /// They cover its identity, nodes, load balancers, shared storage, volumes and detect scripts.
   /// For example, masters that share Exhibitor's storage form one ZooKeeper ensemble. The sources
   /// are `gen/calc.py` and `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
-  private static let tiedNames: Set<String> = [
+  private static let clusterSpecificNames: Set<String> = [
     "agent_list", "bootstrap_id", "bootstrap_url", "cluster_name", "enable_mesos_ipv6_discovery",
     "extra_ssh_options", "master_discovery", "master_external_loadbalancer", "master_list",
     "num_masters", "process_timeout", "public_agent_list",
   ]
-  private static let tiedPrefixes = [
+  private static let clusterSpecificPrefixes = [
     "aws_", "exhibitor_", "fault_domain_detect_", "ip6_detect_", "ip_detect_", "rexray_", "s3_",
     "ssh_",
   ]
@@ -64,7 +65,7 @@ package struct PracticeCopy: Sendable {
   private static let unreachable = ["127.0.0.0/8", "169.254.0.0/16", "172.17.0.0/16"]
     .compactMap { IPv4Network($0) }
 
-  private static func tied(
+  private static func clusterSpecific(
     among names: [String], given: [String: String], to source: ClusterSpec
   ) -> Set<String> {
     var own = Set(source.nodes.map(\.address))
@@ -75,11 +76,13 @@ package struct PracticeCopy: Sendable {
     // These two parameters are always kept, because neither makes a node connect to another host.
     for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
       let named = addresses(in: given[name] ?? "")
-      let isTied = tiedNames.contains(name) || tiedPrefixes.contains { name.hasPrefix($0) }
-      let isLost =
+      let isClusterSpecific =
+        clusterSpecificNames.contains(name)
+        || clusterSpecificPrefixes.contains { name.hasPrefix($0) }
+      let isUnreachable =
         name == "resolvers"
         && unreachable.contains { range in named.contains(where: range.contains) }
-      if isTied || isLost || !own.isDisjoint(with: named) { found.insert(name) }
+      if isClusterSpecific || isUnreachable || !own.isDisjoint(with: named) { found.insert(name) }
     }
     // With use_proxy, DC/OS requires both proxies, so omitting one means omitting all proxy
     // settings.
@@ -125,15 +128,17 @@ package struct PracticeCopy: Sendable {
 
   // MARK: the network
 
-  private static func obstacles(of source: ClusterSpec, given: [String: String]) -> [Obstacle] {
-    func single(_ address: IPv4Address, _ what: String) -> Obstacle {
-      Obstacle(name: "\(address) (\(what))", span: address.rawValue...address.rawValue)
+  private static func reservedRanges(of source: ClusterSpec, given: [String: String])
+    -> [ReservedRange]
+  {
+    func single(_ address: IPv4Address, _ what: String) -> ReservedRange {
+      ReservedRange(name: "\(address) (\(what))", span: address.rawValue...address.rawValue)
     }
     var found = source.nodes.map { single($0.address, "node \($0.name)") }
     // A cluster without hypervisors has no libvirt network to avoid.
     if !source.hypervisors.isEmpty {
       let cidr = source.network.cidr
-      found.append(Obstacle(name: "the original's network \(cidr)", span: span(of: cidr)))
+      found.append(ReservedRange(name: "the original's network \(cidr)", span: span(of: cidr)))
     }
     for name in given.keys.sorted() where name != "no_proxy" {
       found += addresses(in: given[name] ?? "").map { single($0, name) }
@@ -145,7 +150,7 @@ package struct PracticeCopy: Sendable {
       values[parameter.name] = parameter.defaultValue(in: source.dcos.version)
     }
     for range in GenconfReview.ranges(with: values) {
-      found.append(Obstacle(name: range.name, span: range.first...range.last))
+      found.append(ReservedRange(name: range.name, span: range.first...range.last))
     }
     return found
   }
@@ -154,9 +159,9 @@ package struct PracticeCopy: Sendable {
     network.address.rawValue...network.broadcast.rawValue
   }
 
-  private func obstacle(in network: IPv4Network) -> Obstacle? {
+  private func reservedRange(in network: IPv4Network) -> ReservedRange? {
     let wanted = Self.span(of: network)
-    return obstacles.first { $0.span.overlaps(wanted) }
+    return reservedRanges.first { $0.span.overlaps(wanted) }
   }
 
   /// Returns a private /24 that the original cluster does not use.
@@ -168,7 +173,7 @@ package struct PracticeCopy: Sendable {
     for (head, tail) in [("10.", ".1.0/24"), ("192.168.", ".0/24"), ("172.16.", ".0/24")] {
       for number in 201...254 {
         guard let network = IPv4Network("\(head)\(number)\(tail)") else { continue }
-        if obstacle(in: network) == nil { return network }
+        if reservedRange(in: network) == nil { return network }
       }
     }
     throw ForgeError(
@@ -178,7 +183,7 @@ package struct PracticeCopy: Sendable {
   /// Throws an error of category `configuration` if the network overlaps addresses that the
   /// original cluster or its configuration uses.
   package func check(_ network: IPv4Network) throws(ForgeError) {
-    guard let found = obstacle(in: network) else { return }
+    guard let found = reservedRange(in: network) else { return }
     throw ForgeError(
       .configuration, "--cidr \(network) overlaps \(found.name)",
       advice: "choose another subnet, or omit --cidr to get a free one")

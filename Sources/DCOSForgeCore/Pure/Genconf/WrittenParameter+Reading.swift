@@ -36,12 +36,14 @@ extension WrittenParameter {
     }
     guard outline.isBlock else {
       let text = String(decoding: bytes, as: UTF8.self).unicodeScalars
-      return outline.entries.map { $0.parameter(in: text, insideText: outline.insideText) }
+      return outline.entries.map {
+        $0.parameter(in: text, linesInsideScalars: outline.linesInsideScalars)
+      }
     }
     var starts = outline.entries[...]
     var parameters: [WrittenParameter] = []
     for (number, line) in zip(1..., lines) {
-      let isInside = outline.insideText.contains(number)
+      let isInside = outline.linesInsideScalars.contains(number)
       guard isInside || !Self.isComment(line) else { continue }
       if let entry = starts.first, entry.key.line == number {
         starts.removeFirst()
@@ -87,14 +89,14 @@ private struct GenconfOutline {
     var isCompound: Bool
   }
 
-  private struct NoMapping: Error {}
+  private struct NotAMappingError: Error {}
 
   var entries: [Entry] = []
   /// This is true if the top-level mapping is in block style, with each key at the start of a line
   /// and no braces.
   var isBlock = false
   /// Contains the numbers of the lines that start inside a quoted or block scalar.
-  var insideText: Set<Int> = []
+  var linesInsideScalars: Set<Int> = []
 
   init(_ bytes: [UInt8]) throws {
     let text = Array(String(decoding: bytes, as: UTF8.self).unicodeScalars)
@@ -107,14 +109,14 @@ private struct GenconfOutline {
       switch event.kind {
       case .streamStart, .documentStart: continue
       case .streamEnd, .documentEnd:
-        guard root != nil else { throw NoMapping() }
+        guard root != nil else { throw NotAMappingError() }
         return
       case .mappingEnd, .sequenceEnd: open.removeLast()
       case .mappingStart, .sequenceStart, .scalar, .alias:
         let lines = Self.linesInside(event, text)
-        insideText.formUnion(lines)
+        linesInsideScalars.formUnion(lines)
         if let root, open.count == 1, entry == nil {
-          guard event.kind == .scalar else { throw NoMapping() }
+          guard event.kind == .scalar else { throw NotAMappingError() }
           if entries.isEmpty { isBlock = event.column == 1 && event.range.lowerBound == root }
           entry = Entry(key: event, value: event.range, isCompound: false)
           continue
@@ -124,7 +126,7 @@ private struct GenconfOutline {
           entry?.isCompound = true
         }
         if event.kind == .mappingStart || event.kind == .sequenceStart {
-          guard root != nil || event.kind == .mappingStart else { throw NoMapping() }
+          guard root != nil || event.kind == .mappingStart else { throw NotAMappingError() }
           root = root ?? event.range.lowerBound
           open.append(event.kind)
           continue
@@ -173,7 +175,7 @@ extension GenconfOutline.Entry {
   /// Extracts the parameter from a flow-style file, where its value may start or end in the middle
   /// of a line.
   func parameter(
-    in text: String.UnicodeScalarView, insideText: Set<Int>
+    in text: String.UnicodeScalarView, linesInsideScalars: Set<Int>
   ) -> WrittenParameter {
     let start = text.index(text.startIndex, offsetBy: value.lowerBound)
     let written = String(text[start..<text.index(text.startIndex, offsetBy: value.upperBound)])
@@ -181,7 +183,9 @@ extension GenconfOutline.Entry {
     let lines = zip(
       first..., written.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     )
-    .filter { number, line in insideText.contains(number) || !WrittenParameter.isComment(line) }
+    .filter { number, line in
+      linesInsideScalars.contains(number) || !WrittenParameter.isComment(line)
+    }
     return WrittenParameter(
       name: plainName, lines: lines.map { String($0.1) }, isCompound: isCompound)
   }

@@ -191,12 +191,12 @@ package enum DomainXML {
         "cluster": metadata.cluster, "node": metadata.node.description,
         "role": metadata.role.rawValue, "address": metadata.address.description,
         "generation": String(metadata.generation),
-        "answered": metadata.hasAnswered ? "yes" : "no",
+        "answered": metadata.hasCompletedFirstBoot ? "yes" : "no",
       ],
       MachinePart.allCases.map { part in
         metadata.parts[part].map { XMLElement(prefix + part.rawValue, text: $0) }
       } + [keys.isEmpty ? nil : XMLElement(prefix + "authorized-keys", text: keys)])
-    if metadata.preparesLayer { element.add("prepares-layer", "yes") }
+    if metadata.isLayerBuilder { element.add("prepares-layer", "yes") }
     if !metadata.pending.isEmpty {
       element.add("pending", metadata.pending.map(\.rawValue).sorted().joined(separator: " "))
     }
@@ -208,8 +208,8 @@ package enum DomainXML {
     }
     if metadata.isFromFile { element.add("source", "file") }
     if let id = metadata.clusterID { element.add("cluster-id", id) }
-    if metadata.awaitsProof { element.add("proved", "no") }
-    if let snapshot = metadata.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
+    if metadata.awaitsQuorumVerification { element.add("proved", "no") }
+    if let snapshot = metadata.pendingSnapshotRestore { element.add("awaits-snapshot", snapshot) }
     if let id = metadata.agentID { element.add("agent-id", id) }
     return element
   }
@@ -232,13 +232,13 @@ package enum DomainXML {
     var metadata = VMMetadata(
       cluster: cluster, node: node, role: role, address: address, generation: generation,
       parts: parts)
-    metadata.hasAnswered = root["answered"] != "no"
-    metadata.preparesLayer = root["prepares-layer"] == "yes"
+    metadata.hasCompletedFirstBoot = root["answered"] != "no"
+    metadata.isLayerBuilder = root["prepares-layer"] == "yes"
     metadata.keptSerials = root["kept-disks"]?.split(separator: " ").map(String.init) ?? []
     metadata.isFromFile = root["source"] == "file"
     metadata.clusterID = root["cluster-id"]
-    metadata.awaitsProof = root["proved"] == "no"
-    metadata.awaitedSnapshot = root["awaits-snapshot"]
+    metadata.awaitsQuorumVerification = root["proved"] == "no"
+    metadata.pendingSnapshotRestore = root["awaits-snapshot"]
     metadata.agentID = root["agent-id"].flatMap { VMMetadata.isAgentID($0) ? $0 : nil }
     let keys = root.first(localName: "authorized-keys")?.text ?? ""
     metadata.keyLabels = keys.split(separator: "\n").map(String.init)

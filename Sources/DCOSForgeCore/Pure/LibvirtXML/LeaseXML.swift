@@ -66,7 +66,8 @@ package enum LeaseXML {
       [
         "cluster": lease.cluster, "user": lease.holder.user, "host": lease.holder.host,
         "pid": String(lease.holder.pid), "command": lease.holder.command,
-        "since": String(lease.holder.since), "origin": lease.origin, "beat": String(lease.beat),
+        "since": String(lease.holder.since), "origin": lease.origin,
+        "beat": String(lease.renewalCount),
         "renewed": String(lease.renewed),
       ])
   }
@@ -80,12 +81,12 @@ package enum LeaseXML {
       let cluster = root["cluster"], let user = root["user"], let host = root["host"],
       let pid = root.number("pid", in: 1...Int32.max), let command = root["command"],
       let since = root.number("since", in: milliseconds), let origin = root["origin"],
-      let beat = root.number("beat", in: 0...1_000_000_000),
+      let renewalCount = root.number("beat", in: 0...1_000_000_000),
       let renewed = root.number("renewed", in: milliseconds)
     else { return nil }
     return Lease(
       cluster: cluster, uuid: uuid,
       holder: LockHolder(user: user, host: host, pid: pid, command: command, since: since),
-      origin: origin, beat: beat, renewed: renewed)
+      origin: origin, renewalCount: renewalCount, renewed: renewed)
   }
 }

@@ -25,7 +25,7 @@ package enum NetworkXML {
           "bridge", ["name": network.bridge, "stp": "off"]),
         XMLElement("mac", ["address": MACAddress(for: network.gateway).description]),
         XMLElement(
-          "domain", ["name": network.domain, "localOnly": network.isOwnDomain ? "yes" : "no"]),
+          "domain", ["name": network.domain, "localOnly": network.usesDefaultDomain ? "yes" : "no"]),
         hosts.isEmpty
           ? nil
           : XMLElement("dns", [:], hosts.map { DNSEntry($0, domain: network.domain).element }),
@@ -42,14 +42,14 @@ package enum NetworkXML {
 
   /// Returns the name of a domain's temporary network, which is also the name of that network's
   /// bridge.
-  package static func detourName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
+  package static func temporaryNetworkName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
 
   /// Returns the XML of a temporary network without addresses, which one domain joins briefly to be
   /// reattached to its real bridge.
   ///
   /// The network has the domain's UUID.
   package static func detour(domain uuid: String) -> String {
-    let name = detourName(domain: uuid)
+    let name = temporaryNetworkName(domain: uuid)
     return XMLElement(
       "network", [:],
       [

@@ -20,7 +20,7 @@ package enum VolumeXML {
   /// seed images contain secrets, so only their owner may read them; libvirt changes that owner
   /// when a domain starts.
   package static func render(_ volume: VolumeDefinition, backing: Backing?) -> String {
-    let isBase = volume.format == .qcow2 && backing == nil && !volume.isPrivate
+    let isBaseImage = volume.format == .qcow2 && backing == nil && !volume.isPrivate
     return XMLElement(
       "volume", ["type": "file"],
       [
@@ -32,7 +32,7 @@ package enum VolumeXML {
           [
             XMLElement("format", ["type": volume.format.rawValue]),
             XMLElement(
-              "permissions", [:], [XMLElement("mode", text: isBase ? "0644" : "0600")]),
+              "permissions", [:], [XMLElement("mode", text: isBaseImage ? "0644" : "0600")]),
             volume.format == .qcow2 ? XMLElement("compat", text: "1.1") : nil,
           ]),
         backing.map {

@@ -35,7 +35,7 @@ package enum NodeTask: Hashable, Sendable {
   /// finish.
   case generate(GenerateRequest)
   /// Starts or recreates the nginx container that serves `genconf/serve`.
-  case serve(Serving)
+  case serve(NginxSettings)
   /// Downloads the files that an installing node fetches first from the bootstrap URL, and prints
   /// the results.
   case fetchServed(url: String)
@@ -102,7 +102,7 @@ package enum NodeTask: Hashable, Sendable {
   /// ``TrialReport``.
   case trial(TrialRequest)
   /// Queries the cluster's HTTP APIs through this node's own address.
-  case ask(ClusterQuestion, at: IPv4Address)
+  case ask(ClusterQuery, at: IPv4Address)
   /// Removes the machine-specific identity from the node's disk, and powers the VM off.
   ///
   /// It refuses to run on a node that has DC/OS.
@@ -121,33 +121,33 @@ package enum NodeTask: Hashable, Sendable {
 extension NodeTask {
   /// This output limit applies to tasks that report on a single node, and so print at most a few
   /// hundred records and file excerpts.
-  private static let briefLimit = 1 << 20
+  private static let smallOutputLimit = 1 << 20
   /// This output limit applies to tasks that relay other programs' output, or whose output grows
   /// with the cluster.
   ///
   /// Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much output needs less than 100
   /// MiB of memory.
-  private static let fullLimit = 8 << 20
+  private static let largeOutputLimit = 8 << 20
 
   /// The task may print at most this many bytes on both streams together, and is terminated if it
   /// prints more.
   package var outputLimit: Int {
     switch self {
-    case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.briefLimit
+    case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.smallOutputLimit
     // This allows for a 64 MiB response from Mesos after its quotes are escaped.
     case .listAgents(_, only: nil): 80 << 20
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
       .inspectServed, .setUpDisks, .stepClock, .repairZooKeeper, .repairMesos, .setAttributes:
-      Self.briefLimit
+      Self.smallOutputLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
       .readHealth, .collectEvidence,
       .ask, .describe, .trial:
-      Self.fullLimit
+      Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
-    case .setKeys, .setResolvers, .stagePackages, .lease: Self.briefLimit
-    case .readLogs: 2 * LogRequest.byteLimit + Self.briefLimit
+    case .setKeys, .setResolvers, .stagePackages, .lease: Self.smallOutputLimit
+    case .readLogs: 2 * LogRequest.byteLimit + Self.smallOutputLimit
     }
   }
 

@@ -55,7 +55,7 @@ package final class Blueprint: Sendable {
       name: spec.network.name, uuid: identity.networkUUID, mode: spec.network.mode,
       cidr: spec.network.cidr, gateway: spec.network.gateway, domain: spec.domain,
       hosts: spec.nodes.map { .init(name: $0.name, mac: $0.mac, address: $0.address) })
-    network.isOwnDomain = spec.domain == spec.ownDomain
+    network.usesDefaultDomain = spec.domain == spec.defaultDomain
     return network
   }
 
@@ -74,9 +74,9 @@ package final class Blueprint: Sendable {
 
   /// Returns whether a volume in the cluster's pool is a base image, from either the current
   /// cluster file or an earlier one.
-  package static func isBase(_ volume: String) -> Bool { baseSum(volume) != nil }
+  package static func isBaseImage(_ volume: String) -> Bool { baseImageChecksum(volume) != nil }
 
-  static func baseSum(_ volume: String) -> SHA256Sum? {
+  static func baseImageChecksum(_ volume: String) -> SHA256Sum? {
     guard volume.hasPrefix(basePrefix) else { return nil }
     let sum = SHA256Sum(volume.dropFirst(basePrefix.count).prefix { $0 != "." })
     return sum.map(baseName) == volume ? sum : nil
@@ -126,7 +126,7 @@ package final class Blueprint: Sendable {
     var metadata = VMMetadata(
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
       generation: generation(node), parts: parts(node))
-    metadata.awaitsProof = node.role == .master
+    metadata.awaitsQuorumVerification = node.role == .master
     metadata.keyLabels = keyLabels
     metadata.revokedKeys = wanted.revocations.revoked
     metadata.isFromFile = wanted.isFromFile
@@ -168,7 +168,7 @@ package final class Blueprint: Sendable {
       .login: loginPart(spec.ssh, keys: spec.ssh.authorizedKeys),
       .userKey: Self.userKeyPart(wanted.keys.userPublicLine),
     ]
-    parts[.domain] = spec.domain == spec.ownDomain ? nil : spec.domain
+    parts[.domain] = spec.domain == spec.defaultDomain ? nil : spec.domain
     parts[.region] = spec.dcos.region
     parts.reserveCapacity(MachinePart.allCases.count)
     return parts
@@ -186,8 +186,8 @@ package final class Blueprint: Sendable {
   /// The nginx image's archive is uploaded to this path on the bootstrap node.
   package static let nginxArchivePath = bootstrapDirectory + "/nginx-image.tar"
 
-  package func serving(_ node: NodeSpec) -> Serving {
-    Serving(
+  package func serving(_ node: NodeSpec) -> NginxSettings {
+    NginxSettings(
       directory: Self.bootstrapDirectory, image: spec.dcos.nginxImage,
       archive: wanted.nginxArchive.map { _ in Self.nginxArchivePath }, address: node.address,
       port: spec.dcos.port)
@@ -220,7 +220,7 @@ package final class Blueprint: Sendable {
     var installation = Installation(
       role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
       installer: installer, inputs: generation.inputs, attributes: node.attributes)
-    installation.usesStage = spec.dcos.stagesPackages
+    installation.usesStagedPackages = spec.dcos.stagesPackages
     return installation
   }
 
@@ -239,7 +239,7 @@ package final class Blueprint: Sendable {
       }
     }
     let serves = node.role == .bootstrap && spec.time.servers.contains(.bootstrap)
-    return TimeSettings(servers: servers, servesTo: serves ? timeClients : nil)
+    return TimeSettings(servers: servers, clientNetwork: serves ? timeClients : nil)
   }
 
   /// The bootstrap node serves time to this network.
@@ -303,17 +303,18 @@ package enum MachineTransition: Hashable, Sendable {
     case .empty: self = .create
     case .foreign(let record): self = .foreign(record)
     case .ours(let record, let metadata)
-    where metadata.generation < wanted.generation && metadata.isCondemned:
+    where metadata.generation < wanted.generation && metadata.isPendingReplacement:
       self = .replace(record)
     case .ours(let record, let metadata)
-    where metadata.pending.contains(.reimage) || metadata.isReimaging && record.whyUnusable != nil:
-      let needsKeys = record.whyUnusable == nil || metadata.generation != wanted.generation
+    where metadata.pending.contains(.reimage)
+      || metadata.isReimaging && record.disposableDiskReason != nil:
+      let needsKeys = record.disposableDiskReason == nil || metadata.generation != wanted.generation
       let changes = metadata.changes(preventingReimageTo: wanted).filter {
         needsKeys || $0.need != .keys
       }
       self = changes.isEmpty ? .remake(record, "reimage was interrupted") : .changed(changes)
     case .ours(let record, let metadata):
-      if let why = record.whyUnusable {
+      if let why = record.disposableDiskReason {
         self = .remake(record, why)
         return
       }
@@ -326,7 +327,7 @@ package enum MachineTransition: Hashable, Sendable {
       case (.running, nil) where !record.isDisconnected: self = .keep
       case (.running, .restart) where !record.isDisconnected: self = .restart(changes)
       case (let state, .restart), (let state, nil):
-        self = .start(state, state.hasMemory ? [] : changes)
+        self = .start(state, state.hasLiveMemoryState ? [] : changes)
       default: self = isAssumed ? .create : .changed(changes)
       }
     }
@@ -334,7 +335,7 @@ package enum MachineTransition: Hashable, Sendable {
 
   /// This is true if the transition creates a VM, either for the first time or in place of an
   /// existing one.
-  package var makes: Bool {
+  package var createsVM: Bool {
     switch self {
     case .create, .remake, .replace: true
     case .keep, .start, .restart, .changed, .foreign: false
@@ -343,7 +344,7 @@ package enum MachineTransition: Hashable, Sendable {
 
   /// This is true if a VM that is created again must keep its domain defined throughout, because
   /// data disks without a domain are assumed to contain data.
-  package var redefines: Bool {
+  package var keepsDomainDefined: Bool {
     guard case .remake(let record, _) = self, let metadata = record.metadata else { return false }
     return metadata.isReimaging || !metadata.dataDisks.isEmpty
   }
@@ -357,19 +358,20 @@ package enum MachineTransition: Hashable, Sendable {
   }
 
   /// This is true if the transition opens a system disk that is backed by the base image.
-  var needsImage: Bool { if case .start = self { true } else { makes } }
+  var needsImage: Bool { if case .start = self { true } else { createsVM } }
 }
 
 extension DomainRecord {
   /// This explains why the VM's system disk has nothing worth keeping, and is nil if it may have.
   ///
   /// It is also nil for a domain without dcosforge metadata.
-  package var whyUnusable: String? {
+  package var disposableDiskReason: String? {
     guard let metadata else { return nil }
-    if metadata.preparesLayer { return "prepared layer build was not finished" }
+    if metadata.isLayerBuilder { return "prepared layer build was not finished" }
     if metadata.pending.isSuperset(of: [.reimage, .recovery]) { return "reimage was interrupted" }
-    let isTorn = !metadata.hasAnswered && (state == .shutoff || state == .crashed)
-    return isTorn ? "first boot was interrupted" : nil
+    let wasFirstBootInterrupted =
+      !metadata.hasCompletedFirstBoot && (state == .shutoff || state == .crashed)
+    return wasFirstBootInterrupted ? "first boot was interrupted" : nil
   }
 }
 
@@ -380,11 +382,11 @@ extension Blueprint {
   /// The result comes from the hypervisor, so that an unreachable or misreporting node cannot
   /// change it. A disk without a domain has lost its metadata, and therefore counts as a possible
   /// member.
-  package func mayBeEnsemble(among domains: [DomainRecord], volumes: [String]?) -> Bool {
+  package func mayHaveFormedEnsemble(among domains: [DomainRecord], volumes: [String]?) -> Bool {
     spec.nodes(.master).contains { master in
       if master.existing != nil { return true }
       if let own = identity.domain(of: master.name, among: domains) {
-        return !own.metadata.awaitsProof
+        return !own.metadata.awaitsQuorumVerification
       }
       guard let volumes else { return true }
       return !identity.volumes(of: master.name, among: volumes, domains: []).isEmpty

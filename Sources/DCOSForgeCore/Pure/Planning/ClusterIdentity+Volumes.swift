@@ -146,7 +146,7 @@ extension ClusterIdentity {
   /// Returns the cluster's volumes that are named in format 1, with each node's disks before its
   /// other volumes.
   package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
-    let unknown = names.filter { !isOursByName($0) }
+    let unknown = names.filter { !isManagedVolumeName($0) }
     guard !unknown.isEmpty else { return [] }
     // A retired node with format 1 disks leaves a volume of format 2 behind, which shows that the
     // node belonged to the cluster.
@@ -157,15 +157,15 @@ extension ClusterIdentity {
   }
 
   /// Returns whether a volume's name alone shows that dcosforge created it in the cluster's pool.
-  package func isOursByName(_ volume: String) -> Bool {
-    Blueprint.isBase(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
+  package func isManagedVolumeName(_ volume: String) -> Bool {
+    Blueprint.isBaseImage(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
       || referencedPool(volume) != nil
   }
 
   /// Returns whether a directory's files include any volume of the cluster's nodes.
   package func hasNodeVolumes(among names: [String], domains: [DomainRecord]) -> Bool {
     names.contains { owner(of: $0) != nil }
-      || plainVolumes(among: names, domains: domains).contains(where: holdsData)
+      || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
   /// Returns the volumes that record which settings the kept disks were created with.
@@ -184,8 +184,8 @@ extension ClusterIdentity {
 
   /// Returns whether one of the cluster's volumes is a node's disk, whose content cannot be
   /// recreated.
-  package func holdsData(_ volume: String) -> Bool {
-    volume.hasSuffix(".qcow2") && !Blueprint.isBase(volume) && !PreparedLayer.owns(volume)
+  package func isNodeDisk(_ volume: String) -> Bool {
+    volume.hasSuffix(".qcow2") && !Blueprint.isBaseImage(volume) && !PreparedLayer.owns(volume)
   }
 
   /// Returns the name of an empty marker volume, which records that another pool may contain kept

@@ -100,7 +100,7 @@ package final class ClusterIdentity: Sendable {
     of node: NodeName, among domains: [DomainRecord]
   ) -> (record: DomainRecord, metadata: VMMetadata)? {
     let own = owned(among: domains.filter { $0.metadata?.node == node })
-    return own.first(where: \.record.state.hasMemory) ?? own.first
+    return own.first(where: \.record.state.hasLiveMemoryState) ?? own.first
   }
 
   /// Returns the cluster's domains whose nodes were removed from the cluster file.

@@ -19,13 +19,13 @@ package enum Commit: Hashable, Sendable {
       guard wipe.generations[metadata.node] != nil else { return nil }
       metadata.cancelReplacement()
       metadata.pending.insert(.replacement)
-      if wipe.emptyMasters.contains(metadata.node) { metadata.pending.insert(.uninstalled) }
+      if wipe.mastersWithoutData.contains(metadata.node) { metadata.pending.insert(.uninstalled) }
       if wipe.nodesWithoutDisk.contains(metadata.node) { metadata.pending.insert(.missingDisk) }
       if wipe.isWipeCommand { metadata.pending.insert(.wiping) }
-    case .restore(let snapshot): metadata.awaitedSnapshot = snapshot
+    case .restore(let snapshot): metadata.pendingSnapshotRestore = snapshot
     case .abandonRestore(let snapshot):
-      guard metadata.awaitedSnapshot == snapshot else { return nil }
-      metadata.awaitedSnapshot = nil
+      guard metadata.pendingSnapshotRestore == snapshot else { return nil }
+      metadata.pendingSnapshotRestore = nil
     }
     return metadata
   }
@@ -42,7 +42,7 @@ package struct WipeCommit: Hashable, Sendable {
   /// next generation starts with empty disks.
   package private(set) var generations: [NodeName: Int] = [:]
   /// These masters have no data that the wipe could lose.
-  package let emptyMasters: Set<NodeName>
+  package let mastersWithoutData: Set<NodeName>
   fileprivate let nodesWithoutDisk: Set<NodeName>
   fileprivate let isWipeCommand: Bool
 
@@ -64,9 +64,9 @@ package struct WipeCommit: Hashable, Sendable {
     }
     let empty = wanted.spec.nodes(.master).filter { master in
       let storage = inventory.storage(of: master)
-      let isLost = storage.domain != .on && storage.lacksStores
+      let isLost = storage.domain != .on && storage.hasLostMasterData
       return switch (inventory.transition(master), observed.nodes[master.name]) {
-      case _ where storage.keepsStores && storage.metadata?.isReimaging == true: false
+      case _ where storage.keepsMasterData && storage.metadata?.isReimaging == true: false
       case (.create, _):
         (isLost || !inventory.hasObjects)
           && !found.contains { $0 == master.name && $1 > inventory.blueprint.generation(master) }
@@ -76,12 +76,12 @@ package struct WipeCommit: Hashable, Sendable {
       default: isLost
       }
     }
-    emptyMasters = Set(empty.map(\.name))
+    mastersWithoutData = Set(empty.map(\.name))
   }
 
   /// Updates `wanted` and `observed` as if the wipe were already committed, so that a new wipe gets
   /// the same plan as a resumed one.
-  func anticipate(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
+  func applyInAdvance(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
     for (name, generation) in generations {
       observed.nodes[name] = nil
       wanted.keys.hosts[name]?.generation = generation + 1

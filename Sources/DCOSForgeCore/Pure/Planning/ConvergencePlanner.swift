@@ -25,7 +25,7 @@ struct ConvergencePlanner {
     let blueprint = inventory.blueprint
     let rebuilds = recovery.rebuild != nil
     let due = UpgradeDecision(found, blueprint, observed)
-    let mayUpgrade = blueprint.request.command.may(.upgradeMasters) && !rebuilds
+    let mayUpgrade = blueprint.request.command.canRunStep(.upgradeMasters) && !rebuilds
     let defers = !due.nodes.isEmpty && !mayUpgrade
     let upgrade = defers ? UpgradeDecision([], wanted: "") : due
     let step = step.upgrading(upgrade.nodes.filter(\.role.isAgent))
@@ -39,7 +39,8 @@ struct ConvergencePlanner {
       blueprint: blueprint, nodeStates: nodeStates, upgrade: upgrade, defersUpgrade: defers,
       drift: drift, step: step)
     let removals = RemovalPlanner(
-      inventory: inventory, nodes: observed.nodes, comingMasters: nodeStates.comingMasters,
+      inventory: inventory, nodes: observed.nodes,
+      startingMasterSteps: nodeStates.startingMasterSteps,
       rebuildsMasters: rebuilds, erasure: ErasurePlanner(inventory: inventory, step: step),
       step: step)
     machines = MachinePlanner(
@@ -49,7 +50,8 @@ struct ConvergencePlanner {
     installation = InstallPlanner(
       blueprint: blueprint, placement: inventory.placement, nodeStates: nodeStates,
       upgrade: upgrade, defersUpgrade: defers,
-      isUnproved: rebuilds || inventory.owned.contains(where: \.metadata.awaitsProof)
+      needsQuorumVerification: rebuilds
+        || inventory.owned.contains(where: \.metadata.awaitsQuorumVerification)
         || found.masters.contains(where: \.keepsDataDisks), step: step)
     restarts = RestartPlanner(blueprint: blueprint, masterOrder: observed.masterOrder, step: step)
     hosts = HypervisorPlanner(inventory: inventory, step: step)
@@ -96,7 +98,7 @@ struct ConvergencePlanner {
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
-    plan.unasked = observed.unasked
+    plan.uninspected = observed.uninspected
     plan.parallel = spec.parallel(on: observed.hosts)
     plan.createsCluster =
       inventory.owned.isEmpty && inventory.keptDisks.isEmpty
@@ -119,7 +121,8 @@ struct ConvergencePlanner {
       nodeStates.filter { nodes.contains($0.node.name) }, installation.packagesForLayers)
     var steps = hosts.sharedSteps(selected) + selected.flatMap(nodeSteps)
     // A VM that boots from old disks may still accept SSH keys that have been revoked.
-    steps += selected.filter { !$0.transition.makes || $0.reusesSystemDisk }.flatMap(settings.steps)
+    steps += selected.filter { !$0.transition.createsVM || $0.reusesSystemDisk }.flatMap(
+      settings.steps)
     let files = files.checks(steps, selected)
     let vms = MachineRefusals(inventory: inventory)
     steps.removeAll { $0.id.kind.stage > .machines && $0.id.kind != .markGone }
@@ -130,7 +133,7 @@ struct ConvergencePlanner {
     }
     steps += erasure.steps(selected, after: steps.withoutLayers, guarding: masters.map(\.node.name))
     var plan = Plan(
-      ordering: steps, refusals: vms.machineRefusals(selected) + vms.departureRefusals,
+      ordering: steps, refusals: vms.machineRefusals(selected) + vms.removedNodeRefusals,
       warnings: warnings(selected) + files.warnings, unseen: unseen)
     plan.placement = inventory.placement
     plan.refusals += UsageRefusals(inventory: inventory).erasureRefusals(steps) + files.refusals
@@ -161,7 +164,7 @@ struct ConvergencePlanner {
     // 5. Apply new attributes and VM sizes, and retire the agents that left the cluster file.
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
     steps += restarts.steps(nodeStates, after: allEarlier.map(\.id))
-    steps += machines.removals.departureSteps(after: allEarlier.map(\.id))
+    steps += machines.removals.retirementSteps(after: allEarlier.map(\.id))
     // 6. Make removals wait until the node is known to be able to rejoin, which needs a quorum.
     if recovery.rebuild == nil {
       steps = RejoinGates(blueprint: inventory.blueprint, nodeStates: nodeStates).applied(to: steps)
@@ -169,11 +172,11 @@ struct ConvergencePlanner {
       steps = recovery.installingSurvivorsFirst(steps)
     }
     // 7. Check the cluster's health, and run a trial task on each new agent.
-    var health = step.health(after: allEarlier, excluding: observed.unasked)
-    if !observed.unasked.isEmpty { health.reason += " on the selected nodes" }
+    var health = step.health(after: allEarlier, excluding: observed.uninspected)
+    if !observed.uninspected.isEmpty { health.reason += " on the selected nodes" }
     let trial = TrialPlanner(
       request: request, spec: spec, owned: inventory.owned, nodeStates: nodeStates,
-      unasked: observed.unasked, hasLostMajority: recovery.lostMajority != nil, step: step)
+      uninspected: observed.uninspected, hasLostMajority: recovery.lostMajority != nil, step: step)
     steps += [health] + trial.steps
     // 8. Erase the old disks of wiped nodes, which comes last so that a failed wipe can be undone.
     return steps + erasure.steps(nodeStates, after: allEarlier)
@@ -190,12 +193,12 @@ struct ConvergencePlanner {
       return ([refusal] + upgrades.refusals).map { Refusal($0) }
     }
     let broken = nodeStates.compactMap { nodeState -> Refusal? in
-      guard let (error, _) = nodeState.brokenRefusal else { return nil }
+      guard let (error, _) = nodeState.brokenNodeRefusal else { return nil }
       // dcosforge cannot replace a machine that it did not create.
       return Refusal(error, brokenVM: nodeState.node.existing == nil ? nodeState.node.name : nil)
     }
     let others: [[ForgeError]] = [
-      vms.departureRefusals, images(nodeStates).refusals, existing.inspectionRefusals,
+      vms.removedNodeRefusals, images(nodeStates).refusals, existing.inspectionRefusals,
       upgrades.refusals, nodeStates.compactMap(restarts.reservationRefusal),
       restarts.drainRefusals(restarting: nodeStates.filter(\.needsRollingRestart).map(\.node)),
     ]
@@ -206,13 +209,14 @@ struct ConvergencePlanner {
   private func warnings(_ nodes: [NodeState]) -> [String] {
     let warnings: [[String]] = [
       nodes.filter(\.replacesDisks).flatMap { MissingDiskReview($0, inventory).warnings },
-      nodes.filter { !$0.transition.makes }.compactMap {
+      nodes.filter { !$0.transition.createsVM }.compactMap {
         MissingDiskReview($0, inventory).lastCopyError
       }.map { "\($0.subject): \($0.summary); see `dcosforge repair`" },
       upgrades.warnings, upgrades.drift.warnings, existing(nodes).cloneWarnings,
       restarts.resizeWarnings(nodes), images(nodes).warnings,
-      KeptDiskReview(inventory: inventory).returnWarnings(nodes), attributes(nodes).warnings,
-      settings.warnings(nodes, unasked: observed.unasked), hosts.pinWarnings(nodes),
+      KeptDiskReview(inventory: inventory).unappliedChangeWarnings(nodes),
+      attributes(nodes).warnings,
+      settings.warnings(nodes, uninspected: observed.uninspected), hosts.pinWarnings(nodes),
       machines.sizeWarnings(nodes), machines.removals.retirementWarnings, erasure.warnings(nodes),
       HostChecks(inventory: inventory).all(for: nodes).flatMap(\.warnings),
     ]

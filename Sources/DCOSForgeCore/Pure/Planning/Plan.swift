@@ -11,12 +11,12 @@ package struct PlannedStep: Hashable, Sendable {
   /// This timeout covers all attempts of the step together.
   package var limit: Duration
   /// This is true if the step counts against the `parallel.preparations` limit.
-  package var prepares: Bool
+  package var usesPreparationSlot: Bool
   /// This is true if the step may start even when no preparation slot is free, because the whole
   /// run waits for it.
   ///
   /// A limit that is set in the cluster file is never exceeded.
-  package var mayExceedPreparations = false
+  package var mayExceedPreparationLimit = false
   package var arguments: StepArguments?
   package var losses: [Loss] = []
   package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
@@ -32,7 +32,7 @@ package struct PlannedStep: Hashable, Sendable {
     self.requires = requires
     self.after = after
     self.limit = limit
-    prepares = id.kind.row.prepares
+    usesPreparationSlot = id.kind.row.usesPreparationSlot
   }
 }
 
@@ -55,7 +55,7 @@ package struct Plan: Hashable, Sendable {
   /// The steps that are planned for such a node may turn out to be unnecessary.
   package var unseen: [NodeName: String]
   /// These nodes were not queried, so the plan has no steps for them.
-  package var unasked: Set<NodeName> = []
+  package var uninspected: Set<NodeName> = []
   /// This maps each unreachable hypervisor to its error.
   ///
   /// The plan's steps do not use these hypervisors.
@@ -123,7 +123,7 @@ package struct Plan: Hashable, Sendable {
   }
 
   /// Returns the plan without the steps of nodes that may be on an unreachable hypervisor.
-  package func skippingUnlocated(_ observed: ObservedCluster, of spec: ClusterSpec) -> Plan {
+  package func skippingUnlocatedNodes(_ observed: ObservedCluster, of spec: ClusterSpec) -> Plan {
     let nodes = observed.unlocatedNodes(of: spec).map(\.name)
     let skipped = Set(nodes)
     func isSkipped(_ id: StepID) -> Bool { id.node.map(skipped.contains) ?? false }
@@ -172,19 +172,19 @@ package struct Plan: Hashable, Sendable {
       steps[index].requires.removeAll { !known.contains($0) }
       steps[index].after.removeAll { !known.contains($0) }
     }
-    let waits = StepWaits(steps)
-    var open = waits.counts
-    var order = steps.indices.filter { open[$0] == 0 }
+    let waits = StepGraph(steps)
+    var remainingWaits = waits.counts
+    var order = steps.indices.filter { remainingWaits[$0] == 0 }
     var next = 0
     while next < order.count {
       for follower in waits.followers[order[next]] {
-        open[follower] -= 1
-        if open[follower] == 0 { order.append(follower) }
+        remainingWaits[follower] -= 1
+        if remainingWaits[follower] == 0 { order.append(follower) }
       }
       next += 1
     }
     if order.count < steps.count {
-      throw circle(steps.indices.filter { open[$0] > 0 }.map { steps[$0] })
+      throw cycle(steps.indices.filter { remainingWaits[$0] > 0 }.map { steps[$0] })
     }
     var paths = steps.map(\.limit)
     for index in order.reversed() {
@@ -198,7 +198,7 @@ package struct Plan: Hashable, Sendable {
   /// Returns an error that names one dependency cycle.
   ///
   /// Each of the `stuck` steps must wait for at least one other of them.
-  private static func circle(_ stuck: [PlannedStep]) -> ForgeError {
+  private static func cycle(_ stuck: [PlannedStep]) -> ForgeError {
     let waits = Dictionary(stuck.map { ($0.id, $0.waits) }) { first, _ in first }
     var path: [StepID] = []
     var next = stuck.first?.id
@@ -206,10 +206,10 @@ package struct Plan: Hashable, Sendable {
       path.append(id)
       next = waits[id]?.first { waits[$0] != nil }
     }
-    let circle = path.drop { $0 != next } + (next.map { [$0] } ?? [])
+    let cycle = path.drop { $0 != next } + (next.map { [$0] } ?? [])
     return ForgeError(
       .internalFault, "dependency cycle between steps",
-      observed: circle.map(\.description).joined(separator: " → "), disposition: .final)
+      observed: cycle.map(\.description).joined(separator: " → "), disposition: .final)
   }
 }
 
@@ -221,7 +221,7 @@ extension PlannedStep {
 /// This is the dependency graph of a list of steps.
 ///
 /// It identifies each step by its index in that list.
-package struct StepWaits: Sendable {
+package struct StepGraph: Sendable {
   /// `followers[i]` lists the steps that wait for step `i` to finish.
   package private(set) var followers: [[Int]]
   /// `dependents[i]` lists the steps that run only if step `i` succeeds.

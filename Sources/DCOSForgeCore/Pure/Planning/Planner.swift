@@ -27,7 +27,7 @@ package struct Planner: Sendable {
     wipe = WipeCommit(wanted, request, replacement, observed)
     var wanted = wanted
     var observed = observed
-    wipe?.anticipate(&wanted, &observed)
+    wipe?.applyInAdvance(&wanted, &observed)
     // A snapshot includes every VM, even one whose node was removed from the cluster file.
     if request.command == .snapshot {
       wanted.spec.nodes += ClusterIdentity(file).departed(among: observed.domains).map {
@@ -42,7 +42,7 @@ package struct Planner: Sendable {
     observed = observed.translated(for: blueprint)
     self.inventory = inventory
     self.observed = observed
-    nodeStates = spec.nodes.filter { !observed.unasked.contains($0.name) }.map {
+    nodeStates = spec.nodes.filter { !observed.uninspected.contains($0.name) }.map {
       NodeState($0, inventory, observed)
     }
     step = StepFactory(
@@ -52,7 +52,7 @@ package struct Planner: Sendable {
       inventory: inventory, masters: nodeStates.masters, nodes: observed.nodes)
     recovery = RebuildPlanner(
       spec: spec, request: request, lostMajority: census.lostMajority,
-      doomed: observed.doomedVolumes, step: step)
+      doomed: observed.volumesLostByRebuild, step: step)
     settings = SettingsPlanner(
       blueprint: blueprint, owned: inventory.owned, seedKeys: observed.seedKeys, step: step)
   }
@@ -72,7 +72,7 @@ package struct Planner: Sendable {
   }
 
   package func plan() -> Plan {
-    var plan = draft
+    var plan = unguardedPlan
     if let wipe { plan.commit = .wipe(wipe) }
     plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
     if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
@@ -82,7 +82,7 @@ package struct Planner: Sendable {
     return plan
   }
 
-  private var draft: Plan {
+  private var unguardedPlan: Plan {
     let power = PowerPlanner(
       inventory: inventory, observed: observed, nodeStates: nodeStates,
       lostMajorityRefusal: recovery.refusal, settings: settings, step: step)
@@ -98,7 +98,7 @@ package struct Planner: Sendable {
     case .restore(let restoration):
       RestorePlanner(spec: file, restoration: restoration, step: step)
         .plan(masters: observed.descriptions, agents: observed.survey)
-        .skippingUnlocated(observed, of: file)
+        .skippingUnlocatedNodes(observed, of: file)
     case .snapshot(let phase, let name):
       SnapshotPlanner(
         file: file, inventory: inventory, nodeStates: nodeStates,
@@ -128,12 +128,12 @@ package struct Planner: Sendable {
 
   /// `doctor` lists these refusals, which concern the VMs' names, addresses and the settings that
   /// the VMs were created with.
-  package var placeRefusals: [ForgeError] {
+  package var vmRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {
       MissingDiskReview($0, inventory).lastCopyError ?? machines.machineRefusal($0)
     }
       + ImageReview(inventory: inventory, nodeStates: nodeStates, isUpgrading: false).refusals
-      + machines.majorityRefusals(nodeStates) + machines.departureRefusals
+      + machines.majorityRefusals(nodeStates) + machines.removedNodeRefusals
   }
 }

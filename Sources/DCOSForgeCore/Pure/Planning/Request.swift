@@ -113,9 +113,9 @@ package struct Request: Hashable, Sendable {
     switch action {
     case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): true
     case .power, .repair(.start): !losses.isEmpty
-    case .up, .repair, .undoWipe: losses.contains(where: \.concernsData)
+    case .up, .repair, .undoWipe: losses.contains(where: \.losesData)
     // `snapshot delete` needs no confirmation for the snapshot itself, which the operator named.
-    case .snapshot: losses.contains { $0.concernsData && $0.key.object == .data }
+    case .snapshot: losses.contains { $0.losesData && $0.key.object == .data }
     }
   }
 }
@@ -138,7 +138,7 @@ package enum RunExtent: Hashable, Sendable {
   }
 
   /// Returns the agents that lie outside this extent.
-  package func unasked(of spec: ClusterSpec) -> Set<NodeName> {
+  package func uninspected(of spec: ClusterSpec) -> Set<NodeName> {
     guard case .nodes(let names, _) = self else { return [] }
     return Set(spec.nodes.lazy.filter(\.role.isAgent).map(\.name)).subtracting(names)
   }

@@ -30,8 +30,8 @@ extension UInt8 {
   /// This converts an uppercase ASCII letter to lowercase, and leaves any other byte unchanged.
   var lowered: UInt8 { self &- 0x41 < 26 ? self | 0x20 : self }
   var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
-  var isSmallLetter: Bool { self &- 0x61 < 26 }
-  var isCapitalLetter: Bool { self &- 0x41 < 26 }
+  var isLowercaseLetter: Bool { self &- 0x61 < 26 }
+  var isUppercaseLetter: Bool { self &- 0x41 < 26 }
   var isDigit: Bool { self &- 0x30 < 10 }
 }
 
@@ -42,8 +42,8 @@ extension UInt8 {
 extension ArraySlice<UInt8> {
   /// This is true if the bytes look like base64 rather than a word: they include a lowercase
   /// letter, and at least a third are not lowercase letters.
-  var isEncoded: Bool {
-    let small = count(where: \.isSmallLetter)
+  var looksLikeBase64: Bool {
+    let small = count(where: \.isLowercaseLetter)
     return small > 0 && 3 * (count - small) >= count
   }
 }

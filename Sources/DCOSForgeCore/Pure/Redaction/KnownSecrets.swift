@@ -6,23 +6,25 @@ struct KnownSecrets: Sendable {
   /// `begins[hash(window)]` is true if a secret may start with those eight bytes.
   ///
   /// This filter is cheaper than a dictionary lookup.
-  private let begins: [Bool]
+  private let prefixFilter: [Bool]
   /// Secrets with fewer bytes than this are ignored.
-  private static let shortest = 20
+  private static let minimumLength = 20
 
   init(_ texts: [String]) {
     var secrets: [UInt64: Set<[UInt8]>] = [:]
     for text in texts {
       let bytes = Array(text.utf8)
-      guard bytes.count >= Self.shortest, bytes.allSatisfy(Self.word.contains) else { continue }
+      guard bytes.count >= Self.minimumLength, bytes.allSatisfy(Self.word.contains) else {
+        continue
+      }
       let start = bytes.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
       secrets[start, default: []].insert(bytes)
     }
     // The longest secret is tried first, because one secret may be a prefix of another.
     self.secrets = secrets.mapValues { $0.sorted { $0.count > $1.count } }
-    var begins = [Bool](repeating: false, count: 4096)
-    for start in secrets.keys { begins[Self.hash(start)] = true }
-    self.begins = begins
+    var prefixFilter = [Bool](repeating: false, count: 4096)
+    for start in secrets.keys { prefixFilter[Self.hash(start)] = true }
+    self.prefixFilter = prefixFilter
   }
 
   /// Returns a 12-bit hash of eight bytes.
@@ -43,7 +45,7 @@ struct KnownSecrets: Sendable {
     var start = part.lowerBound
     while start < part.upperBound {
       let stop = Self.word.end(in: bytes, start..<part.upperBound)
-      while stop - start >= Self.shortest, let hit = secret(in: bytes, start..<stop) {
+      while stop - start >= Self.minimumLength, let hit = secret(in: bytes, start..<stop) {
         shown += bytes[copied..<hit.lowerBound]
         shown += Redaction.placeholder.utf8
         copied = hit.upperBound
@@ -58,7 +60,8 @@ struct KnownSecrets: Sendable {
     var window: UInt64 = 0
     for index in word {
       window = window << 8 | UInt64(bytes[index])
-      guard index - word.lowerBound >= 7, begins[Self.hash(window)], let found = secrets[window]
+      guard index - word.lowerBound >= 7, prefixFilter[Self.hash(window)],
+        let found = secrets[window]
       else { continue }
       for secret in found where bytes[(index - 7)..<word.upperBound].starts(with: secret) {
         return (index - 7)..<(index - 7 + secret.count)

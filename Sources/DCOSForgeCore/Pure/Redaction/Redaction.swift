@@ -41,8 +41,8 @@ private struct KeyLine {
   /// A word after other text must be this long to count as key data.
   ///
   /// PEM lines have 64, 70 or 76 characters, except for the last one.
-  private static let shortest = 60
-  private static let shortestAlone = 20
+  private static let minimumLength = 60
+  private static let minimumLengthAlone = 20
   /// SSH public keys start with one of these prefixes, and are not secret.
   private static let publicKeys = ["AAAAB3", "AAAAC3", "AAAAE2"].map { Array($0.utf8) }
 
@@ -62,10 +62,10 @@ private struct KeyLine {
       return
     }
     // Requiring both uppercase and lowercase letters excludes hexadecimal numbers.
-    let isMixed = text.isEncoded && text.contains(where: \.isCapitalLetter)
+    let isMixed = text.looksLikeBase64 && text.contains(where: \.isUppercaseLetter)
     isLikely = isAlone || isMixed
     isCertain =
-      isMixed && text.count >= (isAlone ? Self.shortestAlone : Self.shortest)
+      isMixed && text.count >= (isAlone ? Self.minimumLengthAlone : Self.minimumLength)
       && !Self.publicKeys.contains { text.starts(with: $0) }
   }
 }
@@ -117,7 +117,7 @@ extension Redaction {
     private var source = ""
 
     /// This is true if no secret continues into the next line.
-    package var isAtRest: Bool { open.isEmpty }
+    package var hasNoOpenSecret: Bool { open.isEmpty }
 
     package init(_ redaction: Redaction) { self.redaction = redaction }
 
@@ -143,7 +143,7 @@ extension Redaction {
       _ line: Range<Int>, of bytes: [UInt8], into page: inout RedactedPage
     ) {
       let first = page.bytes.count
-      let head = LogHead(bytes, line)
+      let head = LogPrefix(bytes, line)
       if head.end > line.lowerBound { source = String(decoding: bytes[head.source], as: UTF8.self) }
       let message = head.end..<line.upperBound
       let key = KeyLine(bytes, message)

@@ -115,21 +115,21 @@ struct SecretNames: Sendable {
       }
       node = Int(next[node << 5 | Int(byte & 31)])
       if node == 0 { break }
-      if let end = ends[node], stands(end.place, at: index, of: name, in: bytes) {
+      if let end = ends[node], matchesPlace(end.place, at: index, of: name, in: bytes) {
         found = (end.meaning, index)
       }
     }
     return found
   }
 
-  private func stands(
+  private func matchesPlace(
     _ place: Place, at index: Int, of name: Range<Int>, in bytes: [UInt8]
   ) -> Bool {
     switch place {
     case .end: true
     case .lastPart:
       index == name.lowerBound || !bytes[index - 1].isLetter
-        || bytes[index - 1].isSmallLetter && bytes[index].isCapitalLetter
+        || bytes[index - 1].isLowercaseLetter && bytes[index].isUppercaseLetter
     case .whole: bytes[name.lowerBound..<index].allSatisfy { $0 == UInt8(ascii: "-") }
     }
   }

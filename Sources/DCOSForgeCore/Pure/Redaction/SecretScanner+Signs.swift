@@ -19,14 +19,14 @@ extension SecretScanner {
   static let beforePart = ByteSet(":=")
   static let beforeParameter = ByteSet("?&;")
   static let beforeElement = ByteSet("<:")
-  static let behindElement = ByteSet("> \t")
+  static let afterElement = ByteSet("> \t")
   static let betweenValues = ByteSet(" \t,;&}])<>|")
   static let beforeItem = ByteSet(",{[(")
-  static let behindHash = ByteSet(" \t:\"'")
-  static let behindHost = ByteSet(" \t/?#\"'<>\\")
-  static let behindURL = ByteSet(" \t\"'<>\\")
-  static let behindMap = ByteSet(" \t,]\"\\")
-  static let behindNothing = ByteSet(" \t,;}])#\"'\\<&|")
+  static let afterHash = ByteSet(" \t:\"'")
+  static let afterHost = ByteSet(" \t/?#\"'<>\\")
+  static let afterURL = ByteSet(" \t\"'<>\\")
+  static let afterMap = ByteSet(" \t,]\"\\")
+  static let afterNonSecret = ByteSet(" \t,;}])#\"'\\<&|")
   static let path = ByteSet("abcdefghijklmnopqrstuvwxyz" + ByteSet.digits + "/._-")
   /// The label of a PEM boundary, such as `RSA PRIVATE KEY`, consists of these characters.
   static let label = ByteSet(ByteSet.letters + ByteSet.digits + " ")
@@ -41,7 +41,7 @@ extension SecretScanner {
   /// `state/EnvVarValue.scala` and from its API.
   static let wrappers = ["envvarstring(", "envvarvalue("]
   static let hashes = ["$1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "$apr1$"]
-  static let nothing = [
+  static let nonSecretValues = [
     "null", "none", "nil", "undefined", "true", "false", "~", "[]", "(null)", "<nil>", "<none>",
     Redaction.placeholder,
   ]
@@ -55,24 +55,24 @@ extension SecretScanner {
     "b3BlbnNzaC1rZXktdjE", "LS0tLS1CRUdJTiBQUkl", "LS0tLS1CRUdJTiBSU0", "LS0tLS1CRUdJTiBFQy",
     "LS0tLS1CRUdJTiBFTkN", "LS0tLS1CRUdJTiBPUEV",
   ].map { Array($0.utf8) }
-  private static let firstOfTokens = ByteSet("eAgxhndsbL")
+  private static let tokenInitials = ByteSet("eAgxhndsbL")
   /// A token must have at least this many letters and digits after its prefix.
   private static let tokenLength = 10
   /// The user name in a URL counts as a token if it has at least this many characters.
   ///
   /// GitHub's tokens have 40, and real names rarely have 20.
-  static let tokenUser = 20
+  static let minimumTokenUserLength = 20
 
   /// After the name of a secret, its value is expected within this many lines.
   static let valueLines = 4
   /// A triple-quoted secret is redacted for at most this many further lines.
-  static let textLines = 100
+  static let maximumTripleQuotedLines = 100
 
   /// Returns the index at which a well-known token starts inside `name`, or nil if there is none.
   func token(in name: Range<Int>) -> Int? {
     var index = name.lowerBound
     while name.upperBound - index > Self.tokenLength + 2 {
-      if Self.firstOfTokens.contains(bytes[index]), isToken(bytes[index..<name.upperBound]) {
+      if Self.tokenInitials.contains(bytes[index]), isToken(bytes[index..<name.upperBound]) {
         return index
       }
       index = Self.word.end(in: bytes, index..<name.upperBound) + 1

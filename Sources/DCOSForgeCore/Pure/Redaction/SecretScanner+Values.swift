@@ -10,9 +10,9 @@ extension SecretScanner {
     guard index < end else { return isOption ? end : nil }
     if index > name.upperBound {
       // A value may follow without a separator, as in `secret { … }` and SQL's `PASSWORD 'x'`.
-      let isSpoken = bytes[index].isQuote && has("password", at: name.upperBound - 8)
-      let isStructure = bytes[index] == UInt8(ascii: "{") && holdsNames(from: index + 1)
-      if isSpoken || isStructure { return index }
+      let isSQLPassword = bytes[index].isQuote && has("password", at: name.upperBound - 8)
+      let isStructure = bytes[index] == UInt8(ascii: "{") && startsMap(from: index + 1)
+      if isSQLPassword || isStructure { return index }
     }
     if has("%22", at: index) { index += 3 }
     if let sign = endOfSign(at: index) { return pastBlanks(from: sign) }
@@ -47,7 +47,7 @@ extension SecretScanner {
   /// Returns the index at which an unquoted value ends.
   ///
   /// `Bearer abc` and `x="a b"` each count as one word.
-  func endOfBare(from first: Int, _ extent: ValueExtent) -> Int {
+  func endOfUnquoted(from first: Int, _ extent: ValueExtent) -> Int {
     if extent == .line { return end }
     var index = first
     if let scheme = Self.schemes.first(where: { has($0, at: first) }) {
@@ -101,7 +101,7 @@ extension SecretScanner {
       let next = bytes[index..<end].firstIndex { $0 != UInt8(ascii: ")") } ?? end
       let isEntry = has(", ", at: next) && has(" -> ", at: endOfName(from: next + 2))
       if next == end || isEntry { return first..<(isEntry ? max(index, next - own) : index) }
-      if next - index >= closing, Self.behindMap.contains(bytes[next]) { return first..<index }
+      if next - index >= closing, Self.afterMap.contains(bytes[next]) { return first..<index }
       index = next + 1
     }
     return first..<end
@@ -197,7 +197,7 @@ extension SecretScanner {
       let colon = bytes[host].lastIndex(of: UInt8(ascii: ":")),
       bytes[stop] == UInt8(ascii: "#") || !bytes[(colon + 1)..<stop].allSatisfy(\.isDigit)
     else { return stop }
-    let word = bytes[stop..<end].prefix { !Self.behindURL.contains($0) }
+    let word = bytes[stop..<end].prefix { !Self.afterURL.contains($0) }
     return word.lastIndex(of: UInt8(ascii: "@")) ?? word.endIndex
   }
 
@@ -205,15 +205,15 @@ extension SecretScanner {
 
   /// Returns true if the value is no secret, because it is a literal such as `null` or `true`, or a
   /// file path.
-  func isNothing(at value: Int, isWholeLine: Bool) -> Bool {
+  func isNonSecret(at value: Int, isWholeLine: Bool) -> Bool {
     let inside = pastQuote(from: value)
     let first = inside ?? value
-    let word = Self.nothing.first { has($0, at: first) }
+    let word = Self.nonSecretValues.first { has($0, at: first) }
     guard let stop = word.map({ first + $0.utf8.count }) ?? endOfPath(from: first) else {
       return false
     }
     let next = isWholeLine && inside == nil ? pastBlanks(from: stop) : stop
-    let behind = inside == nil ? Self.behindNothing : Self.closing
+    let behind = inside == nil ? Self.afterNonSecret : Self.closing
     return next == end || behind.contains(bytes[next])
   }
 
@@ -233,18 +233,18 @@ extension SecretScanner {
     let text = bytes[(pastQuote(from: value) ?? value)..<end]
     let next = text.first { !$0.isDigit } ?? UInt8(ascii: " ")
     return text.first == UInt8(ascii: "/")
-      || text.first?.isDigit == true && Self.behindNothing.contains(next)
-      || bytes[name.upperBound] == UInt8(ascii: ":") && bytes[name.upperBound - 1].isCapitalLetter
+      || text.first?.isDigit == true && Self.afterNonSecret.contains(next)
+      || bytes[name.upperBound] == UInt8(ascii: ":") && bytes[name.upperBound - 1].isUppercaseLetter
   }
 
   /// Returns true if at least eight letters and digits start at `value`, and they look like base64.
-  func isEncoded(at value: Int) -> Bool {
+  func looksLikeBase64(at value: Int) -> Bool {
     let word = bytes[value..<end].prefix { $0.isLetter || $0.isDigit }
-    return word.count >= 8 && word.isEncoded
+    return word.count >= 8 && word.looksLikeBase64
   }
 
   /// Returns true if the text after a `{` starts a map, as in `{user: x` or `{"user"`.
-  func holdsNames(from index: Int) -> Bool {
+  func startsMap(from index: Int) -> Bool {
     let first = pastBlanks(from: index)
     let sign = pastBlanks(from: endOfName(from: first))
     return first == end || !Self.name.contains(bytes[first])

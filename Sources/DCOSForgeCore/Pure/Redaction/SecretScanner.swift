@@ -55,7 +55,7 @@ struct SecretScanner {
   /// This is true once the rest of the line is known to contain no `<`.
   private var hasNoElements = false
   /// The line has already been searched for a URL's `@` up to this index.
-  private var plainEnd = 0
+  private var searchedForAtSignUpTo = 0
   /// This is the most recently seen program that accepts a secret in a short option.
   private var program: SecretNames.Meaning?
 
@@ -127,7 +127,7 @@ struct SecretScanner {
       return isShort && isCountOrPath(behind: name) ? stop : readSecret(name)
     case .header: return readSecret(name, extent: .text)
     case .encoded:
-      guard let value = value(of: name), pastQuote(from: value) != nil || isEncoded(at: value)
+      guard let value = value(of: name), pastQuote(from: value) != nil || looksLikeBase64(at: value)
       else { return stop }
       return readSecret(name)
     case .signature:
@@ -137,14 +137,14 @@ struct SecretScanner {
     case .value, .addition: return valueLines > 0 ? readSecret(name) : stop
     case .scheme:
       let value = pastBlanks(from: stop)
-      return value > stop && isEncoded(at: value) ? readWord(from: value) : stop
+      return value > stop && looksLikeBase64(at: value) ? readWord(from: value) : stop
     case .begin, .end: return readBoundary(name, word, isEnd: meaning == .end)
     case .directive: return readDirective(name)
     case .setting:
       let next = pastBlanks(from: stop)
       let setting = next..<endOfName(from: next)
       let isSecret = SecretNames.shared.meaning(of: setting, in: bytes)?.0 == .secret
-      return isSecret && bytes[first].isCapitalLetter ? readDirective(setting) : stop
+      return isSecret && bytes[first].isUppercaseLetter ? readDirective(setting) : stop
     case .proxy:
       guard let value = value(of: name) else { return stop }
       return max(stop, readHost(from: pastQuote(from: value) ?? value))
@@ -203,7 +203,7 @@ struct SecretScanner {
     guard let value = value(of: option) else { return option.upperBound }
     let stop =
       pastQuote(from: value).map { endOfQuoted(value..<$0, from: $0) }
-      ?? endOfBare(from: value, .word)
+      ?? endOfUnquoted(from: value, .word)
     if let colon = bytes[value..<stop].firstIndex(of: UInt8(ascii: ":")) {
       hide((colon + 1)..<stop)
     }
@@ -226,7 +226,7 @@ struct SecretScanner {
     }
     let isQuoted = Self.closing.contains(bytes[name.upperBound])
     let isWholeLine = isFirstInLine && !isQuoted && !isOption
-    if isNothing(at: value, isWholeLine: isWholeLine) { return value }
+    if isNonSecret(at: value, isWholeLine: isWholeLine) { return value }
     if let printed = scalaValue(of: name, at: value) {
       hide(printed)
       return printed.upperBound
@@ -254,14 +254,14 @@ struct SecretScanner {
     if let inside = pastQuote(from: opening) {
       let quote = bytes[inside - 1]
       if extent == .line, bytes[inside..<end].starts(with: [quote, quote]) {
-        return readLongText(from: inside + 2)
+        return readTripleQuoted(from: inside + 2)
       }
       let stop = endOfQuoted(opening..<inside, from: inside)
       hide(inside..<stop)
       return stop
     }
     switch bytes[value] {
-    case UInt8(ascii: "{") where holdsNames(from: value + 1):
+    case UInt8(ascii: "{") where startsMap(from: value + 1):
       valueLines = Self.valueLines
       return value + 1
     case UInt8(ascii: "|") where isBlockHeader(from: value + 1),
@@ -272,25 +272,25 @@ struct SecretScanner {
       hide((value + 1)..<stop)
       return stop
     default:
-      let stop = endOfBare(from: value, extent)
+      let stop = endOfUnquoted(from: value, extent)
       hide(value..<stop)
       return stop
     }
   }
 
   private mutating func readWord(from first: Int) -> Int {
-    let stop = endOfBare(from: first, .word)
+    let stop = endOfUnquoted(from: first, .word)
     hide(first..<stop)
     return stop
   }
 
   /// Redacts the content of a triple-quoted string, which may continue on the following lines.
-  private mutating func readLongText(from inside: Int) -> Int {
+  private mutating func readTripleQuoted(from inside: Int) -> Int {
     let quote = bytes[inside - 1]
     var stop = inside
     while stop < end, !bytes[stop..<end].starts(with: [quote, quote, quote]) { stop += 1 }
     hide(inside..<stop)
-    if stop == end { open = .text(quote: quote, lines: Self.textLines) }
+    if stop == end { open = .text(quote: quote, lines: Self.maximumTripleQuotedLines) }
     return min(stop + 3, end)
   }
 
@@ -300,7 +300,7 @@ struct SecretScanner {
   private mutating func readHash(at index: Int) -> Int {
     guard let kind = Self.hashes.first(where: { has($0, at: index) }) else { return index + 1 }
     let first = index + kind.utf8.count
-    let stop = bytes[first..<end].firstIndex(where: Self.behindHash.contains) ?? end
+    let stop = bytes[first..<end].firstIndex(where: Self.afterHash.contains) ?? end
     guard stop - first >= 8 else { return first }
     hide(index..<stop)
     return stop
@@ -323,18 +323,18 @@ struct SecretScanner {
   /// webhook.
   private mutating func readHost(from first: Int) -> Int {
     if has(Self.slack, at: first) { return readWord(from: first + Self.slack.utf8.count) }
-    guard first >= plainEnd else { return first }
-    let stop = bytes[first..<end].firstIndex(where: Self.behindHost.contains) ?? end
+    guard first >= searchedForAtSignUpTo else { return first }
+    let stop = bytes[first..<end].firstIndex(where: Self.afterHost.contains) ?? end
     // The last `@` is used, because a password may contain both `@` and `:`.
     let host =
       bytes[first..<stop].lastIndex(of: UInt8(ascii: "@")) ?? endOfPassword(behind: first..<stop)
     guard has("@", at: host) else {
-      plainEnd = host
+      searchedForAtSignUpTo = host
       return first
     }
     if let colon = bytes[first..<host].firstIndex(of: UInt8(ascii: ":")) {
       hide((colon + 1)..<host)
-    } else if host - first >= Self.tokenUser {
+    } else if host - first >= Self.minimumTokenUserLength {
       hide(first..<host)
     }
     return host
@@ -344,7 +344,7 @@ struct SecretScanner {
   private mutating func readStart(ofElement name: Range<Int>) -> Int {
     let stop = name.upperBound
     if name.lowerBound > start, Self.beforeElement.contains(bytes[name.lowerBound - 1]),
-      stop < end, Self.behindElement.contains(bytes[stop])
+      stop < end, Self.afterElement.contains(bytes[stop])
     {
       isInElement = true
     }

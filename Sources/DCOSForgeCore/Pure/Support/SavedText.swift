@@ -52,7 +52,7 @@ package enum SavedText {
 
 extension Unicode.Scalar {
   /// This is true for a non-ASCII character that is displayed as a space or is invisible.
-  package var isBlankLike: Bool {
+  package var isInvisibleOrSpace: Bool {
     !isASCII && (properties.isWhitespace || properties.generalCategory == .format)
   }
 }

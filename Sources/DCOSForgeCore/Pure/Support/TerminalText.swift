@@ -48,7 +48,7 @@ package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
 extension Unicode.Scalar {
   /// This is true if the character could move a terminal's cursor, change its display, or reverse
   /// the text direction.
-  fileprivate var steersTerminals: Bool {
+  fileprivate var controlsTerminal: Bool {
     guard value < 0x20 || value > 0x7E, self != "\t", self != "\n" else { return false }
     return switch properties.generalCategory {
     case .control, .lineSeparator, .paragraphSeparator: true
@@ -66,7 +66,7 @@ extension String {
     let isPlain = utf8.allSatisfy { 0x20...0x7E ~= $0 || $0 == 0x0A || $0 == 0x09 }
     if isPlain { return self }
     return String(
-      String.UnicodeScalarView(unicodeScalars.map { $0.steersTerminals ? "\u{FFFD}" : $0 }))
+      String.UnicodeScalarView(unicodeScalars.map { $0.controlsTerminal ? "\u{FFFD}" : $0 }))
   }
 
   /// This single-line copy can safely be truncated or padded to a width.
@@ -82,10 +82,10 @@ extension String {
   ///
   /// JSON text keeps its meaning when it is escaped this way.
   package var escaped: String {
-    guard unicodeScalars.contains(where: \.steersTerminals) else { return self }
+    guard unicodeScalars.contains(where: \.controlsTerminal) else { return self }
     var text = ""
     for scalar in unicodeScalars {
-      guard scalar.steersTerminals else {
+      guard scalar.controlsTerminal else {
         text.unicodeScalars.append(scalar)
         continue
       }

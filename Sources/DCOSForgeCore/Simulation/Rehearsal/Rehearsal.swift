@@ -106,7 +106,7 @@ package struct Rehearsal: Sendable {
 
   private func simulate(_ scenario: Scenario, _ healthyCluster: HealthyCluster?) -> SimulationRun {
     var driver = SimulationDriver(self, scenario, healthyCluster)
-    driver.wholeRun()
+    driver.runWholeScenario()
     return driver.simulationRun
   }
 
@@ -115,7 +115,7 @@ package struct Rehearsal: Sendable {
   func healthyCluster() -> HealthyCluster? {
     if let known = healthy.withLock(\.self) { return known }
     var driver = SimulationDriver(self, Scenario(seed: 1))
-    driver.oneRun()
+    driver.runScenarioCommand()
     healthy.withLock { [cluster = driver.healthyCluster] in $0 = cluster }
     return driver.healthyCluster
   }
@@ -126,7 +126,7 @@ package struct Rehearsal: Sendable {
   /// `release` if that is given.
   package func trial(_ scenario: Scenario, from release: DCOSVersion? = nil) -> SimulationRun {
     var driver = driver(scenario, from: release)
-    driver.twoRuns()
+    driver.runUpTwice()
     return driver.simulationRun
   }
 
@@ -148,7 +148,7 @@ package struct Rehearsal: Sendable {
   ) throws -> (simulationRun: SimulationRun, diagnosis: Diagnosis, time: Int64) {
     var driver = driver(scenario, from: release)
     driver.keepsEvents = true
-    driver.twoRuns()
+    driver.runUpTwice()
     let diagnosis = try driver.diagnose()
     return (driver.simulationRun, diagnosis, driver.cluster.clock.wallMilliseconds)
   }
@@ -160,7 +160,7 @@ package struct Rehearsal: Sendable {
     seeds: ClosedRange<UInt64>, onProgress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async -> SeedSummary {
     let next = Locked<UInt64?>(seeds.lowerBound)
-    let through = Locked(0)
+    let finishedCount = Locked(0)
     let healthyCluster = healthyCluster()
     let workers = max(1, ProcessInfo.processInfo.activeProcessorCount)
     let simulationRuns = await withTaskGroup(of: [SeedSummary.Entry].self) { group in
@@ -171,7 +171,7 @@ package struct Rehearsal: Sendable {
             entries.append(
               SeedSummary.Entry(self.simulate(.drawn(seed: seed, for: spec), healthyCluster)))
             onProgress(
-              through.withLock { count in
+              finishedCount.withLock { count in
                 count += 1
                 return count
               })
@@ -222,7 +222,7 @@ package struct SimulationRun: Sendable {
     package var isKilled: Bool { if case .killed = ending { true } else { false } }
 
     /// This is true if the command finished with exit code 0.
-    package var isWell: Bool { if case .ended(.success) = ending { true } else { false } }
+    package var succeeded: Bool { if case .ended(.success) = ending { true } else { false } }
   }
 
   /// The scenario was either generated from a seed or specified by the caller.
@@ -283,9 +283,9 @@ package struct SeedSummary: Sendable {
   }
 
   /// This is the entry with the lowest seed that violated an invariant, or nil if none did.
-  package var firstBroken: Entry? { entries.first { $0.violation != nil } }
+  package var firstViolation: Entry? { entries.first { $0.violation != nil } }
   /// This counts the seeds for which every invariant held.
-  package var wellCount: Int { entries.count { $0.violation == nil } }
+  package var passedCount: Int { entries.count { $0.violation == nil } }
 
   /// Returns a percentile of the time to a healthy cluster, among the simulations that had the
   /// given starting state.

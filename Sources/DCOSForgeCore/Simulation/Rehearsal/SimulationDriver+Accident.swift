@@ -10,15 +10,15 @@ extension SimulationDriver {
   ///
   /// The first command may be killed. After the repair, `up` must succeed, and every node that was
   /// not wiped must still have its disk.
-  mutating func survive(_ accident: Accident) {
+  mutating func runAccident(_ accident: Accident) {
     guard simulationRun.violation == nil else { return }
     var draw = SeededGenerator(seed: simulationRun.scenario.seed, stream: "after the accident")
     let nodes = rehearsal.spec.nodes.filter { $0.existing == nil }
     var before = cluster.state
-    let putRight = cluster.suffer(accident)
+    let repairAccident = cluster.applyAccident(accident)
     if case .virsh(.move, _) = accident { before = cluster.state }
     invariants.note(accident, on: cluster)
-    mistake = accident
+    fileAccident = accident
 
     var wiped = nodes.last { $0.role.isAgent && $0.name != accident.node }?.name
     if case .sharedDisk(let node) = accident { wiped = node }
@@ -29,19 +29,19 @@ extension SimulationDriver {
     } else {
       wiped = nil
       if command == 1 {
-        repair(cutShort: kill.map { .killAtChange($0) })
+        repair(interruptedBy: kill.map { .killAtChange($0) })
       } else {
-        up(cutShort: kill.map { .killAtChange($0) })
+        up(interruptedBy: kill.map { .killAtChange($0) })
       }
     }
     up()
 
-    putRight()
+    repairAccident()
     invariants.note(nil, on: cluster)
     // A resize stays in the cluster file, because the operator intended it.
-    if !accident.resizes { mistake = nil }
+    if !accident.resizes { fileAccident = nil }
     upAwaitingElection()
-    mustHaveEndedWell()
+    expectLastCommandSucceeded()
     let after = cluster.state
     let moved = nodes.first {
       $0.name != wiped && after.node($0.name)?.disk != before.node($0.name)?.disk

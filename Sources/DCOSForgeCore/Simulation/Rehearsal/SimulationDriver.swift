@@ -26,11 +26,11 @@ struct SimulationDriver {
   /// Set this to collect the events of every command in ``simulationRun``.
   var keepsEvents = false
   /// This accident currently affects the cluster file or the state directory.
-  var mistake: Accident?
+  var fileAccident: Accident?
 
   /// The driver runs at most this many commands to bring the cluster up before it removes the
   /// faults.
-  static let triesUnderFaults = 2
+  static let attemptsUnderFaults = 2
   /// The `up` without faults must succeed within this virtual time.
   ///
   /// The time grows if the cluster file allows little parallelism.
@@ -92,30 +92,30 @@ struct SimulationDriver {
   // MARK: scenarios
 
   /// Runs `up` with the scenario's interruption, and then runs `up` again.
-  mutating func twoRuns() {
-    up(cutShort: simulationRun.scenario.interruption)
+  mutating func runUpTwice() {
+    up(interruptedBy: simulationRun.scenario.interruption)
     up(changing: isUp ? [] : nil)
     close()
   }
 
   /// Runs the scenario's command, runs `up` until the cluster is healthy, applies the accident if
   /// there is one, and destroys the cluster.
-  mutating func wholeRun() {
+  mutating func runWholeScenario() {
     let scenario = simulationRun.scenario
     act()
-    for _ in 1..<Self.triesUnderFaults where !isUp { up() }
+    for _ in 1..<Self.attemptsUnderFaults where !isUp { up() }
     cluster.removeFaults()
     if !isUp { upWithoutFaults() }
     if isUp { up(changing: []) }
-    if isUp, let accident = scenario.accident { survive(accident) }
+    if isUp, let accident = scenario.accident { runAccident(accident) }
     if scenario.keepsImage { destroy(killedAfter: nil, keepingImage: true) }
-    destroy(killedAfter: scenario.destroyKill)
+    destroy(killedAfter: scenario.destroyKillAtChange)
     if simulationRun.violation == nil { simulationRun.violation = invariants.leftovers(cluster) }
     close()
   }
 
   /// Runs only the scenario's own command.
-  mutating func oneRun() {
+  mutating func runScenarioCommand() {
     act()
     close()
   }
@@ -123,13 +123,14 @@ struct SimulationDriver {
   mutating func act() {
     switch simulationRun.scenario.act {
     case .power(let action, let names): power(action, names)
-    case .up, .upgrade, .resize, .reconfigure: up(cutShort: simulationRun.scenario.interruption)
+    case .up, .upgrade, .resize, .reconfigure:
+      up(interruptedBy: simulationRun.scenario.interruption)
     case .attributes:
       for agent in rehearsal.spec.nodes(.agent).prefix(2) {
         cluster.setAttribute("rehearsed", to: "old", on: agent.name)
       }
-      up(cutShort: simulationRun.scenario.interruption)
-    case .repair: repair(cutShort: simulationRun.scenario.interruption)
+      up(interruptedBy: simulationRun.scenario.interruption)
+    case .repair: repair(interruptedBy: simulationRun.scenario.interruption)
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)
     case .reimage(let names): reimage(names)
@@ -184,7 +185,7 @@ struct SimulationDriver {
   // MARK: runs
 
   var wanted: WantedCluster {
-    rehearsal.wanted(keys.current, after: simulationRun.scenario.act).with(mistake)
+    rehearsal.wanted(keys.current, after: simulationRun.scenario.act).with(fileAccident)
   }
 
   func request(_ action: Request.Action) -> Request {
@@ -204,7 +205,7 @@ struct SimulationDriver {
   ///
   /// If `changing` is not nil, the command must succeed and may change only those nodes.
   mutating func up(
-    changing: Set<NodeName>? = nil, cutShort interruption: Scenario.Interruption? = nil
+    changing: Set<NodeName>? = nil, interruptedBy interruption: Scenario.Interruption? = nil
   ) {
     let request = request(.up())
     let wanted = wanted
@@ -213,13 +214,13 @@ struct SimulationDriver {
       try await Workflow(request, wanted, context: context).run(delegate: delegate)
     }
     noteHealth()
-    if simulationRun.violation == nil, simulationRun.commandRuns.last?.isWell == true {
+    if simulationRun.violation == nil, simulationRun.commandRuns.last?.succeeded == true {
       simulationRun.violation = cluster.read {
         $0.staleSetting(of: wanted.spec, userKey: wanted.keys.userPublicLine)
       }
     }
     guard changing != nil, simulationRun.violation == nil,
-      let last = simulationRun.commandRuns.last, !last.isWell
+      let last = simulationRun.commandRuns.last, !last.succeeded
     else {
       return
     }
@@ -227,7 +228,7 @@ struct SimulationDriver {
   }
 
   private mutating func noteHealth() {
-    if !isUp, simulationRun.commandRuns.last?.isWell == true, !invariants.hasLatePowerCut {
+    if !isUp, simulationRun.commandRuns.last?.succeeded == true, !invariants.hasLatePowerCut {
       simulationRun.timeToHealthy = cluster.virtualClock.now.since(began)
     }
   }
@@ -256,11 +257,11 @@ struct SimulationDriver {
     {
       return
     }
-    mustHaveEndedWell()
+    expectLastCommandSucceeded()
   }
 
   /// Runs `repair --auto`.
-  mutating func repair(cutShort interruption: Scenario.Interruption?) {
+  mutating func repair(interruptedBy interruption: Scenario.Interruption?) {
     let wanted = wanted
     let delegate = delegate
     run("repair --auto", .up(changing: nil), interruption) { context in
@@ -280,9 +281,9 @@ struct SimulationDriver {
     else { return }
     if scenario.interruption == nil {
       if names == rehearsal.spec.nodes(.master).map(\.name) {
-        mustHaveBeenRefused()
+        expectLastCommandRefused()
       } else {
-        mustHaveEndedWell()
+        expectLastCommandSucceeded()
       }
     }
     if !isUp { up(changing: Set(names)) }
@@ -316,7 +317,7 @@ struct SimulationDriver {
       try await Workflow(Request(.reimage(names)), wanted, context: context)
         .runAgentByAgent(delegate: delegate)
     }
-    if scenario.faults.faults.isEmpty, scenario.interruption == nil { mustHaveEndedWell() }
+    if scenario.faults.faults.isEmpty, scenario.interruption == nil { expectLastCommandSucceeded() }
   }
 
   /// Runs `destroy`, killing it after the given number of changes, and runs it again if it was
@@ -326,7 +327,7 @@ struct SimulationDriver {
       destroy(limit.map { .killAtChange($0) }, keepingImage: keepingImage)
       guard case .killed? = simulationRun.commandRuns.last?.ending else { break }
     }
-    mustHaveEndedWell()
+    expectLastCommandSucceeded()
   }
 
   /// Runs `destroy --yes`.
@@ -342,7 +343,7 @@ struct SimulationDriver {
     }
   }
 
-  private mutating func mustHaveBeenRefused() {
+  private mutating func expectLastCommandRefused() {
     guard simulationRun.violation == nil, let last = simulationRun.commandRuns.last else { return }
     if case .threw(let error) = last.ending, error.category == .refused, last.changes == 0 {
       return
@@ -351,8 +352,8 @@ struct SimulationDriver {
       "quorum: \(last.command) would remove the only master, but \(last.outcome)"
   }
 
-  mutating func mustHaveEndedWell() {
-    guard simulationRun.violation == nil, let last = simulationRun.commandRuns.last, !last.isWell
+  mutating func expectLastCommandSucceeded() {
+    guard simulationRun.violation == nil, let last = simulationRun.commandRuns.last, !last.succeeded
     else { return }
     simulationRun.violation = "convergence: \(last.command) \(last.outcome)"
   }

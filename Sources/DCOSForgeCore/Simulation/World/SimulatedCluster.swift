@@ -195,7 +195,7 @@ package final class SimulatedCluster: Sendable {
     var groups: [Int] = []
     defer { for group in groups { virtualClock.wake(group: group) } }
     return try world.withLock { world throws(Failure) in
-      defer { swap(&groups, &world.wakes) }
+      defer { swap(&groups, &world.groupsToWake) }
       return try work(&world)
     }
   }
@@ -229,7 +229,7 @@ package final class SimulatedCluster: Sendable {
 
 extension SimulatedWorld {
   /// Throws if the calling run has ended or was killed.
-  func admit(_ caller: Int) throws(ForgeError) {
+  func requireLiveRun(_ caller: Int) throws(ForgeError) {
     guard isRunAlive, caller == run else {
       throw ForgeError(
         .interrupted, "run \(caller) has ended", observed: "run \(run) is the latest",

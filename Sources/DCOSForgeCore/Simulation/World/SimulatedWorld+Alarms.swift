@@ -63,9 +63,9 @@ extension SimulatedWorld {
     for case .prints(name, let text) in faults { node.console += text }
     machines[disk] = node
     emit(.booting(name))
-    if faults.contains(.neverBoots(name)) || node.isTorn { return }
+    if faults.contains(.neverBoots(name)) || node.hasInterruptedFirstBoot { return }
     if isFirst,
-      case .slowBoot(_, let more)? = strike(where: {
+      case .slowBoot(_, let more)? = triggerFault(where: {
         if case .slowBoot(name, _) = $0 { true } else { false }
       })
     {
@@ -88,7 +88,7 @@ extension SimulatedWorld {
   private mutating func endCloudInit(_ disk: String) {
     guard let node = machines[disk] else { return }
     machines[disk]?.cloudInit = faults.contains(.cloudInitFails(node.name)) ? .error : .done
-    wakes.append(node.group)
+    groupsToWake.append(node.group)
   }
 
   /// Synchronizes the node's clock if one of its time servers responds, and otherwise retries
@@ -105,7 +105,7 @@ extension SimulatedWorld {
         guard let address = IPv4Address(server), let disk = self.disk(at: address) else {
           return true
         }
-        return machines[disk]?.isListening == true && machines[disk]?.time?.servesTo != nil
+        return machines[disk]?.isListening == true && machines[disk]?.time?.clientNetwork != nil
       }
     if isAnswered {
       machines[disk]?.isClockSynchronised = true
@@ -118,7 +118,7 @@ extension SimulatedWorld {
 
   /// Performs a scheduled power cut, unless its fault has been removed in the meantime.
   private mutating func losePower(_ name: NodeName) {
-    let isPlanned = strike { fault in
+    let isPlanned = triggerFault { fault in
       if case .powersOff(name, _) = fault { true } else { false }
     }
     if isPlanned != nil, let disk = node(name)?.disk { powerOff(disk) }
@@ -128,7 +128,7 @@ extension SimulatedWorld {
   mutating func powerOff(_ disk: String) {
     guard let node = machines[disk], node.isUp else { return }
     stopGuest(disk)
-    if node.cloudInit == .running { machines[disk]?.isTorn = true }
+    if node.cloudInit == .running { machines[disk]?.hasInterruptedFirstBoot = true }
     if let domain = domains.on(disk: disk) {
       domains[domain.record.uuid]?.record.state = .shutoff
       domains[domain.record.uuid]?.record.isDetached = false
@@ -154,7 +154,7 @@ extension SimulatedWorld {
     node.generation = nil
     node.upgrade = nil
     machines[disk] = node
-    wakes.append(node.group)
+    groupsToWake.append(node.group)
     if let address = node.address {
       ensemble.registered.removeAll { $0 == address }
       // Mesos lists an unresponsive agent for several minutes. The simulation models that only for

@@ -151,7 +151,7 @@ package struct SimulatedWorld: Sendable {
   var undefinedPools: [String: Pool] = [:]
   var domains = Domains()
   /// Migrations have left these domain definitions on their source hosts.
-  var leftBehind: [DomainRecord] = []
+  var migrationLeftovers: [DomainRecord] = []
   /// A client has the console open on each of the domains with these UUIDs.
   var consoles: Set<String> = []
   /// This maps each domain's UUID to its snapshots.
@@ -190,7 +190,7 @@ package struct SimulatedWorld: Sendable {
   /// This contains the journal lines of all nodes in chronological order.
   var journal: [JournalLine] = []
   /// The sleeping tasks in these clock groups are woken once the world's lock is released.
-  var wakes: [Int] = []
+  var groupsToWake: [Int] = []
 
   /// This caches the nodes' output, and is shared with every world that starts from this one.
   let cache: OutputCache
@@ -233,7 +233,7 @@ package struct SimulatedWorld: Sendable {
   mutating func schedulePowerCuts(_ faults: [Fault]) {
     for case .powersOff(let node, let time) in faults {
       let moment = max(now, beginning.advanced(by: time))
-      remember(Alarm(moment: moment, kind: .losesPower(node)))
+      enqueue(Alarm(moment: moment, kind: .losesPower(node)))
     }
   }
 
@@ -265,7 +265,7 @@ package struct SimulatedWorld: Sendable {
   }
 
   /// Marks the node as no longer existing, but keeps the state on its disk.
-  mutating func takeAway(_ disk: String) {
+  mutating func markNonexistent(_ disk: String) {
     guard let node = machines[disk] else { return }
     machines[disk]?.exists = false
     if disksByName[node.name] == disk { disksByName[node.name] = nil }
@@ -317,7 +317,7 @@ package struct SimulatedWorld: Sendable {
   }
 
   /// Removes and returns the first matching fault, and records an event that it has occurred.
-  mutating func strike(where matches: (Fault) -> Bool) -> Fault? {
+  mutating func triggerFault(where matches: (Fault) -> Bool) -> Fault? {
     guard let index = faults.firstIndex(where: matches) else { return nil }
     let fault = faults.remove(at: index)
     emit(.fault(fault))
@@ -328,7 +328,7 @@ package struct SimulatedWorld: Sendable {
     _ kind: Alarm.Kind, after delay: Duration, disk: String? = nil
   ) {
     let boot = disk.flatMap { machines[$0]?.boots } ?? 0
-    remember(
+    enqueue(
       Alarm(moment: now.advanced(by: delay), kind: kind, disk: disk, boot: boot))
   }
 
@@ -342,7 +342,7 @@ package struct SimulatedWorld: Sendable {
   /// This is the moment of the next scheduled event, or nil if there is none.
   var nextMoment: Moment? { agenda.first?.moment }
 
-  private mutating func remember(_ alarm: Alarm) {
+  private mutating func enqueue(_ alarm: Alarm) {
     var alarm = alarm
     alarmCount += 1
     alarm.number = alarmCount

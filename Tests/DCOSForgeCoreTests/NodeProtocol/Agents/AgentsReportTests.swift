@@ -15,18 +15,18 @@ import Testing
   /// `master` is the response to `GET_MASTER`, and defaults to a successful response from the host
   /// that sent the list.
   private func read(
-    at address: IPv4Address, master: HTTPReading? = nil, slaves: HTTPReading
+    at address: IPv4Address, master: HTTPResult? = nil, slaves: HTTPResult
   ) throws -> AgentsReport {
-    let lines = AgentsReport.text(master: master ?? HTTPReading(url: slaves.url), slaves: slaves)
+    let lines = AgentsReport.text(master: master ?? HTTPResult(url: slaves.url), slaves: slaves)
     return try AgentsReport(
       CommandResult(status: .exited(0), standardOutput: lines), at: address,
       on: Samples.name("lxzk01"))
   }
 
   private func answer(from address: IPv4Address, _ text: String = SampleOutput.slaves)
-    -> HTTPReading
+    -> HTTPResult
   {
-    HTTPReading(url: "http://\(address):5050/master/slaves", text: text)
+    HTTPResult(url: "http://\(address):5050/master/slaves", text: text)
   }
 
   @Test func agentHasJoinedWhenTheLeaderListsItAsActive() throws {
@@ -85,10 +85,10 @@ import Testing
   @Test func reportHasNoAgentListWithoutAValidResponseFromTheLeader() throws {
     let unled = try read(
       at: follower,
-      slaves: HTTPReading(http: 503, url: "http://10.1.1.49:5050/master/slaves"))
+      slaves: HTTPResult(http: 503, url: "http://10.1.1.49:5050/master/slaves"))
     #expect(unled.agents == nil && unled.source.contains("no leader"))
     // The list is valid only if it comes from the master that responded to `GET_MASTER`.
-    let busy = HTTPReading(status: 28, http: 0, url: "http://\(leader):5050/master/api/v1")
+    let busy = HTTPResult(status: 28, http: 0, url: "http://\(leader):5050/master/api/v1")
     for master in [busy, answer(from: follower)] {
       let stale = try read(at: follower, master: master, slaves: answer(from: leader))
       #expect(stale.agents == nil)
@@ -96,7 +96,7 @@ import Testing
     let garbage = try read(at: leader, slaves: answer(from: leader, "{}"))
     #expect(garbage.agents == nil)
     let dead = try read(
-      at: leader, slaves: HTTPReading(status: 7, http: 0, url: "http://10.1.1.50:5050"))
+      at: leader, slaves: HTTPResult(status: 7, http: 0, url: "http://10.1.1.50:5050"))
     #expect(dead.source.contains("connection refused"))
   }
 }

@@ -31,31 +31,31 @@ import Testing
 
   private func summary(
     agents: String = agent, services: String = ""
-  ) -> HTTPReading {
-    HTTPReading(
+  ) -> HTTPResult {
+    HTTPResult(
       url: "http://\(leader):5050/master/state-summary",
       text: #"{"hostname":"x","cluster":"c","slaves":[\#(agents)],"frameworks":[\#(services)]}"#)
   }
 
-  private func result(_ records: KeyValuePairs<String, HTTPReading>) -> CommandResult {
+  private func result(_ records: KeyValuePairs<String, HTTPResult>) -> CommandResult {
     CommandResult(
       status: .exited(0),
       standardOutput: records.map { NodeReport.line($0.key, $0.value) }.joined() + NodeReport.end)
   }
 
   private func nodes(
-    _ summary: HTTPReading, master: String = master, hosts: HTTPReading? = nil
+    _ summary: HTTPResult, master: String = master, hosts: HTTPResult? = nil
   ) throws -> NodesReport {
     let url = "http://10.1.1.49"
     return try NodesReport(
       result([
-        "summary": summary, "master": HTTPReading(url: summary.url, text: master),
-        "hosts": hosts ?? HTTPReading(url: url, text: Self.hosts),
+        "summary": summary, "master": HTTPResult(url: summary.url, text: master),
+        "hosts": hosts ?? HTTPResult(url: url, text: Self.hosts),
       ]), on: node, of: spec)
   }
 
   private func services(_ text: String) throws -> ServicesReport {
-    let proof = HTTPReading(url: summary().url, text: Self.master)
+    let proof = HTTPResult(url: summary().url, text: Self.master)
     return try ServicesReport(
       result(["summary": summary(services: text), "master": proof]), on: node)
   }
@@ -104,9 +104,9 @@ import Testing
 
   @Test func nodeTableListsMastersEvenWithoutAgentsOrMesosDNS() throws {
     for hosts in [
-      HTTPReading(status: 7, http: 0, url: ""), HTTPReading(url: "", text: "[]"),
-      HTTPReading(url: "", text: #"[{"host":"master.mesos.","ip":""}]"#),
-      HTTPReading(url: "", text: "{}"),
+      HTTPResult(status: 7, http: 0, url: ""), HTTPResult(url: "", text: "[]"),
+      HTTPResult(url: "", text: #"[{"host":"master.mesos.","ip":""}]"#),
+      HTTPResult(url: "", text: "{}"),
     ] {
       let listing = try nodes(summary(agents: ""), master: "busy", hosts: hosts)
       #expect(listing.members.map(\.hostname) == ["lxzk01", "lxzk02", "lxzk03"])
@@ -118,23 +118,23 @@ import Testing
   }
 
   @Test(arguments: [
-    (HTTPReading(status: 7, http: 0, url: ""), "connection refused"),
-    (HTTPReading(http: 503, url: ""), "no leader (HTTP 503)"),
-    (HTTPReading(http: 401, url: ""), "authentication required (HTTP 401)"),
-    (HTTPReading(http: 500, url: ""), "HTTP 500"),
-    (HTTPReading(url: "", text: ""), "unexpected response: "),
-    (HTTPReading(url: "", text: "<html>\u{1B}[2J"), "unexpected response: <html>"),
+    (HTTPResult(status: 7, http: 0, url: ""), "connection refused"),
+    (HTTPResult(http: 503, url: ""), "no leader (HTTP 503)"),
+    (HTTPResult(http: 401, url: ""), "authentication required (HTTP 401)"),
+    (HTTPResult(http: 500, url: ""), "HTTP 500"),
+    (HTTPResult(url: "", text: ""), "unexpected response: "),
+    (HTTPResult(url: "", text: "<html>\u{1B}[2J"), "unexpected response: <html>"),
     (
-      HTTPReading(url: "", text: #"{"slaves":[],"fram"#),
+      HTTPResult(url: "", text: #"{"slaves":[],"fram"#),
       #"unexpected response: {"slaves":[],"fram"#
     ),
-    (HTTPReading(url: "", text: #"{"slaves":{},"frameworks":[]}"#), "unexpected response"),
+    (HTTPResult(url: "", text: #"{"slaves":{},"frameworks":[]}"#), "unexpected response"),
     (
-      HTTPReading(url: "", text: #"{"slaves":[{"id":7}],"frameworks":[]}"#), "unexpected response"
+      HTTPResult(url: "", text: #"{"slaves":[{"id":7}],"frameworks":[]}"#), "unexpected response"
     ),
-    (HTTPReading(url: "", text: String(repeating: "[", count: 2000)), "unexpected response"),
+    (HTTPResult(url: "", text: String(repeating: "[", count: 2000)), "unexpected response"),
   ])
-  func failedOrMalformedResponseThrowsErrorThatDescribesIt(_ reading: HTTPReading, _ seen: String)
+  func failedOrMalformedResponseThrowsErrorThatDescribesIt(_ reading: HTTPResult, _ seen: String)
     throws
   {
     let error = #expect(throws: ForgeError.self) { try nodes(reading) }
@@ -193,7 +193,7 @@ import Testing
     let text =
       #"{"version":"1.6.392","elected":true,"n":null,"x":[1,2.5,{}],"#
       + #""marathon_config":{"ha":false}}"#
-    let info = try MarathonReport(result(["marathon": HTTPReading(url: "", text: text)]), on: node)
+    let info = try MarathonReport(result(["marathon": HTTPResult(url: "", text: text)]), on: node)
     #expect(
       try info.content.prettyJSON() == """
         {

@@ -34,7 +34,7 @@ import Testing
       let all = try pieces(of: name, size: size)
       for index in all.indices { data.read(all[index], of: file, isLast: index == all.count - 1) }
     }
-    #expect(data.soundness == .intact)
+    #expect(data.integrity == .intact)
   }
 
   @Test(arguments: [1000, 65536]) func realEtcdSnapshotVerifiesAsIntactInAnyChunkSize(size: Int)
@@ -42,7 +42,7 @@ import Testing
   {
     let snapshot = EtcdSnapshot()
     for piece in try pieces(of: "etcd.db", size: size) { snapshot.read(piece) }
-    #expect(snapshot.soundness == .intact)
+    #expect(snapshot.integrity == .intact)
   }
 
   /// In order, the pages are a bucket's root, an inner branch, a leaf, and a leaf below a branch

@@ -84,8 +84,8 @@ import Testing
       DetectIPReport.Record(status: 0, milliseconds: $0, stdout: Array("10.1.1.49\n".utf8))
     }
     #expect(DetectIPReport(runs: slow).findings(planned: planned) == [])
-    #expect(DetectIPReport(runs: slow).slowness == nil)
-    #expect(DetectIPReport(runs: [slow[0]]).slowness?.contains("1800 ms") == true)
+    #expect(DetectIPReport(runs: slow).slownessWarning == nil)
+    #expect(DetectIPReport(runs: [slow[0]]).slownessWarning?.contains("1800 ms") == true)
   }
 
   @Test(arguments: [

@@ -22,9 +22,9 @@ import Testing
   }
 
   private func read(
-    _ files: [FetchReport.Record] = files, burnt: String = "\(url)/bootstrap/\(id).bootstrap"
+    _ files: [FetchReport.Record] = files, embeddedURL: String = "\(url)/bootstrap/\(id).bootstrap"
   ) throws -> FetchReport {
-    let text = FetchReport.text(files, .init(text: burnt))
+    let text = FetchReport.text(files, .init(text: embeddedURL))
     return try FetchReport(
       CommandResult(status: .exited(0), standardOutput: text), url: Self.url,
       on: Samples.name("lxzk01"))
@@ -74,7 +74,7 @@ import Testing
 
   @Test func installerGeneratedForADifferentBootstrapURLIsRejected() throws {
     let error = try #require(throws: ForgeError.self) {
-      try read(burnt: "http://10.1.1.9:8080/bootstrap/x")
+      try read(embeddedURL: "http://10.1.1.9:8080/bootstrap/x")
     }
     #expect(error.advice.contains(Self.url))
   }

@@ -29,7 +29,7 @@ import Testing
         == LogEntry(
           node: Self.node, microseconds: 1_704_067_200_123_457, unit: "dcos-exhibitor.service",
           pid: 77, priority: 3, identifier: "java", message: "two", cursor: "c1704067200123457"))
-    #expect(reading.isWhole && !reading.isCut && reading.faults.isEmpty)
+    #expect(reading.isComplete && !reading.isTruncated && reading.faults.isEmpty)
     #expect(reading.now == 1_704_067_200)
   }
 
@@ -73,7 +73,7 @@ import Testing
       #expect(read(torn + whole + torn).entries.map(\.message) == ["whole"], "\(torn)")
     }
     let (entries, reading) = read(Self.head + whole + String(whole.dropLast(30)))
-    #expect(entries.count == 1 && !reading.isWhole)
+    #expect(entries.count == 1 && !reading.isComplete)
   }
 
   @Test(arguments: [1, 2, 3, 7, 64, 1000]) func parserHandlesInputSplitAtAnyChunkBoundary(
@@ -103,10 +103,11 @@ import Testing
 
   @Test(arguments: [(0, false, 0), (141, true, 0), (1, false, 1), (124, false, 1), (127, false, 1)])
   func exitStatusOfLogSourceIsReportedAsTruncationOrError(
-    _ status: Int, _ isCut: Bool, _ faults: Int
+    _ status: Int, _ isTruncated: Bool, _ faults: Int
   ) {
     let (_, reading) = read(Self.head + Self.source(status) + NodeReport.end)
-    #expect(reading.isCut == isCut && reading.faults.count == faults && reading.isWhole)
+    #expect(
+      reading.isTruncated == isTruncated && reading.faults.count == faults && reading.isComplete)
   }
 
   @Test func containerLogLinesUseDockersTimestamps() {
@@ -125,7 +126,7 @@ import Testing
   /// journal's JSON object.
   @Test func messageThatLooksLikeAnEndRecordDoesNotEndTheReport() {
     let (entries, reading) = read(SampleOutput.entry(1, #""{\"record\":\"end\"}""#))
-    #expect(entries.count == 1 && !reading.isWhole)
+    #expect(entries.count == 1 && !reading.isComplete)
   }
 
   @Test func logsOfSeveralNodesAreMergedByTime() {

@@ -36,7 +36,7 @@ import Testing
   func responseStatusAndBodyDetermineSuccessRetryOrFinalError(
     _ code: Int, _ body: String, _ disposition: ForgeError.Disposition?
   ) {
-    let text = OperatorCall.text(HTTPReading(http: code, url: "u", text: body))
+    let text = OperatorCall.text(HTTPResult(http: code, url: "u", text: body))
     let result = CommandResult(status: .exited(0), standardOutput: text)
     do throws(ForgeError) {
       try OperatorCall.drain(agent: "a").check(result, on: Samples.name("lxzk01"))

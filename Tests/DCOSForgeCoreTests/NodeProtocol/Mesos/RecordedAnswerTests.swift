@@ -12,10 +12,10 @@ import Testing
   private static let url = "http://10.1.1.49:5050/"
   private let node = Samples.spec.nodes(.master)[0]
 
-  private func answer(_ version: String, _ name: String) throws -> HTTPReading {
+  private func answer(_ version: String, _ name: String) throws -> HTTPResult {
     let file = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../Recorded/mesos-\(version)/\(name).json")
-    return HTTPReading(url: Self.url, text: try String(contentsOf: file, encoding: .utf8))
+    return HTTPResult(url: Self.url, text: try String(contentsOf: file, encoding: .utf8))
   }
 
   private func result(_ output: String) -> CommandResult {
@@ -23,7 +23,7 @@ import Testing
   }
 
   private func agents(
-    _ version: String, _ state: String, master: HTTPReading = HTTPReading(url: url)
+    _ version: String, _ state: String, master: HTTPResult = HTTPResult(url: url)
   ) throws -> AgentsReport {
     let output = AgentsReport.text(master: master, slaves: try answer(version, "slaves-\(state)"))
     return try AgentsReport(result(output), at: node.address, on: node.name)
@@ -65,14 +65,14 @@ import Testing
   @Test(arguments: versions) func agentListFromMasterWithoutQuorumIsIgnored(_ version: String)
     throws
   {
-    let master = HTTPReading(http: 503, url: Self.url, text: "Master has not finished recovery")
+    let master = HTTPResult(http: 503, url: Self.url, text: "Master has not finished recovery")
     let list = try agents(version, "no-quorum", master: master)
     #expect(list.agents == nil && list.source.contains("has not recovered its registry"))
   }
 
   @Test(arguments: versions) func agentStateReportsAgentIDAndRunningTasks(_ version: String) throws
   {
-    let output = ClusterQuestion.text([(.agent, try answer(version, "agent-state"))])
+    let output = ClusterQuery.text([(.agent, try answer(version, "agent-state"))])
     let state = try AgentStateReport(result(output), on: node)
     #expect(state.id.hasSuffix("-S0") && state.running.count == 1)
     #expect(MesosMetrics(try answer(version, "metrics-agent"))?.isRegistered == true)
@@ -80,7 +80,7 @@ import Testing
 
   @Test(arguments: [(0.0, true), (3, true), (10, false)])
   func registrationOlderThanTheAgentProcessIsStale(startsLater: Double, isCurrent: Bool) throws {
-    let output = ClusterQuestion.text([(.agent, try answer("1.9.0", "agent-state"))])
+    let output = ClusterQuery.text([(.agent, try answer("1.9.0", "agent-state"))])
     var state = try AgentStateReport(result(output), on: node)
     state.startTime? += startsLater
     #expect(try agents("1.9.0", "drained").agents?.first?.isRegistration(of: state) == isCurrent)
@@ -89,8 +89,8 @@ import Testing
   @Test(arguments: versions) func stateSummaryListsActiveServicesWithTaskCounts(_ version: String)
     throws
   {
-    let output = ClusterQuestion.text([
-      (.summary, try answer(version, "state-summary")), (.master, HTTPReading(url: Self.url)),
+    let output = ClusterQuery.text([
+      (.summary, try answer(version, "state-summary")), (.master, HTTPResult(url: Self.url)),
     ])
     let services = try ServicesReport(result(output), on: node).services
     #expect(services.contains { $0.isActive && $0.tasks == 1 })

@@ -12,7 +12,7 @@ import Testing
     _ state: String, _ detail: String = "", archive: String? = nil,
     sum: String = Samples.sum.description
   ) throws -> ServeReport {
-    let serving = Serving(
+    let serving = NginxSettings(
       directory: "/root/dcos", image: "nginx:1.25", archive: archive,
       address: Samples.address("10.1.1.8"), port: 8080)
     let text = ServeReport.text(.init(state: state, detail: detail, sum: sum))

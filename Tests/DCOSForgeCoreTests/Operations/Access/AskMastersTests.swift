@@ -16,8 +16,8 @@ import Testing
 
 /// Tests queries to the masters of a simulated cluster.
 @Suite(.limited(.cpu)) struct AskMastersTests {
-  private static func masters(_ cluster: SimulatedCluster) -> AskMasters {
-    AskMasters(
+  private static func masters(_ cluster: SimulatedCluster) -> MasterQueries {
+    MasterQueries(
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
   }
 
@@ -26,7 +26,7 @@ import Testing
   /// If `up` is false, the VMs exist but DC/OS is not installed.
   private func ask<Answer: Sendable>(
     up: Bool = true, _ after: (SimulatedCluster) -> Void = { _ in },
-    _ body: @escaping @Sendable (AskMasters) async throws -> Answer
+    _ body: @escaping @Sendable (MasterQueries) async throws -> Answer
   ) throws -> (answer: Answer, took: Duration) {
     let cluster = try SimulatedCluster.installed(until: up ? .health : .machines)
     after(cluster)

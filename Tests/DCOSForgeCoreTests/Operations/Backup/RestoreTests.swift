@@ -74,7 +74,7 @@ import Testing
       var lines: [String] = []
       _ = try await Restore(
         wanted, onto: Samples.spec, keys: Samples.wanted().keys, context: cluster.context()
-      ).run(delegate: Unattended()) { lines = $0 }
+      ).run(delegate: UnattendedDelegate()) { lines = $0 }
       return lines
     }.value
     let isAnnounced = lines.contains { $0.hasPrefix("the backup's apps and jobs will start on") }

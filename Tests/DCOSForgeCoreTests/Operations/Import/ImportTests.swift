@@ -102,7 +102,7 @@ import Testing
 
   /// Changes the DNS search domain on the named nodes without dcosforge, as DC/OS's own upgrade
   /// script would.
-  private func changeOutside(
+  private func introduceDrift(
     _ names: [String] = ["lxzk01", "lxzk02", "lxzk03", "lxb001", "lxb002"]
   ) {
     cluster.change { world in
@@ -121,7 +121,7 @@ import Testing
   @Test func planAndAdoptRefuseDriftUntilItIsImportedIntoTheFiles() throws {
     let old = try wanted()
     try adopt(old.spec)
-    changeOutside()
+    introduceDrift()
     let refusal = try #require(try plan(old).refusals.first)
     #expect(refusal.observed == "\(Self.drift) on lxzk01, lxzk02, lxzk03, lxb001, lxb002")
     #expect(try status(old).drift.map(\.changes) == [[Self.drift]])
@@ -142,7 +142,7 @@ import Testing
   @Test func upRevertsDriftOnlyWithAcceptRiskAndPlansGateAndBackup() throws {
     let wanted = try wanted(adding: Self.bootstrap)
     try adopt(wanted.spec)
-    changeOutside(["lxzk02"])
+    introduceDrift(["lxzk02"])
     #expect(throws: ForgeError.self) { try up(wanted) }
     let kinds = Set(try plan(wanted, Request(acceptsRisk: true)).steps.map(\.id.kind))
     #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
@@ -150,7 +150,7 @@ import Testing
   }
 
   @Test func importUsesMajorityConfigAndUpFixesDeviatingMasterWithGateAndBackup() throws {
-    changeOutside(["lxzk02", "lxb001"])
+    introduceDrift(["lxzk02", "lxb001"])
     #expect(
       try imported().warnings == [
         "differing from the masters' configuration: lxzk02, lxb001: \(Self.drift)"
@@ -224,7 +224,7 @@ import Testing
     let file = lines.joined(separator: "\n") + "\n\n# slow link\nlimits: {answer: 60s}\n"
     let config =
       "# ours\n" + String(decoding: first.genconf.config, as: UTF8.self) + "gc_delay: 1days\n"
-    changeOutside()
+    introduceDrift()
     let update = Reimport(
       try imported(), into: try #require(readClusterFile(file).cluster), file: Array(file.utf8),
       genconf: GenconfFiles(first.genconf).with(config: Array(config.utf8)),
@@ -365,7 +365,7 @@ import Testing
   @Test func diagnoseReportsConfigurationDrift() throws {
     let spec = try wanted().spec
     try adopt(spec)
-    changeOutside()
+    introduceDrift()
     let diagnosis = try Simulation.run(on: cluster) { cluster in
       let context = cluster.context(of: spec)
       var found = await Diagnose(spec, keys: keys, context: context, redaction: Redaction()).run()
@@ -378,7 +378,7 @@ import Testing
   @Test func commandsSuggestedForDriftIncludeTheClusterFileOption() throws {
     let wanted = try wanted()
     try adopt(wanted.spec)
-    changeOutside()
+    introduceDrift()
     let text = PlanText(wanted.spec, try plan(wanted))
     let options = AdvisedOptions(["import": ["-c a"], "adopt": ["-c a"], "up": ["-c a"]])
     let lines = AdvisedOptions.$current.withValue(options) { text.refusalLines }
@@ -427,7 +427,7 @@ import Testing
   @Test func adoptRefusesClusterThatChangedSinceTheImport() throws {
     let old = try wanted()
     let base = try imported().base()
-    changeOutside()
+    introduceDrift()
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: cluster) { cluster in
         var adopt = AdoptImported(

@@ -89,7 +89,7 @@ import Testing
     let url = "http://10.0.4.10:5050"
     let list = #"{"slaves":[{"id":7},{"id":"S","hostname":"10.0.4.21","active":true}]}"#
     let text = AgentsReport.text(
-      master: HTTPReading(url: url), slaves: HTTPReading(url: url, text: list))
+      master: HTTPResult(url: url), slaves: HTTPResult(url: url, text: list))
     let report = try AgentsReport(
       CommandResult(status: .exited(0), standardOutput: text), at: Samples.address("10.0.4.10"),
       on: Samples.name("m"))

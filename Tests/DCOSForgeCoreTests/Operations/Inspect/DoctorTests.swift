@@ -18,7 +18,7 @@ import Testing
 @Suite(.limited(.cpu)) struct DoctorTests {
   /// Describes a workstation and hypervisor on which every check passes until a test changes
   /// something.
-  struct Surroundings {
+  struct DoctorEnvironment {
     let scratch: Scratch
     var spec = Samples.spec
     var host = SimulatedCluster.standardHost
@@ -82,7 +82,7 @@ import Testing
   }
 
   @Test func allChecksPassOnACorrectlyPreparedHost() throws {
-    let checks = try Surroundings().examine()
+    let checks = try DoctorEnvironment().examine()
     #expect(checks.filter { $0.state != .ok } == [])
     #expect(checks.count > 15)
     let lines = DoctorText(cluster: "x", checks).lines
@@ -96,11 +96,11 @@ import Testing
     let check: String
     let state: HealthState
     let testDescription: String
-    let plant: @Sendable (inout Surroundings) throws -> Void
+    let plant: @Sendable (inout DoctorEnvironment) throws -> Void
 
     init(
       _ check: String, _ name: String, _ state: HealthState = .fail,
-      _ plant: @escaping @Sendable (inout Surroundings) throws -> Void
+      _ plant: @escaping @Sendable (inout DoctorEnvironment) throws -> Void
     ) {
       self.check = check
       self.state = state
@@ -109,7 +109,7 @@ import Testing
     }
   }
 
-  static let here: [Obstacle] = [
+  static let workstationObstacles: [Obstacle] = [
     Obstacle("xorriso", "no xorriso") { $0.workstation.missingPrograms = [.xorriso] },
     Obstacle("tar", "no tar", .warn) { $0.workstation.missingPrograms = [.tar] },
     Obstacle("clock", "a free clock", .warn) { $0.workstation.isClockSynchronised = false },
@@ -139,7 +139,7 @@ import Testing
     },
   ]
 
-  static let there: [Obstacle] = [
+  static let hypervisorObstacles: [Obstacle] = [
     Obstacle("libvirt", "an old libvirt") { $0.host.version = "QEMU 5.0.0, libvirt 7.9.0" },
     Obstacle("memory", "little memory") { $0.host.freeMemory = .gibibytes(55) },
     Obstacle("processors", "few processors") { $0.host.processors = 1 },
@@ -182,12 +182,14 @@ import Testing
       $0.plant = { cluster in
         let holder = LockHolder(user: "ann", host: "desk", pid: 7, command: "up", since: 0)
         cluster.plantLease(
-          Lease(cluster: "dcos_gsi", uuid: "y", holder: holder, origin: "", beat: 1, renewed: 0))
+          Lease(
+            cluster: "dcos_gsi", uuid: "y", holder: holder, origin: "", renewalCount: 1, renewed: 0)
+        )
       }
     },
   ]
 
-  static let unready: [Obstacle] = [
+  static let hostSetupObstacles: [Obstacle] = [
     Obstacle("libvirt", "no qemu-img") { $0.workstation.hostDefects = [.noQEMUImg] },
     Obstacle("libvirt", "no dnsmasq") { $0.workstation.hostDefects = [.noDnsmasq] },
     Obstacle("libvirt", "no tun") { $0.workstation.hostDefects = [.noTun] },
@@ -231,7 +233,7 @@ import Testing
   ]
 
   @Test func missingHostFeatureThatTheClusterDoesNotNeedIsNotReported() throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     surroundings.host.version = "QEMU 10.0.0, libvirt 11.3.0"
     surroundings.workstation.hostDefects = [.noIptables]
     #expect(try surroundings.examine().filter { $0.state != .ok } == [])
@@ -241,7 +243,7 @@ import Testing
   }
 
   @Test func hostDefectsAreDetectedFromTheFileSystemAndProc() throws {
-    let host = try Surroundings()
+    let host = try DoctorEnvironment()
     let files = [
       "usr/sbin/dnsmasq": "", "usr/bin/qemu-img": "",
       "etc/libvirt/qemu.conf": "#stdio_handler = \"file\"\n",
@@ -272,9 +274,9 @@ import Testing
     #expect(refusals.map(\.code) == [.networkInUse])
   }
 
-  @Test(arguments: here + there + unready)
+  @Test(arguments: workstationObstacles + hypervisorObstacles + hostSetupObstacles)
   func eachProblemIsReportedByExactlyTheExpectedCheck(_ obstacle: Obstacle) throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     try obstacle.plant(&surroundings)
     let checks = try surroundings.examine()
     let found = checks.filter { $0.state != .ok }
@@ -290,7 +292,7 @@ import Testing
   ])
   func kvmDeviceThatQEMUCannotOpenProducesAWarning(mode: Int, isInGroup: Bool, isNamed: Bool) throws
   {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     let path = surroundings.scratch.file("kvm")
     try surroundings.write(Data(), to: "kvm")
     try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
@@ -302,7 +304,7 @@ import Testing
 
   /// The simulated libvirt always reports 500 GiB, regardless of the real file system.
   @Test func freeSpaceComesFromFileSystemForLocalPoolAndFromLibvirtForRemote() throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     try surroundings.directory("closed/pool", mode: 0o711)
     let identity = ClusterIdentity(surroundings.spec)
     let path = surroundings.scratch.file("closed/pool")
@@ -318,7 +320,7 @@ import Testing
   }
 
   @Test func unresponsiveHypervisorFailsLibvirtCheckAndLeavesVMsUnknown() throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     surroundings.plant = { $0.plant(.hypervisorSilent("")) }
     let found = try surroundings.examine().filter { $0.state != .ok }
     #expect(found.map(\.name) == ["libvirt", "machines"])
@@ -327,7 +329,7 @@ import Testing
 
   /// The workstation cannot inspect the file system of a remote hypervisor.
   @Test func poolPathAndDiskChecksAreUnknownForARemoteHypervisor() throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     surroundings.spec.hypervisors[0].uri = "qemu+ssh://hv1/system"
     let found = try surroundings.examine().filter { $0.state != .ok }
     #expect(found.map(\.name) == ["pool-path", "disk"])
@@ -336,7 +338,7 @@ import Testing
 
   @Test func vmOfAnotherClusterIsReportedAsLeftoverWithoutAFixCommand() throws {
     for name in ["old", "$(reboot)"] {
-      var surroundings = try Surroundings()
+      var surroundings = try DoctorEnvironment()
       surroundings.plant = { cluster in
         var metadata = Blueprint(Samples.wanted()).metadata(Samples.spec.nodes[0])
         metadata.cluster = name
@@ -358,7 +360,7 @@ import Testing
     #expect(state(BridgeRecord(isBridge: true, mtu: 1450)) == .fail)
     #expect(state(BridgeRecord(isBridge: true, mtu: nil)) == .unknown)
     #expect(state(BridgeRecord(isBridge: true, mtu: 9000)) == .ok)
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     surroundings.spec.network.mode = .bridge
     surroundings.spec.network.name = "br7"
     let found = try surroundings.examine().filter { $0.state != .ok }
@@ -407,7 +409,7 @@ import Testing
   @Test(arguments: [true, false]) func changedPoolPathWarnsIfThePoolIsActiveAndOtherwiseFails(
     isActive: Bool
   ) throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     let pool = ClusterIdentity(surroundings.spec).pool(on: surroundings.spec.hypervisors[0])
     surroundings.plant = { $0.plantForeign(pool: pool, isActive: isActive) }
     surroundings.spec.hypervisors[0].poolPath = surroundings.scratch.file("other")
@@ -422,7 +424,7 @@ import Testing
   @Test(arguments: [true, false]) func kernelThatQEMUCannotReadFailsAndSuggestsSetfacl(isRoot: Bool)
     throws
   {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     try surroundings.write(Data("kernel".utf8), to: "closed/kernel")
     surroundings.spec.image.kernel = surroundings.scratch.file("closed/kernel")
     surroundings.host.emulator = .init(user: 64055, group: 1)
@@ -433,7 +435,7 @@ import Testing
   }
 
   @Test func failedClockProbeShowsItsErrorMessage() throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     surroundings.workstation.isClockSynchronised = nil
     surroundings.workstation.clockError = "Failed to connect to bus\n"
     let check = try surroundings.examine().first { $0.name == "clock" }
@@ -441,7 +443,7 @@ import Testing
   }
 
   @Test func disksInAnInactivePoolAreUnknownRatherThanMissing() throws {
-    var surroundings = try Surroundings()
+    var surroundings = try DoctorEnvironment()
     let spec = surroundings.spec
     let path = surroundings.scratch.file("closed/pool")
     var vm = Samples.complete(Samples.wanted(spec)).domains[0]

@@ -310,6 +310,6 @@ import Testing
     let wanted: [ForgeModel.ExitStatus] = [
       .internalFault, .hypervisor, .unreachable, .step, .timeout,
     ]
-    #expect(status.callsForEvidence == wanted.contains(status))
+    #expect(status.shouldCollectEvidence == wanted.contains(status))
   }
 }

@@ -82,7 +82,7 @@ import Testing
     try await Executable.inDirectory { tool in
       try tool.write("UseDNS yes\n", to: "sshd_config")
       let local = command.replacing("/etc/ssh/", with: "")
-      _ = try await tool.runNamed(in: "\(local); \(local)")
+      _ = try await tool.runScriptWithToolOnPath(in: "\(local); \(local)")
       #expect(try tool.read("sshd_config") == "UseDNS no\nUseDNS yes\n")
     }
   }

@@ -70,10 +70,11 @@ import Testing
     let blueprint = Blueprint(recovered)
     let all = bench.spec.nodes.map(\.name)
     let before = Samples.complete(bench.wanted)
-    #expect(blueprint.unprovedRefusal(wiping: Set(all), before) != nil)
-    #expect(blueprint.unprovedRefusal(wiping: Set(all.dropLast()), before) == nil)
-    #expect(blueprint.unprovedRefusal(wiping: Set(all), Samples.complete(recovered)) == nil)
-    #expect(Blueprint(bench.wanted).unprovedRefusal(wiping: Set(all), before) == nil)
+    #expect(blueprint.unverifiedInstallerRefusal(wiping: Set(all), before) != nil)
+    #expect(blueprint.unverifiedInstallerRefusal(wiping: Set(all.dropLast()), before) == nil)
+    #expect(
+      blueprint.unverifiedInstallerRefusal(wiping: Set(all), Samples.complete(recovered)) == nil)
+    #expect(Blueprint(bench.wanted).unverifiedInstallerRefusal(wiping: Set(all), before) == nil)
   }
 
   @Test mutating func newClusterSkipsVerificationOfARecoveredInstaller() throws {
@@ -97,7 +98,7 @@ import Testing
     let installation = bench.cluster.state.installation(of: try bench.node("lxzk01"))
     let text = NodeDescription.text(about, installation, active)
     let node = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
-    let proof = try InstallerProof(node, of: Samples.name("lxzk01"))
+    let proof = try InstallerVerification(node, of: Samples.name("lxzk01"))
     #expect(proof.files == ["genconf/config.yaml": Array(config.utf8), "genconf/my.detect": [1]])
     #expect(
       proof.checkPrograms == ["genconf/checks/a b": "/opt/mesosphere/active/custom-check-bins/a b"])

@@ -21,7 +21,7 @@ import Testing
 
 /// This fixture is a simulated cluster whose nodes accept the operator's own SSH key as well as the
 /// key in the state directory.
-struct Adopting {
+struct AdoptionBench {
   let cluster: SimulatedCluster
   let operatorKey: KeyPair
   let scratch: Scratch
@@ -146,7 +146,7 @@ struct Adopting {
 /// These tests cover `adopt`, which rebuilds a lost state directory from the running cluster.
 @Suite(.limited(.cpu)) struct AdoptTests {
   @Test func adoptRebuildsALostStateDirectory() throws {
-    let bench = try Adopting(seed: 301, isWhole: true)
+    let bench = try AdoptionBench(seed: 301, isWhole: true)
     let old = try bench.stateDirectory("old")
     let new = try bench.stateDirectory("new")
     try bench.up(old, until: .health)
@@ -199,7 +199,7 @@ struct Adopting {
   }
 
   @Test func summaryShowsEachNodesGenerationAndHostKeyFingerprint() throws {
-    let bench = try Adopting(seed: 302)
+    let bench = try AdoptionBench(seed: 302)
     try bench.up(try bench.stateDirectory("old"))
     let stateDirectory = try bench.stateDirectory("new")
     let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
@@ -210,7 +210,7 @@ struct Adopting {
   }
 
   @Test func adoptLeavesACompleteStateDirectoryUnchanged() throws {
-    let bench = try Adopting(seed: 303)
+    let bench = try AdoptionBench(seed: 303)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     let before = try stateDirectory.contents()
@@ -221,7 +221,7 @@ struct Adopting {
   }
 
   @Test func adoptRestoresAnySingleMissingFileAndChangesNothingElse() throws {
-    let bench = try Adopting(seed: 304)
+    let bench = try AdoptionBench(seed: 304)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     try bench.wipe("lxb001", stateDirectory)
@@ -248,7 +248,7 @@ struct Adopting {
 
   @Test(arguments: ["lxb001.generation", "lxb001-2", "decided"])
   func adoptRepairsACorruptStateFile(_ file: String) throws {
-    let bench = try Adopting(seed: 314)
+    let bench = try AdoptionBench(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     try bench.wipe("lxb001", stateDirectory)
@@ -265,7 +265,7 @@ struct Adopting {
   }
 
   @Test func adoptWithoutAnAuthorizedKeyChangesNothingAndAdvisesIdentity() throws {
-    let bench = try Adopting(seed: 305)
+    let bench = try AdoptionBench(seed: 305)
     try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
     let error = #expect(throws: ForgeError.self) {
@@ -276,7 +276,7 @@ struct Adopting {
   }
 
   @Test func adoptReportsAnIdentityThatNoNodeAccepts() throws {
-    let bench = try Adopting(seed: 306)
+    let bench = try AdoptionBench(seed: 306)
     try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
     let report = try bench.adopt(
@@ -289,7 +289,7 @@ struct Adopting {
   }
 
   @Test func poweredOffNodeIsAdoptedByALaterRun() throws {
-    let bench = try Adopting(seed: 307)
+    let bench = try AdoptionBench(seed: 307)
     try bench.up(try bench.stateDirectory("old"))
     let record = try bench.record("lxzk02")
     let stateDirectory = try bench.stateDirectory("new")
@@ -313,7 +313,7 @@ struct Adopting {
   }
 
   @Test func nodeThatCouldNotBeAdoptedCanBeWiped() throws {
-    let bench = try Adopting(seed: 308)
+    let bench = try AdoptionBench(seed: 308)
     try bench.up(try bench.stateDirectory("old"))
     let stateDirectory = try bench.stateDirectory("new")
     bench.cluster.powerOff(Samples.name("lxb001"))
@@ -324,7 +324,7 @@ struct Adopting {
   }
 
   @Test func adoptRejectsANodeWhoseHostKeyDiffersFromTheVMMetadata() throws {
-    let bench = try Adopting(seed: 309)
+    let bench = try AdoptionBench(seed: 309)
     try bench.up(try bench.stateDirectory("old"))
     let other = try KeyPair.generate(comment: "")
     try bench.setMetadata("lxzk01") { $0.parts[.hostKey] = HostKey.line(of: other.publicKey) }
@@ -344,7 +344,7 @@ struct Adopting {
   /// sshd still presents the key recorded in the VM's metadata, but the key file differs, as it
   /// would while someone is changing the key.
   @Test func adoptRefusesAHostKeyFileThatDiffersFromTheVMMetadata() throws {
-    let bench = try Adopting(seed: 310)
+    let bench = try AdoptionBench(seed: 310)
     try bench.up(try bench.stateDirectory("old"))
     let node = try #require(bench.cluster.state.node(Samples.name("lxzk01")))
     let text = try KeyPair.generate(comment: "other").privateKeyFile
@@ -359,7 +359,7 @@ struct Adopting {
   }
 
   @Test func adoptWarnsAboutNodesWithoutAVMAndVMsNotInTheClusterFile() throws {
-    var bench = try Adopting(seed: 311)
+    var bench = try AdoptionBench(seed: 311)
     let none = #expect(throws: ForgeError.self) {
       try bench.adopt(try bench.stateDirectory("new"), as: bench.operatorKey)
     }
@@ -377,11 +377,11 @@ struct Adopting {
 
   /// A VM that lost power during its first boot contains nothing of value, so `up` can replace it.
   @Test func upAfterAdoptRecreatesAVMWhoseFirstBootWasInterrupted() throws {
-    let bench = try Adopting(seed: 312)
+    let bench = try AdoptionBench(seed: 312)
     let old = try bench.stateDirectory("old")
     try bench.up(old)
     try bench.wipe("lxb001", old)
-    try bench.setMetadata("lxb001") { $0.hasAnswered = false }
+    try bench.setMetadata("lxb001") { $0.hasCompletedFirstBoot = false }
     bench.cluster.powerOff(Samples.name("lxb001"))
     // The invariants saw this VM respond, so they must be told that losing its disk is allowed.
     let disk = try #require(bench.cluster.state.node(Samples.name("lxb001"))).disk
@@ -396,7 +396,7 @@ struct Adopting {
 
   /// Such a wipe was meant for another cluster with the same name.
   @Test func adoptCancelsAPendingWipeThatTheVMMetadataDoesNotRecord() throws {
-    let bench = try Adopting(seed: 314)
+    let bench = try AdoptionBench(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     try stateDirectory.retire([Samples.name("lxb001"): 1])
@@ -408,7 +408,7 @@ struct Adopting {
   }
 
   @Test func adoptKeepsAPendingWipeThatTheVMMetadataRecords() throws {
-    let bench = try Adopting(seed: 313)
+    let bench = try AdoptionBench(seed: 313)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
@@ -445,15 +445,18 @@ extension StateDirectory {
 /// finishes the work.
 @Suite(.limited(.cpu)) struct AdoptResumeTests {
   /// Returns a cluster whose VMs exist, and a new, empty state directory.
-  private func lost(_ seed: UInt64) throws -> (bench: Adopting, stateDirectory: StateDirectory) {
-    let bench = try Adopting(seed: seed)
+  private func lost(_ seed: UInt64) throws -> (bench: AdoptionBench, stateDirectory: StateDirectory)
+  {
+    let bench = try AdoptionBench(seed: seed)
     try bench.up(try bench.stateDirectory("old"))
     return (bench, try bench.stateDirectory("new"))
   }
 
   /// Runs `adopt` again with the operator's key, and checks that it succeeds and recovers the VMs'
   /// host keys.
-  private func ends(_ bench: Adopting, _ stateDirectory: StateDirectory, _ what: String) throws {
+  private func expectAdoptionCompletes(
+    _ bench: AdoptionBench, _ stateDirectory: StateDirectory, _ what: String
+  ) throws {
     let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
     #expect(report.status == .success, "\(what): \(report.records.compactMap(\.failure))")
     #expect(try !bench.plan(stateDirectory).hasChanges, "\(what)")
@@ -477,7 +480,7 @@ extension StateDirectory {
       } catch let failure as Simulation.Failure where failure.reason == .killed {
         killed += 1
       }
-      try ends(bench, stateDirectory, "kill at change \(points)")
+      try expectAdoptionCompletes(bench, stateDirectory, "kill at change \(points)")
     }
     // `adopt` makes two changes on each of the five nodes.
     #expect(killed == 10)
@@ -502,7 +505,7 @@ extension StateDirectory {
       } catch let failure as Simulation.Failure where failure.reason == .killed {
         killed += 1
       }
-      try ends(bench, stateDirectory, "kill at record \(points)")
+      try expectAdoptionCompletes(bench, stateDirectory, "kill at record \(points)")
     }
     #expect(killed > 10)
   }
@@ -520,7 +523,7 @@ extension StateDirectory {
       let number = bench.cluster.state.hypervisorCalls + call
       bench.cluster.plant(.hypervisorCall(number, afterEffect: afterEffect))
       _ = try? bench.adopt(stateDirectory, as: bench.operatorKey)
-      try ends(bench, stateDirectory, "call \(call)")
+      try expectAdoptionCompletes(bench, stateDirectory, "call \(call)")
     }
   }
 
@@ -535,7 +538,7 @@ extension StateDirectory {
       let (bench, stateDirectory) = try lost(323)
       bench.cluster.plant(.connectionDropped(name, atCommand: before + command))
       #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .success)
-      try ends(bench, stateDirectory, "command \(command)")
+      try expectAdoptionCompletes(bench, stateDirectory, "command \(command)")
     }
   }
 }

@@ -136,7 +136,7 @@ import Testing
     if isDefined {
       bench.cluster.powerOff(first)
     } else {
-      _ = bench.cluster.suffer(.undefined(first))
+      _ = bench.cluster.applyAccident(.undefined(first))
     }
     bench.spec.nodes[4].attributes = ["rack:r2"]
     bench.spec.nodes[4].size.vcpus = 4

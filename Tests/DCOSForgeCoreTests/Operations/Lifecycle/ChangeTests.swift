@@ -95,7 +95,7 @@ import Testing
     var state = bench.cluster.state
     #expect(state.domains.values.map(\.record) == [foreign])
     #expect(state.networks.isEmpty)
-    #expect(bench.volumes.allSatisfy(Blueprint.isBase))
+    #expect(bench.volumes.allSatisfy(Blueprint.isBaseImage))
     #expect(bench.volumes.count == 1)
     try bench.destroy()
     state = bench.cluster.state
@@ -147,7 +147,7 @@ import Testing
       identity.volumes(of: Samples.name($0), generation: 12).all
     }
     let ours = own + [own[2] + ".0", own[2] + ".13", layer, base]
-    for name in ours { #expect(identity.isOursByName(name), "\(name)") }
+    for name in ours { #expect(identity.isManagedVolumeName(name), "\(name)") }
     let copies =
       ours.flatMap { [$0 + ".bak", "old-" + $0] } + own.map { $0.replacing("-12-", with: "-13-") }
     let others = [
@@ -155,11 +155,11 @@ import Testing
       "base-\(Samples.sum).bak.qcow2", own[0] + ".0", own[2] + ".x", "",
     ]
     for name in copies + others where !ours.contains(name) {
-      #expect(!identity.isOursByName(name), "\(name)")
+      #expect(!identity.isManagedVolumeName(name), "\(name)")
     }
     var other = Samples.spec
     other.name = "other"
-    #expect(!ClusterIdentity(other).isOursByName(own[0]))
+    #expect(!ClusterIdentity(other).isManagedVolumeName(own[0]))
   }
 
   @Test func upRedefinesAnUndefinedDomainWithItsExistingDisk() throws {
@@ -180,7 +180,8 @@ import Testing
       #expect(try bench.up().status == .success)
       #expect(try bench.metadata("lxzk02").generation == generation)
       #expect(try bench.node("lxzk02").boots == 2)
-      #expect(try !bench.metadata("lxzk02").awaitsProof, "its disk belongs to the ensemble")
+      #expect(
+        try !bench.metadata("lxzk02").awaitsQuorumVerification, "its disk belongs to the ensemble")
       if generation == 1 {
         #expect(try bench.wipe(["lxzk02"], rejoins: true).status == .success)
       }

@@ -17,18 +17,18 @@ import Testing
   private static let masters = ["lxzk01", "lxzk02", "lxzk03"]
 
   /// Returns the masters whose metadata says that they have not passed the quorum gate yet.
-  private func unproved(_ bench: Bench) throws -> [String] {
-    try Self.masters.filter { try bench.metadata($0).awaitsProof }
+  private func mastersAwaitingGate(_ bench: Bench) throws -> [String] {
+    try Self.masters.filter { try bench.metadata($0).awaitsQuorumVerification }
   }
 
   @Test func passingTheQuorumGateIsRecordedInMasterMetadata() throws {
     let bench = try Bench.installed(until: .masters)
-    #expect(try unproved(bench) == Self.masters)
-    #expect(try !bench.metadata("lxb001").awaitsProof)
+    #expect(try mastersAwaitingGate(bench) == Self.masters)
+    #expect(try !bench.metadata("lxb001").awaitsQuorumVerification)
     #expect(try bench.up().status == .success)
-    #expect(try unproved(bench) == [])
+    #expect(try mastersAwaitingGate(bench) == [])
     #expect(try bench.wipe(["lxzk02"]).status == .success)
-    #expect(try unproved(bench) == ["lxzk02"])
+    #expect(try mastersAwaitingGate(bench) == ["lxzk02"])
   }
 
   /// The quorum gate has never passed, so there is no quorum for the guard to protect.
@@ -41,7 +41,7 @@ import Testing
     #expect(try bench.wipe(["lxzk01", "lxzk02"], rejoins: true).status == .success)
     #expect(
       try bench.metadata("lxzk01").generation == 2 && bench.metadata("lxzk02").generation == 2)
-    #expect(try unproved(bench) == [])
+    #expect(try mastersAwaitingGate(bench) == [])
   }
 
   /// The run is killed during its last changes.
@@ -53,19 +53,21 @@ import Testing
     let spec = Samples.cluster(masters: 3, agents: 0, publicAgents: 0)
     let reference = Bench(seed: 83, spec: spec)
     try reference.up()
-    var unproved: Set<Int> = []
-    for point in (1..<reference.cluster.state.changes).reversed() where !unproved.contains(3) {
+    var mastersAwaitingGate: Set<Int> = []
+    for point in (1..<reference.cluster.state.changes).reversed()
+    where !mastersAwaitingGate.contains(3) {
       let bench = Bench(seed: 83, spec: spec)
       #expect(throws: Simulation.Failure.self) {
         try Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
       }
-      unproved.insert(try ["m1", "m2", "m3"].count { try bench.metadata($0).awaitsProof })
+      mastersAwaitingGate.insert(
+        try ["m1", "m2", "m3"].count { try bench.metadata($0).awaitsQuorumVerification })
       if powerCut { for node in spec.nodes { bench.cluster.powerOff(node.name) } }
       #expect(try bench.up().status == .success)
       let vmMetadata = try ["m1", "m2", "m3"].map { try bench.metadata($0) }
-      #expect(vmMetadata.allSatisfy { !$0.awaitsProof && $0.pending.isEmpty })
+      #expect(vmMetadata.allSatisfy { !$0.awaitsQuorumVerification && $0.pending.isEmpty })
     }
-    #expect(unproved == [0, 1, 2, 3])
+    #expect(mastersAwaitingGate == [0, 1, 2, 3])
   }
 
   /// With two masters off, no server is serving, and the third master may have data that the other
@@ -117,7 +119,7 @@ import Testing
   @Test func quorumGuardStillAppliesWhileAReplacedMasterAwaitsTheGate() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)
-    #expect(try unproved(bench) == ["lxzk01"])
+    #expect(try mastersAwaitingGate(bench) == ["lxzk01"])
     bench.cluster.powerOff(Samples.name("lxzk03"))
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk02"]) }
     #expect(error?.category == .refused)

@@ -43,7 +43,8 @@ import Testing
   }
 
   private func actions(on nodes: [NodeName]) -> [Request.Action] {
-    let backup = BackupArchive(path: "", file: .unneeded, clusterID: "simulated", release: "1.11.2")
+    let backup = BackupArchive(
+      path: "", file: .placeholder, clusterID: "simulated", release: "1.11.2")
     let phases: [Request.SnapshotPhase] = [
       .create(id: "a"), .restore, .delete, .discard(id: "a"), .start, .updateKeys,
     ]
@@ -62,7 +63,9 @@ import Testing
   /// Creates the situation that the guard protects against.
   ///
   /// Returns the nodes to select, and phrases of which a refusal must contain one.
-  private func endanger(_ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster)
+  private func setUpHazard(
+    _ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster
+  )
     -> (nodes: [NodeName], words: [String])
   {
     let names = wanted.spec.nodes.map(\.name)
@@ -113,8 +116,8 @@ import Testing
     for index in 1...3 { spec.nodes[index].hypervisor = "hv\(index)" }
     let bench = try Bench.installed(spec)
     var wanted = bench.wanted
-    let (nodes, words) = endanger(kind, bench.cluster, &wanted)
-    try bench.outwaitStartup()
+    let (nodes, words) = setUpHazard(kind, bench.cluster, &wanted)
+    try bench.waitOutStartupGracePeriod()
     let changes = bench.cluster.state.changes
     func isRefused(_ request: Request) throws -> Bool {
       let refusal = try Simulation.run(on: bench.cluster) { [wanted] cluster -> ForgeError? in

@@ -73,7 +73,7 @@ import Testing
     let healthy = try #require(rehearsal.healthyCluster())
     for seed in TestSize.every(3, of: 1...8 as ClosedRange<UInt64>) {
       var driver = SimulationDriver(rehearsal, Scenario(seed: seed, of: .healthy), healthy)
-      driver.survive(accident)
+      driver.runAccident(accident)
       let run = driver.simulationRun
       #expect(run.violation == nil, "seed \(seed): \(run.commandRuns.map(\.command))")
       #expect(run.commandRuns.count == 3)
@@ -84,7 +84,7 @@ import Testing
     var bench = try running(1)
     let disk = try bench.node("lxb001").disk
     bench.spec.nodes.removeAll { $0.name == Self.agent }
-    let delegate = Unattended()
+    let delegate = UnattendedDelegate()
     let report = try run(bench) {
       try await Workflow(Request(), $0, context: $1).run(delegate: delegate)
     }
@@ -107,7 +107,7 @@ import Testing
     let delete = {
       try run(bench) {
         try await KeptDisks($0.spec, context: $1).delete(
-          ["lxb001"], keys: $0.keys, delegate: Unattended())
+          ["lxb001"], keys: $0.keys, delegate: UnattendedDelegate())
       }
     }
     var rescue = DomainRecord(name: "rescue", uuid: "f", state: .shutoff, metadata: nil)
@@ -146,7 +146,7 @@ import Testing
     ]
     for (accident, summary) in cases {
       let bench = try running(4)
-      _ = bench.cluster.suffer(accident)
+      _ = bench.cluster.applyAccident(accident)
       #expect(try refusal(bench) { try bench.up() }.summary.hasPrefix(summary))
       if accident == .unmountedPool { _ = try refusal(bench) { try bench.destroy() } }
     }
@@ -160,7 +160,7 @@ import Testing
 
   @Test func wipeAndDestroyRefuseToEraseAVolumeThatAnotherDomainUses() throws {
     let bench = try running(6)
-    _ = bench.cluster.suffer(.sharedDisk(Self.agent))
+    _ = bench.cluster.applyAccident(.sharedDisk(Self.agent))
     #expect(try refusal(bench) { _ = try bench.wipe(["lxb001"]) }.subject == "domain rescue")
     #expect(try refusal(bench) { try bench.destroy() }.subject == "domain rescue")
   }
@@ -174,7 +174,7 @@ import Testing
     let disk = identity.volumes(of: Self.agent, generation: 1).disk
     bench.cluster.change { $0.pools[identity.poolUUID]?.volumes[disk] = nil }
     let report = try run(bench) {
-      try await Workflow(Request(), $0, context: $1).run(delegate: Unattended(ring: ring))
+      try await Workflow(Request(), $0, context: $1).run(delegate: UnattendedDelegate(ring: ring))
     }
     #expect(report.status == .success && !report.losses.contains { $0.key.kind == .erase })
     #expect(try kept(bench).isEmpty && bench.metadata("\(Self.agent)").generation == 1)

@@ -54,7 +54,7 @@ import Testing
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) {
       try await KeptDisks(wanted.spec, context: $0.context())
-        .delete([name], keys: wanted.keys, delegate: Unattended())
+        .delete([name], keys: wanted.keys, delegate: UnattendedDelegate())
     }
   }
 
@@ -75,7 +75,7 @@ import Testing
     let id = try #require(try bench.metadata("lxb001").agentID)
     let master = try bench.node("lxzk01")
     bench.cluster.powerOff(agent)
-    bench.cluster.change { _ = $0.obey(.markGone(agent: id), through: master) }
+    bench.cluster.change { _ = $0.applyOperatorCall(.markGone(agent: id), through: master) }
     let report = try bench.wipe(["lxb001"])
     #expect(report.status == .success)
     let warnings: [String] = report.records.flatMap(\.outcome.warnings)

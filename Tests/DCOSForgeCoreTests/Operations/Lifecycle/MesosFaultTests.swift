@@ -92,7 +92,7 @@ import Testing
     let wanted = bench.wanted
     #expect(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) {
-        try await AskMasters(wanted.spec, keys: wanted.keys, context: $0.context()).nodes()
+        try await MasterQueries(wanted.spec, keys: wanted.keys, context: $0.context()).nodes()
       }
     }
   }

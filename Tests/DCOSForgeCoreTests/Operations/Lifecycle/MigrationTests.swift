@@ -52,7 +52,8 @@ import Testing
 
   private func deleteKeptDisks(_ bench: Bench) throws {
     try run(bench) {
-      try await KeptDisks($0.spec, context: $1).delete(nil, keys: $0.keys, delegate: Unattended())
+      try await KeptDisks($0.spec, context: $1).delete(
+        nil, keys: $0.keys, delegate: UnattendedDelegate())
     }
   }
 
@@ -149,7 +150,8 @@ import Testing
       for index in source.keptDisks.indices { source.keptDisks[index].supersededOn = nil }
       first["hv1"] = .success(source)
       cluster.change { $0.pools[Self.pool(on: "hv1")]?.volumes[Self.volumes.disk]?.modified = 1 }
-      return try await hosts.comparingCopies(in: first, of: identity)["hv1"]?.get().keptDisks ?? []
+      return try await hosts.markingStaleCopies(in: first, of: identity)["hv1"]?.get().keptDisks
+        ?? []
     }
     #expect(kept.filter { $0.supersededOn == nil }.map(\.purpose) == ["system disk"])
   }
@@ -236,7 +238,7 @@ import Testing
     bench.spec.nodes[2].hypervisor = isClosed ? nil : "hv1"
     let status = try run(bench) {
       try await Workflow(Request(.reimage([$0.spec.nodes[2].name])), $0, context: $1)
-        .runAgentByAgent(delegate: Unattended())?
+        .runAgentByAgent(delegate: UnattendedDelegate())?
         .status
     }
     #expect(try status == .success && bench.node("a1").disk.hasPrefix("hv2:"))

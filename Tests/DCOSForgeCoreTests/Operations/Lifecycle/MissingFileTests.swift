@@ -85,7 +85,7 @@ import Testing
       }
       let request = Request(.wipe([Samples.name("lxcm02")], .cluster(until: .health)))
       return try await Workflow(request, wanted, context: context).run(
-        delegate: Unattended(ring: ring))
+        delegate: UnattendedDelegate(ring: ring))
     }.value
     #expect(report.status == .success)
   }
@@ -97,7 +97,7 @@ import Testing
     try bench.power(.stop)
     let report = try Simulation.run(on: bench.cluster) { [wanted] in
       try await Workflow(Request(.repair()), wanted, context: $0.context()).run(
-        delegate: Unattended())
+        delegate: UnattendedDelegate())
     }.value
     #expect(report.status == .success && report.plan.steps.contains { $0.id.kind == .start })
   }

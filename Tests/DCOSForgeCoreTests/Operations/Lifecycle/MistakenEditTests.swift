@@ -86,12 +86,12 @@ import Testing
 
   /// This is the state after the replacement VM has been undefined and its disks have been deleted.
   @Test func adoptRevertsToTheGenerationOfTheLatestKeptDisks() throws {
-    let bench = try Adopting(seed: 3)
+    let bench = try AdoptionBench(seed: 3)
     let agent = Samples.name("lxb001")
     let directory = try bench.stateDirectory("state")
     try bench.up(directory)
     let disk = try bench.record("lxb001").diskPath
-    _ = bench.cluster.suffer(.undefined(agent))
+    _ = bench.cluster.applyAccident(.undefined(agent))
     try directory.retire([agent: 1])
     #expect(try bench.adopt(directory).status == .success)
     #expect(try bench.wanted(directory).keys.hosts[agent]?.generation == 1)
@@ -102,7 +102,7 @@ import Testing
   @Test func planRefusesToRemoveAMasterEvenIfItsDomainIsUndefined() throws {
     var bench = try Bench.installed(Samples.cluster(masters: 3, agents: 1, publicAgents: 0))
     for name in ["m2", "m3"].map(Samples.name) {
-      _ = bench.cluster.suffer(.undefined(name))
+      _ = bench.cluster.applyAccident(.undefined(name))
       bench.spec.nodes.removeAll { $0.name == name }
     }
     let refusals = try bench.plan().refusals.filter { $0.summary.contains("cannot be removed") }

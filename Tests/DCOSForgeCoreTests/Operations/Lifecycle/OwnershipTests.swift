@@ -145,7 +145,8 @@ import Testing
       let holder = LockHolder(user: "ops", host: "desk", pid: 1, command: "up", since: time)
       try await context.hypervisors.named(nil).createLease(
         Lease(
-          cluster: name, uuid: ClusterIdentity.uuid("lease"), holder: holder, origin: "", beat: 1,
+          cluster: name, uuid: ClusterIdentity.uuid("lease"), holder: holder, origin: "",
+          renewalCount: 1,
           renewed: time))
     }
     let lines = StatusText(bench.spec, try diagnose(bench.wanted, on: bench).health).lines
@@ -165,7 +166,7 @@ import Testing
   @Test func upRecreatesAStoppedVMThatNeverAcceptedALogin() throws {
     let bench = try bench()
     let disk = try bench.node("lxzk01").disk
-    bench.changeDomain("lxzk01") { $0.metadata?.hasAnswered = false }
+    bench.changeDomain("lxzk01") { $0.metadata?.hasCompletedFirstBoot = false }
     bench.cluster.change { $0.machines[disk]?.isListening = false }
     let remedy = Remedy.discardFirstBoot("lxzk01")
     #expect(try bench.up().records.contains { $0.failure?.next.contains(remedy) == true })

@@ -22,7 +22,7 @@ import Testing
   }
 
   /// Returns the name of the backing volume of the node's system disk.
-  private func ground(_ bench: Bench, _ name: String) throws -> String? {
+  private func backingVolume(_ bench: Bench, _ name: String) throws -> String? {
     let node = try #require(bench.spec.nodes.first { $0.name == Samples.name(name) })
     let disk = Blueprint(bench.wanted).diskVolume(node).name
     return bench.cluster.state.pools.values.first { $0.volumes[disk] != nil }?
@@ -113,7 +113,7 @@ import Testing
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
-          observed.only.domains[node].metadata?.preparesLayer = true
+          observed.only.domains[node].metadata?.isLayerBuilder = true
         } == steps)
     }
   }
@@ -131,12 +131,12 @@ import Testing
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(layers(bench).count == 2)
     let layer = try #require(layers(bench).first)
-    #expect(try ground(bench, "lxb001") == layer)
+    #expect(try backingVolume(bench, "lxb001") == layer)
     try bench.up()
     let second = try bench.wipe(["lxzk02"], rejoins: true)
     #expect(second.status == .success)
     #expect(!second.plan.steps.contains { $0.id.kind == .preparedLayer })
-    #expect(try ground(bench, "lxzk02") == layer)
+    #expect(try backingVolume(bench, "lxzk02") == layer)
     guard case .unchanged? = outcome(second, .prerequisites) else {
       Issue.record("\(String(describing: outcome(second, .prerequisites)))")
       return
@@ -184,7 +184,7 @@ import Testing
       let image = Blueprint(bench.wanted).baseVolume.name
       for node in spec.nodes {
         let wanted = usesLayer && node.role != .bootstrap ? layers(bench).first : image
-        #expect(try ground(bench, node.name.description) == wanted)
+        #expect(try backingVolume(bench, node.name.description) == wanted)
       }
       times[usesLayer, default: .zero] += report.elapsed
     }
@@ -198,7 +198,7 @@ import Testing
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
     #expect(try bench.wipe(["lxb002"]).status == .success)
-    #expect(try ground(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
+    #expect(try backingVolume(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
   }
 
   /// Other disks may already use the layer as their backing volume.
@@ -210,17 +210,18 @@ import Testing
       @Sendable func wipe(_ node: NodeName) -> Workflow {
         Workflow(Request(.wipe([node], .machines(of: [node]))), wanted, context: cluster.context())
       }
-      let slow = Unattended(
+      let slow = UnattendedDelegate(
         ring: ring,
         beforeRun: {
-          try await wipe(Samples.name("lxb002")).run(delegate: Unattended(ring: ring)).check()
+          try await wipe(Samples.name("lxb002")).run(delegate: UnattendedDelegate(ring: ring))
+            .check()
         })
       return try await wipe(Self.agent).run(delegate: slow)
     }.value
     #expect(report.status == .success)
     let there = try #require(layers(bench).first)
     #expect(outcome(report, .preparedLayer) == .unchanged("\(there) already exists"))
-    #expect(try ground(bench, "lxb001") == there && ground(bench, "lxb002") == there)
+    #expect(try backingVolume(bench, "lxb001") == there && backingVolume(bench, "lxb002") == there)
   }
 
   @Test func upCreatesANewAgentFromAnExistingLayer() throws {
@@ -230,7 +231,7 @@ import Testing
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     bench.spec.nodes.append(last)
     #expect(try bench.up().status == .success)
-    #expect(try ground(bench, "lxb003") == layers(bench).first)
+    #expect(try backingVolume(bench, "lxb003") == layers(bench).first)
   }
 
   @Test func wipingAllNodesCreatesOneLayerPerKindOfNode() throws {
@@ -250,7 +251,7 @@ import Testing
     #expect(failure.advice.contains("--no-prepared-layer"))
     #expect(report.records.filter { $0.failure != nil }.map(\.step.id.kind) == [.preparedLayer])
     #expect(layers(bench) == [])
-    #expect(try ground(bench, "lxb001") == Blueprint(bench.wanted).baseVolume.name)
+    #expect(try backingVolume(bench, "lxb001") == Blueprint(bench.wanted).baseVolume.name)
     bench.cluster.removeFaults()
     #expect(try bench.up().status == .success)
   }
@@ -280,7 +281,7 @@ import Testing
   @Test func unfinishedLayerIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()
     var metadata = try bench.metadata("lxb001")
-    metadata.preparesLayer = true
+    metadata.isLayerBuilder = true
     let changed = metadata
     let uuid = ClusterIdentity(bench.spec).domainUUID(Self.agent)
     bench.cluster.change { $0.domains[uuid]?.record.metadata = changed }
@@ -291,6 +292,6 @@ import Testing
     #expect(problems.map(\.resolution) == [.make])
     #expect(problems.first?.seen.contains("prepared layer") == true)
     #expect(try bench.up().status == .success)
-    #expect(try !bench.metadata("lxb001").preparesLayer)
+    #expect(try !bench.metadata("lxb001").isLayerBuilder)
   }
 }

@@ -38,7 +38,7 @@ import Testing
     return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) {
       cluster in
       try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
-        .run(delegate: Unattended(ring: ring))
+        .run(delegate: UnattendedDelegate(ring: ring))
     }.value
   }
 
@@ -80,7 +80,7 @@ import Testing
   @Test func repairDoesNotRebuildMastersThatAreOnlyUnreachable() throws {
     let bench = try bench(losing: 0, of: 3)
     for name in ["m1", "m2"] {
-      bench.changeDomain(name) { $0.metadata?.awaitsProof = true }
+      bench.changeDomain(name) { $0.metadata?.awaitsQuorumVerification = true }
       bench.cluster.plant(.connectionRefused(Samples.name(name), times: 99))
     }
     let refusal = #expect(throws: ForgeError.self) { try repair(bench) }
@@ -101,7 +101,7 @@ import Testing
     let bench = try Bench.installed(spec)
     let identity = ClusterIdentity(spec)
     let master = Samples.name("m1")
-    _ = bench.cluster.suffer(.missingVolume(master))
+    _ = bench.cluster.applyAccident(.missingVolume(master))
     try repair(bench, replacing: true).check()
     #expect(try bench.metadata("m1").generation == 2)
     let systemDisk = identity.volumes(of: master, generation: 1).disk
@@ -209,12 +209,12 @@ import Testing
   @Test func simulationDetectsThatEmptyMastersCanOutvoteASurvivor() throws {
     let bench = try bench(losing: 0, of: 3)
     let disks = try ["m1", "m2"].map { try bench.node($0).disk }
-    #expect(bench.cluster.state.emptyQuorum == nil)
+    #expect(bench.cluster.state.emptyQuorumViolation == nil)
     bench.cluster.change { world in
       for disk in disks { world.machines[disk]?.data = SimulatedData() }
     }
     bench.cluster.change { $0.ensemble.leader = nil }
-    #expect(bench.cluster.state.emptyQuorum == "quorum: empty masters can outvote m3")
+    #expect(bench.cluster.state.emptyQuorumViolation == "quorum: empty masters can outvote m3")
   }
 
   @Test func rebuildPlanListsVolumesUnknownToTheSurvivorAsLosses() throws {

@@ -20,7 +20,7 @@ import Testing
 /// Agents lxb001 and lxb002 have a data disk, and lxb003 has none.
 @Suite(.limited(.cpu)) struct ReimageTests {
   private let bench: Bench
-  private let delegate = Unattended()
+  private let delegate = UnattendedDelegate()
   private let advice = Locked<Remedy?>(nil)
   private let first = Samples.name("lxb001")
 
@@ -69,7 +69,7 @@ import Testing
   }
   private var shown: [Loss.Key] { delegate.shown.withLock { $0.map(\.key) } }
 
-  private func isBack(_ name: String = "lxb001") throws -> Bool {
+  private func isFullyReimaged(_ name: String = "lxb001") throws -> Bool {
     let metadata = try bench.metadata(name)
     let node = try bench.node(name)
     return metadata.pending.isEmpty && metadata.generation == 1 && node.agentNumber == 0
@@ -84,7 +84,7 @@ import Testing
     #expect(
       plan.refusals.first { $0.subject == "lxb001" }?.next == [.revert(), .reimage("lxb001")])
     #expect(try reimage(["lxb001", "lxb002"]) == .success)
-    #expect(try isBack() && isBack("lxb002"))
+    #expect(try isFullyReimaged() && isFullyReimaged("lxb002"))
     #expect(erased.count == 2 && !shown.contains { $0.kind == .markGone })
     #expect(try !bench.plan().hasChanges && bench.plan().keptDisks.isEmpty)
     #expect(advice.withLock { $0 } == nil)
@@ -108,7 +108,7 @@ import Testing
     #expect(erased.allSatisfy { $0.contains("lxb001") })
     bench.cluster.removeFaults()
     #expect(try reimage(["lxb001", "lxb002"]) == .success)
-    #expect(try isBack() && isBack("lxb002"))
+    #expect(try isFullyReimaged() && isFullyReimaged("lxb002"))
   }
 
   @Test func reimageFailsIfAPersistentVolumeDoesNotReappear() throws {
@@ -118,7 +118,7 @@ import Testing
     bench.cluster.plant(volume)
     let report = try Simulation.run(on: bench.cluster) { cluster in
       try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
-        .run(delegate: Unattended(beforeRun: { cluster.remove(volume) }))
+        .run(delegate: UnattendedDelegate(beforeRun: { cluster.remove(volume) }))
     }.value
     #expect(report.records.compactMap(\.failure).first?.observed == "db")
   }
@@ -126,7 +126,7 @@ import Testing
   @Test func upKeepsDataDisksWhenRecoveringFromAFailedReimage() throws {
     bench.cluster.plant(.installBreaks(first))
     #expect(try reimage() != .success)
-    #expect(try bench.up(yes: true).status == .success && isBack())
+    #expect(try bench.up(yes: true).status == .success && isFullyReimaged())
   }
 
   @Test func reimageOfAPoweredOffAgentRequiresForce() throws {
@@ -144,7 +144,7 @@ import Testing
     edited.spec.nodes[4].size.dataDisks.append(
       DataDisk(mount: "/dcos/volume0", size: .gibibytes(3)))
     #expect(try edited.plan().refusals.first?.next.contains(.reimage("lxb001")) == true)
-    #expect(try reimage(on: edited) == .success && isBack())
+    #expect(try reimage(on: edited) == .success && isFullyReimaged())
     #expect(try bench.node("lxb001").mounted.count == 2 && !edited.plan().hasChanges)
   }
 
@@ -173,10 +173,11 @@ import Testing
     // disks.
     let metadata = try bench.metadata("lxb001")
     #expect(
-      !metadata.isCondemned && DomainXML.metadata(in: DomainXML.metadataXML(metadata)) == metadata)
+      !metadata.isPendingReplacement
+        && DomainXML.metadata(in: DomainXML.metadataXML(metadata)) == metadata)
     let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
     if losesDomain { bench.cluster.change { $0.domains[uuid] = nil } }
-    #expect(try bench.up(yes: losesDomain).status == .success && isBack())
+    #expect(try bench.up(yes: losesDomain).status == .success && isFullyReimaged())
   }
 
   @Test func resumedReimageRefusesToRecreateAMissingDataDisk() throws {
@@ -194,7 +195,7 @@ import Testing
     let wanted = bench.wanted
     let pool = ClusterIdentity(bench.spec).poolUUID
     let report = try Simulation.run(on: bench.cluster) { cluster in
-      let delegate = Unattended(beforeRun: {
+      let delegate = UnattendedDelegate(beforeRun: {
         cluster.change { $0.pools[pool]?.volumes[name] = nil }
       })
       return try await Workflow(Request(), wanted, context: cluster.context(of: wanted.spec))
@@ -247,7 +248,7 @@ import Testing
     bench.changeDomain("lxb001") { $0.autostarts = true }
     bench.cluster.observe { _, world in
       world.domains.values.contains {
-        $0.record.autostarts && $0.record.metadata?.hasAnswered == false
+        $0.record.autostarts && $0.record.metadata?.hasCompletedFirstBoot == false
       }
         ? "a torn first boot would resume" : nil
     }
@@ -260,9 +261,10 @@ import Testing
     bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) {
-      try await Repair(wanted, context: $0.context(of: wanted.spec)).run(delegate: Unattended())
+      try await Repair(wanted, context: $0.context(of: wanted.spec)).run(
+        delegate: UnattendedDelegate())
     }
-    #expect(try isBack())
+    #expect(try isFullyReimaged())
   }
 
   @Test func resumedReimageWithoutADomainCanAddDataDisksButNotRemoveThem() throws {

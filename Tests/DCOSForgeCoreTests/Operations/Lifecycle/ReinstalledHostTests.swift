@@ -21,7 +21,7 @@ import Testing
     return bench
   }
 
-  private func expectReturn(_ bench: Bench) throws {
+  private func expectUpRestoresCluster(_ bench: Bench) throws {
     let before = bench.cluster.state
     let plan = try bench.plan()
     #expect(plan.refusals.isEmpty && plan.losses.isEmpty)
@@ -45,9 +45,9 @@ import Testing
   func upRestoresTheClusterFromItsExistingDisks(_ spec: ClusterSpec) throws {
     let bench = try reinstalled(spec)
     addFile("debian-12.qcow2", to: bench)
-    try expectReturn(bench)
+    try expectUpRestoresCluster(bench)
     bench.cluster.undefinePool(on: spec.hypervisors[0].name)
-    try expectReturn(bench)
+    try expectUpRestoresCluster(bench)
   }
 
   @Test(arguments: ["dcosforge-dcos_gsi", "by-hand"])
@@ -59,7 +59,7 @@ import Testing
     bench.cluster.plantForeign(pool: PoolDefinition(name: name, uuid: "f", path: Self.oldDefault))
     #expect(try bench.plan().refusals.first?.next.first?.command.contains("pool-undefine") == true)
     bench.cluster.change { $0.pools["f"] = nil }
-    try expectReturn(bench)
+    try expectUpRestoresCluster(bench)
   }
 
   @Test func planAdvisesRedefiningAnUndefinedDataDiskPool() throws {
@@ -74,7 +74,7 @@ import Testing
     bench.cluster.change { $0.undefinePool("f") }
     #expect(try bench.plan().refusals.first?.next.first?.command.contains("pool-define-as") == true)
     bench.cluster.change { $0.pools["f"] = $0.undefinedPools.removeValue(forKey: "/ssd") }
-    try expectReturn(bench)
+    try expectUpRestoresCluster(bench)
   }
 
   @Test func planRefusesANodeWhoseDiskBacksAnOverlayInThePoolDirectory() throws {

@@ -33,7 +33,7 @@ import Testing
     let wanted = bench.wanted
     let ring = bench.ring
     return try Simulation.run(on: bench.cluster) { cluster in
-      let delegate = Unattended(
+      let delegate = UnattendedDelegate(
         ring: ring,
         beforeRun: {
           for fault in faults {
@@ -63,7 +63,7 @@ import Testing
       then: masters.map { .componentFails($0, .mesosMaster) })
     #expect(report.records.first { $0.step.id.kind == gate }?.failure != nil)
     #expect(try bench.undoWipe([name]).plan.losses.isEmpty)
-    #expect(try !bench.metadata(name).isCondemned)
+    #expect(try !bench.metadata(name).isPendingReplacement)
   }
 
   /// libvirt deactivates a pool whose directory was deleted.
@@ -157,7 +157,7 @@ import Testing
   @Test func resumedWipeRefusesToEraseTheLastCopyOfTheReplicatedLog() throws {
     let bench = amongExistingMachines()
     try bench.up().check()
-    bench.changeDomain("lxzk01") { $0.metadata?.awaitsProof = true }
+    bench.changeDomain("lxzk01") { $0.metadata?.awaitsQuorumVerification = true }
     bench.commitWipe(masters[0])
     for master in masters.dropFirst() { bench.cluster.plant(.replicaLost(master)) }
     let report = try bench.up()

@@ -27,7 +27,7 @@ import Testing
     return try Simulation.run(on: bench.cluster) { cluster in
       let repair = Repair(wanted, context: cluster.context())
       return try await repair.run(
-        try await repair.problems() ?? [], delegate: Unattended(ring: ring))
+        try await repair.problems() ?? [], delegate: UnattendedDelegate(ring: ring))
     }.value
   }
 
@@ -123,7 +123,9 @@ import Testing
     let master = Samples.name("lxzk01")
     let report = try Simulation.run(on: bench.cluster) {
       try await Repair(wanted, context: $0.context())
-        .run([Problem(.zooKeeperData, on: master, seen: "torn", .resync)], delegate: Unattended())
+        .run(
+          [Problem(.zooKeeperData, on: master, seen: "torn", .resync)],
+          delegate: UnattendedDelegate())
     }.value
     #expect(try report.status == .success && bench.node("lxzk01").replacedData.isEmpty)
   }
@@ -263,7 +265,7 @@ import Testing
       try Simulation.run(on: bench.cluster) { cluster in
         let repair = Repair(wanted, context: cluster.context())
         let problem = Problem(.addressElsewhere, on: name, seen: "10.1.1.99", .restart)
-        return try await repair.run([problem], delegate: Unattended(ring: ring))
+        return try await repair.run([problem], delegate: UnattendedDelegate(ring: ring))
       }
     }
     #expect(error?.category == .refused)
@@ -306,7 +308,7 @@ import Testing
     bench.spec.nodes.removeAll { $0.name.description == "lxb003" }
     let wanted = bench.wanted
     let report = try Simulation.run(on: bench.cluster) { cluster in
-      let delegate = Unattended(beforeRun: {
+      let delegate = UnattendedDelegate(beforeRun: {
         try await cluster.hypervisor.destroyDomain(uuid: uuid)
         try await cluster.hypervisor.undefineDomain(uuid: uuid)
       })

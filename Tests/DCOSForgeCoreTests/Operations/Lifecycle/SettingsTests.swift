@@ -200,7 +200,7 @@ import Testing
     case "restore": try snapshots(bench) { try await $0.restore("one") }
     default:
       _ = try Simulation.run(on: bench.cluster) {
-        try await Repair(wanted, context: $0.context()).run(delegate: Unattended())
+        try await Repair(wanted, context: $0.context()).run(delegate: UnattendedDelegate())
       }
     }
     #expect(bench.cluster.state.nodes.count { $0.keys.file.dropFirst() == [bob] } == 7)
@@ -227,7 +227,7 @@ import Testing
     bench.cluster.change { $0.machines[disk]?.keys.file.append(alice) }
     #expect(try reason(bench) == "revoke \(label(alice))")
     _ = try Simulation.run(on: bench.cluster) {
-      try await Repair(wanted, context: $0.context()).run(delegate: Unattended())
+      try await Repair(wanted, context: $0.context()).run(delegate: UnattendedDelegate())
     }
     #expect(stale(bench) == nil)
   }

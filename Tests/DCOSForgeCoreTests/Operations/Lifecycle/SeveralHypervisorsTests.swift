@@ -22,7 +22,7 @@ import Testing
   }
 
   /// Returns the hypervisor of each node's VM.
-  private func places(_ cluster: SimulatedCluster) -> [NodeName: String] {
+  private func hypervisorsByNode(_ cluster: SimulatedCluster) -> [NodeName: String] {
     let records = cluster.state.domains.values.map(\.record)
     let pairs = records.compactMap { record in record.metadata.map { ($0.node, record.hypervisor) }
     }
@@ -34,14 +34,14 @@ import Testing
     let cluster = SimulatedCluster(seed: 3)
     let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
     #expect(report.status == .success)
-    let places = places(cluster)
-    #expect(Set(wanted.spec.nodes(.master).compactMap { places[$0.name] }).count == 3)
+    let hypervisorsByNode = hypervisorsByNode(cluster)
+    #expect(Set(wanted.spec.nodes(.master).compactMap { hypervisorsByNode[$0.name] }).count == 3)
     var attributes: [NodeName: [String]] = [:]
     for case .taskStarted(let node, .install(let installation)) in cluster.state.trace.map(\.kind) {
       attributes[node] = installation.attributes
     }
     for node in wanted.spec.nodes where node.role != .bootstrap {
-      let place = places[node.name] ?? "nowhere"
+      let place = hypervisorsByNode[node.name] ?? "nowhere"
       #expect(attributes[node.name] == (node.role.isAgent ? ["host:\(place)"] : []))
     }
   }
@@ -49,7 +49,7 @@ import Testing
   @Test func wipedAgentMovesOffAClosedHypervisor() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = try SimulatedCluster.installed(wanted.spec)
-    let before = places(cluster)
+    let before = hypervisorsByNode(cluster)
     let agent = try #require(wanted.spec.nodes(.agent).first).name
     let index = try #require(
       wanted.spec.hypervisors.firstIndex { $0.name == before[agent] })
@@ -58,7 +58,7 @@ import Testing
     cluster.recordWipe(of: [agent])
     let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
     #expect(report.status == .success)
-    let after = places(cluster)
+    let after = hypervisorsByNode(cluster)
     #expect(after[agent] != before[agent])
     for node in wanted.spec.nodes where node.name != agent {
       #expect(after[node.name] == before[node.name])
@@ -76,7 +76,7 @@ import Testing
     cluster.recordWipe(of: wiped)
     let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
     #expect(report.status == .success)
-    #expect(Set(places(cluster).filter { $0.value == "hv2" }.keys) == Set(wiped))
+    #expect(Set(hypervisorsByNode(cluster).filter { $0.value == "hv2" }.keys) == Set(wiped))
     #expect(cluster.state.domains.values.count == wanted.spec.nodes.count)
   }
 
@@ -113,7 +113,8 @@ import Testing
     let seen = health.nodes.filter { node in
       node.components.contains { $0.evidence.contains("hypervisor hv2") }
     }
-    #expect(Set(seen.map(\.node)) == Set(places(cluster).filter { $0.value == "hv2" }.keys))
+    #expect(
+      Set(seen.map(\.node)) == Set(hypervisorsByNode(cluster).filter { $0.value == "hv2" }.keys))
     #expect(!seen.isEmpty && !health.isHealthy)
     cluster.remove(.hypervisorSilent("hv2"))
     let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
@@ -147,7 +148,7 @@ import Testing
     where installation.region == "dc1" {
       zones[node] = installation.zone
     }
-    #expect(zones == places(cluster).filter { $0.key != wanted.spec.bootstrap?.name })
+    #expect(zones == hypervisorsByNode(cluster).filter { $0.key != wanted.spec.bootstrap?.name })
     wanted.spec.dcos.region = nil
     let refusal = #expect(throws: ForgeError.self) {
       try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }

@@ -134,7 +134,7 @@ import Testing
     }
     let awaiting = {
       bench.cluster.state.domainRecords(on: "").compactMap(\.metadata)
-        .filter { $0.awaitedSnapshot == "old" }
+        .filter { $0.pendingSnapshotRestore == "old" }
     }
     let left = awaiting()
     let plan = try bench.plan()
@@ -201,7 +201,7 @@ import Testing
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
     #expect(error?.next.map(\.action) == [.edit])
     bench.spec.nodes.removeLast()
-    let delegate = Unattended()
+    let delegate = UnattendedDelegate()
     try on(bench) { try await $0.restore("old", delegate: delegate) }
     #expect(
       delegate.shown.withLock(\.self).map(\.key).contains(.init(.detach, .vm, of: agent.name)))

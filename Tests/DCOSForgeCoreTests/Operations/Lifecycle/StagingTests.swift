@@ -153,9 +153,9 @@ import Testing
     let unused = try Simulation.run(on: bench.cluster) { cluster in
       let disks = KeptDisks(wanted.spec, context: cluster.context())
       let unused = try await disks.list().layers.map(\.id.name)
-      try await disks.delete(nil, keys: wanted.keys, delegate: Unattended())
+      try await disks.delete(nil, keys: wanted.keys, delegate: UnattendedDelegate())
       #expect(try await disks.list().layers.count == 2, "--all spares the layers")
-      try await disks.delete(unused, keys: wanted.keys, delegate: Unattended())
+      try await disks.delete(unused, keys: wanted.keys, delegate: UnattendedDelegate())
       return unused
     }.value
     #expect(unused.count == 2)

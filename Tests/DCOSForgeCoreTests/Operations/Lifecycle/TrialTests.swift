@@ -54,7 +54,7 @@ import Testing
       try await Workflow(
         Request(.reimage([Samples.name("lxb001")])), wanted,
         context: cluster.context(of: wanted.spec)
-      ).runAgentByAgent(delegate: Unattended())
+      ).runAgentByAgent(delegate: UnattendedDelegate())
     }
     #expect(tested == ["lxb001", "lxb002", "lxb003", "lxb002", "lxb001"])
     #expect(apps.isEmpty)
@@ -128,7 +128,7 @@ import Testing
     switch kind {
     case "rebuild": bench.cluster.change { $0.machines[disk]?.rebuild = .committed }
     case "volumes": bench.cluster.change { $0.marathon.hasOrphanedVolumes = true }
-    case "snapshot": bench.changeDomain("lxb001") { $0.metadata?.awaitedSnapshot = "a" }
+    case "snapshot": bench.changeDomain("lxb001") { $0.metadata?.pendingSnapshotRestore = "a" }
     default: bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
     }
     #expect(try diagnose().1.map(\.outcome) == [.notTested, .notTested, .notTested])

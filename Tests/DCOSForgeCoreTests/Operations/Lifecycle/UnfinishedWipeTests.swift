@@ -56,7 +56,7 @@ import Testing
         try await Workflow(
           Request(action, usesPreparedLayer: false), wanted,
           context: cluster.context(events, of: wanted.spec)
-        ).run(delegate: Unattended(ring: ring))
+        ).run(delegate: UnattendedDelegate(ring: ring))
       }
     }
   }
@@ -106,7 +106,7 @@ import Testing
         // `repair` may refuse, for example while the new VM is still booting.
         try Simulation.run(on: bench.cluster) { cluster in
           _ = try? await Repair(wanted, context: cluster.context(of: wanted.spec))
-            .run(delegate: Unattended(yes: false, ring: ring))
+            .run(delegate: UnattendedDelegate(yes: false, ring: ring))
         }.value
       }
       #expect(oldDisks(of: name, bench) == left, "killed at \(point - start)")
@@ -267,7 +267,7 @@ import Testing
     let report = try Simulation.run(on: cluster) { cluster in
       try await Workflow(
         Request(.wipe(master, .machines(of: master))), wanted, context: cluster.context(events)
-      ).run(delegate: Unattended(ring: ring))
+      ).run(delegate: UnattendedDelegate(ring: ring))
     }.value
     #expect(report.status == .refused)
     #expect(oldDisks(of: "lxzk01", bench).count == 1)
@@ -380,7 +380,7 @@ import Testing
     let kept = try Simulation.run(on: bench.cluster) {
       try await KeptDisks(spec, context: $0.context(of: spec)).list().disks
     }.value
-    #expect(kept.filter(\.canReturn).map(\.id.name) == [old.disk.fileName])
+    #expect(kept.filter(\.isUndoTarget).map(\.id.name) == [old.disk.fileName])
     let report = try bench.undoWipe([name])
     #expect(report.status == .success)
     #expect(try bench.node(name).disk == old.disk)

@@ -19,7 +19,7 @@ import Testing
 @testable import ForgeTestSimulated
 
 @Suite(.limited(.cpu)) struct UpTests {
-  private func begins(_ kind: StepKind, _ event: Event) -> Bool {
+  private func isStepStart(_ kind: StepKind, _ event: Event) -> Bool {
     if case .stepStarted(let id, _, _, _) = event.kind { id.kind == kind } else { false }
   }
 
@@ -29,7 +29,7 @@ import Testing
     #expect(report.records.count == report.plan.steps.count)
     let gate = try #require(
       events.firstIndex { if case .gateOpened = $0.kind { true } else { false } })
-    let firstAgent = try #require(events.firstIndex { begins(.installAgent, $0) })
+    let firstAgent = try #require(events.firstIndex { isStepStart(.installAgent, $0) })
     #expect(gate < firstAgent)
   }
 
@@ -158,7 +158,7 @@ import Testing
     #expect(report.status == .timeout)
     let gate = try #require(report.records.first { $0.step.id == StepID(.quorum) })
     #expect(gate.failure?.subject == "lxzk02")
-    #expect(!events.contains { begins(.installAgent, $0) })
+    #expect(!events.contains { isStepStart(.installAgent, $0) })
     for agent in Samples.spec.nodes(.agent) {
       let record = report.records.first { $0.step.id == StepID(.installAgent, agent.name) }
       guard case .skipped(let because, _) = record?.outcome else {
@@ -182,8 +182,8 @@ import Testing
     let (report, events) = try Simulated.up(on: cluster)
     #expect(report.status == .step)
     // A failure that only the operator can fix is not retried.
-    #expect(events.count { begins(.preflight, $0) } == 6)
-    #expect(!events.contains { begins(.installMaster, $0) })
+    #expect(events.count { isStepStart(.preflight, $0) } == 6)
+    #expect(!events.contains { isStepStart(.installMaster, $0) })
     let lines = RunSummary(Samples.spec, report).lines
     let head = try #require(lines.firstIndex { $0.hasPrefix("NODE           FAILED ") })
     #expect(lines[head + 1].hasPrefix("lxb001,lxzk02  Docker is running"))
@@ -251,7 +251,10 @@ import Testing
         try Simulated.up(on: cluster, killAtChanges: point)
       }
       for node in Samples.spec.nodes { cluster.powerOff(node.name) }
-      return (cluster, Samples.spec.nodes.filter { cluster.state.node($0.name)?.isTorn == true })
+      return (
+        cluster,
+        Samples.spec.nodes.filter { cluster.state.node($0.name)?.hasInterruptedFirstBoot == true }
+      )
     }
     let points = stride(from: 1, to: reference.state.changes, by: 7)
     // Always include a point during the first boots, which a small sample could miss.

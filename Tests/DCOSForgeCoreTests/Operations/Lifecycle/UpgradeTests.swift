@@ -48,7 +48,7 @@ import Testing
     let run = simulate(.upgrade(isRelease: isRelease))
     #expect(run.violation == nil, explanation(run))
     let up = try #require(run.commandRuns.first)
-    #expect(up.isWell, explanation(run))
+    #expect(up.succeeded, explanation(run))
     let kinds = Set(try #require(up.report).records.map(\.step.id.kind))
     #expect(
       kinds.isSuperset(of: [
@@ -161,7 +161,7 @@ import Testing
       let invariants = InvariantState(Samples.spec, secret: "private")
       cluster.observe { event, world in
         if case .upgrade(let name) = event.kind {
-          invariants.upgradeOrder(name, world)
+          invariants.checkUpgradeOrder(name, world)
         } else {
           nil
         }
@@ -185,19 +185,19 @@ import Testing
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 6)
     let bench = try Bench.installed(spec)
-    let exchanged = Locked<[Bool]>([])
+    let upgraded = Locked<[Bool]>([])
     bench.cluster.observe { event, world in
       guard case .upgrade(let name) = event.kind, let node = world.node(name),
         node.installedRole?.isAgent == true, let address = node.address
       else { return nil }
-      exchanged.withLock { $0.append(world.ensemble.drained.contains(address)) }
+      upgraded.withLock { $0.append(world.ensemble.drained.contains(address)) }
       return nil
     }
     let wanted = bench.wanted.adding("resolvers: [1.1.1.1]")
     #expect(
       try Simulated.up(on: bench.cluster, wanted: wanted, Request(drains: true)).report.status
         == .success)
-    #expect(exchanged.withLock(\.self) == [true, true, true])
+    #expect(upgraded.withLock(\.self) == [true, true, true])
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
@@ -211,56 +211,56 @@ import Testing
 
   /// Returns a healthy cluster, a desired state with the next DC/OS version, and a list that
   /// records each node as it is upgraded.
-  private func beginning() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
+  private func prepareUpgrade() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
     let bench = try Bench.installed()
     var wanted = bench.wanted
     wanted.spec.dcos.version = DCOSVersion(1, 11, 3)
-    let exchanged = Locked<[NodeName]>([])
+    let upgraded = Locked<[NodeName]>([])
     bench.cluster.observe { event, _ in
-      if case .upgrade(let name) = event.kind { exchanged.withLock { $0.append(name) } }
+      if case .upgrade(let name) = event.kind { upgraded.withLock { $0.append(name) } }
       return nil
     }
-    return (bench, wanted, exchanged)
+    return (bench, wanted, upgraded)
   }
 
   @Test func installerOfTheWrongVersionIsRefusedBeforeAnyNodeIsUpgraded() throws {
-    let (bench, wanted, exchanged) = try beginning()
+    let (bench, wanted, upgraded) = try prepareUpgrade()
     bench.cluster.plant(.wrongInstaller)
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status == .refused)
-    #expect(exchanged.withLock(\.isEmpty))
+    #expect(upgraded.withLock(\.isEmpty))
   }
 
   @Test func upgradeRefusesWhileMarathonIsDeploying() throws {
-    let (bench, wanted, exchanged) = try beginning()
+    let (bench, wanted, upgraded) = try prepareUpgrade()
     bench.cluster.plant(.deploys(app: "/web"))
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
-    #expect(report.status == .refused && exchanged.withLock(\.isEmpty))
+    #expect(report.status == .refused && upgraded.withLock(\.isEmpty))
     #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
   }
 
   /// The first run fails at its first master, and the second run finishes that master.
   @Test func resumedUpgradeDetectsADeploymentEvenIfOneMarathonIsDown() throws {
-    let (bench, wanted, exchanged) = try beginning()
+    let (bench, wanted, upgraded) = try prepareUpgrade()
     for node in Samples.spec.nodes(.master) { bench.cluster.plant(.upgradeFails(node.name)) }
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
     bench.cluster.removeFaults()
     bench.cluster.plant(.deploys(app: "/web"), .componentFails(Samples.name("lxzk01"), .marathon))
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
     #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
-    #expect(exchanged.withLock { Set($0).count } == 1)
+    #expect(upgraded.withLock { Set($0).count } == 1)
   }
 
   /// The first run fails at the first agent, so the second run has no upgrade gate.
   @Test func noAgentIsUpgradedWhileAMasterIsUnhealthy() throws {
-    let (bench, wanted, exchanged) = try beginning()
+    let (bench, wanted, upgraded) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
-    #expect(exchanged.withLock(\.count) == 4)
+    #expect(upgraded.withLock(\.count) == 4)
     bench.cluster.plant(.componentFails(Samples.name("lxzk01"), .marathon))
     let failures = try Simulated.up(on: bench.cluster, wanted: wanted).report.records
       .compactMap(\.failure?.summary)
     #expect(failures == ["masters are unhealthy after their upgrade"])
-    #expect(exchanged.withLock(\.count) == 4)
+    #expect(upgraded.withLock(\.count) == 4)
   }
 
   /// The first run fails at its first master.
@@ -270,12 +270,12 @@ import Testing
   func upgradeDoesNotStopAMasterThatIsNeededForQuorumOrHasAFullDisk(
     _ ill: HealthComponent, _ count: Int
   ) throws {
-    let (bench, wanted, exchanged) = try beginning()
+    let (bench, wanted, upgraded) = try prepareUpgrade()
     let masters = Samples.spec.nodes(.master).map(\.name)
     for name in masters { bench.cluster.plant(.upgradeFails(name)) }
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
     bench.cluster.removeFaults()
-    for name in masters where !exchanged.withLock({ $0.contains(name) }) {
+    for name in masters where !upgraded.withLock({ $0.contains(name) }) {
       let full = #"{"record":"disk","status":0,"error":"","text":"/ 1000 0 1000 900 ext2/ext3\n"}"#
       bench.cluster.plant(
         ill == .disk ? .reports(name, record: "disk", json: full) : .componentFails(name, ill))
@@ -283,11 +283,11 @@ import Testing
     let failures = try Simulated.up(on: bench.cluster, wanted: wanted).report.records
       .compactMap(\.failure?.summary)
     #expect(failures == ["not safe to upgrade the next master"])
-    #expect(exchanged.withLock(\.count) == count)
+    #expect(upgraded.withLock(\.count) == count)
   }
 
   @Test func agentOnAThirdVersionGetsItsOwnUpgradeScript() throws {
-    let (bench, wanted, _) = try beginning()
+    let (bench, wanted, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb002"), .thirdRelease))
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
     #expect(report.status == .success)
@@ -298,7 +298,7 @@ import Testing
   }
 
   @Test func summaryNamesTheMasterWhoseUpgradeFailed() throws {
-    let (bench, wanted, _) = try beginning()
+    let (bench, wanted, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
     let (report, events) = try Simulated.up(on: bench.cluster, wanted: wanted)
     let lines = RunSummary(wanted.spec, report).lines
@@ -310,7 +310,7 @@ import Testing
   }
 
   @Test func failedParameterChangeCanBeReplacedByAnother() throws {
-    let (bench, _, _) = try beginning()
+    let (bench, _, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
     let ends = try ["1.1.1.1", "9.9.9.9"].map {
       try Simulated.up(on: bench.cluster, wanted: bench.wanted.adding("resolvers: [\($0)]"))
@@ -319,18 +319,20 @@ import Testing
   }
 
   @Test func upgradeInvariantsDetectInjectedViolations() throws {
-    let (bench, wanted, _) = try beginning()
+    let (bench, wanted, _) = try prepareUpgrade()
     var world = bench.cluster.state
     var invariants = InvariantState(Samples.spec, secret: "private")
     let agent = try bench.node("lxb001")
     let generation = Blueprint(wanted).generation
     invariants.runBegan = world.now
     #expect(
-      invariants.oldFiles(.generate(generation), world)?.hasSuffix("no longer served") == true)
+      invariants.checkOldFilesStayServed(.generate(generation), world)?.hasSuffix(
+        "no longer served") == true)
     invariants.losses = [agent.disk]
     let end = Event.Kind.stepFinished(StepID(.upgradeAgent, agent.name), .changed(""))
     #expect(
-      invariants.silentLoss(end, world) == "upgrade: lxb001 lost tasks, and no run reported it")
+      invariants.checkTaskLossReported(end, world)
+        == "upgrade: lxb001 lost tasks, and no run reported it")
     let upgrade = Upgrade(bootstrapURL: "", inputs: generation.inputs, scripts: [])
     for _ in 1...2 { world.startUpgrade(upgrade, on: agent.disk) }
     #expect(world.violation == "upgrade: two upgrades run at once on lxb001")
@@ -338,7 +340,7 @@ import Testing
 
   @Test(arguments: [true, false])
   func newChangeAfterAFailedAgentUpgradeRepeatsTheGateAndBackup(reverts: Bool) throws {
-    let (bench, _, _) = try beginning()
+    let (bench, _, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     let first = bench.wanted.adding("resolvers: [1.1.1.1]")
     #expect(try Simulated.up(on: bench.cluster, wanted: first).report.status != .success)

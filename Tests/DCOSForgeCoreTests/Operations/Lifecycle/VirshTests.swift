@@ -30,7 +30,7 @@ import Testing
 
   @discardableResult
   private func virsh(_ action: VirshAction, _ bench: Bench) -> @Sendable () -> Void {
-    bench.cluster.suffer(.virsh(action, Self.agent))
+    bench.cluster.applyAccident(.virsh(action, Self.agent))
   }
 
   private func delete(_ names: [String], _ bench: Bench) {
@@ -116,7 +116,7 @@ import Testing
     let bench = try running(hosts: 2)
     virsh(.migrate, bench)
     bench.cluster.change { world in
-      world.leftBehind = []
+      world.migrationLeftovers = []
       for (key, pool) in world.pools {
         let isCopy = pool.volumes[Self.volumes.disk]?.isOutdated
         world.pools[key]?.volumes[Self.volumes.disk]?.modified = isCopy == isCopyNewer ? 2 : 1
@@ -242,7 +242,7 @@ import Testing
     hasMetadata: Bool
   ) throws {
     let bench = try running()
-    _ = bench.cluster.suffer(.undefined(Self.agent))
+    _ = bench.cluster.applyAccident(.undefined(Self.agent))
     delete([hasMetadata ? Self.volumes.seed : Self.volumes.metadataVolume], bench)
     var shifted = bench
     var bare = bench
@@ -258,14 +258,14 @@ import Testing
     let bench = try running()
     delete([Self.volumes.metadataVolume], bench)
     bench.cluster.recordWipe(of: [Self.agent])
-    #expect(try bench.up().status == .success && !bench.metadata("a1").isCondemned)
+    #expect(try bench.up().status == .success && !bench.metadata("a1").isPendingReplacement)
     #expect(bench.volumes.contains(Self.volumes.metadataVolume))
   }
 
   @Test func redefinedVMKeepsItsRecordedHostKey() throws {
     let bench = try running()
     let key = try bench.metadata("a1").parts[.hostKey]
-    _ = bench.cluster.suffer(.undefined(Self.agent))
+    _ = bench.cluster.applyAccident(.undefined(Self.agent))
     var wanted = bench.wanted
     wanted.keys.hosts[Self.agent]?.key.publicBytes[0] = 99
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
@@ -276,7 +276,7 @@ import Testing
   @Test func wrongAddressForARedefinedVMCanBeCorrectedWithoutLosingItsDisk() throws {
     let bench = try running()
     let disk = try bench.node("a1").disk
-    _ = bench.cluster.suffer(.undefined(Self.agent))
+    _ = bench.cluster.applyAccident(.undefined(Self.agent))
     delete([Self.volumes.metadataVolume], bench)
     // Corrupt the seed image so that dcosforge cannot read the address, although the guest still
     // can.
@@ -296,7 +296,7 @@ import Testing
   ) throws {
     let bench = try running()
     let node = Samples.name(name)
-    _ = bench.cluster.suffer(.undefined(node))
+    _ = bench.cluster.applyAccident(.undefined(node))
     #expect(try !bench.plan().losses.contains { $0.key.object == .data })
     delete(name == "m1" ? bench.volumes.filter { $0.hasPrefix("m1-") } : [Self.volumes.disk], bench)
     #expect(try bench.plan().losses.map(\.key).contains(.init(.detach, .data, of: node)))

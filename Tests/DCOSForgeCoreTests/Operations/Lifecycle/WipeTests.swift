@@ -91,7 +91,7 @@ import Testing
       let request = Request(.up(.machines(of: [node])))
       let fast = Workflow(request, third, context: context)
       return try await Workflow(request, second, context: context)
-        .run(delegate: Unattended(beforeRun: { try await fast.run().check() }))
+        .run(delegate: UnattendedDelegate(beforeRun: { try await fast.run().check() }))
     }.value
     #expect(report.status == .refused)
     let failures = report.records.compactMap(\.failure)
@@ -102,7 +102,7 @@ import Testing
   /// This delegate acts as an operator who confirms the plan.
   ///
   /// It powers off a VM while the prompt is open.
-  private struct SlowOperator: RunDelegate {
+  private struct PowerCuttingOperator: RunDelegate {
     let cluster: SimulatedCluster
     let uuid: String
 
@@ -151,7 +151,7 @@ import Testing
           Request(.wipe([master.name], .machines(of: [master.name]))), wanted,
           context: cluster.context()
         ).run(
-          delegate: SlowOperator(cluster: cluster, uuid: other))
+          delegate: PowerCuttingOperator(cluster: cluster, uuid: other))
       }
     }
     #expect(error.category == .refused)

@@ -127,7 +127,7 @@ import Testing
   }
 
   @Test func forcedRestartShutsDownAVMInItsFirstBootGracefully() throws {
-    bench.changeDomain("lxb001") { $0.metadata?.hasAnswered = false }
+    bench.changeDomain("lxb001") { $0.metadata?.hasCompletedFirstBoot = false }
     try bench.power(.restart, ["lxb001"], force: true)
     #expect(bench.objects(of: "shut-down-domain") == ["lxb001"])
     #expect(bench.objects(of: "destroy-domain").isEmpty)

@@ -111,7 +111,7 @@ import Testing
        "reserved_resources_full": {"kafka": [{"name": "mem", "scalar": {"value": \(mem)},
          "reservations": [{"type": "\(type)", "role": "kafka"}]}]}}
       """
-    let output = ClusterQuestion.text([(.agent, HTTPReading(url: "/state", text: state))])
+    let output = ClusterQuery.text([(.agent, HTTPResult(url: "/state", text: state))])
     var observed = try Simulation.run(on: bench.cluster) { cluster in
       let context = cluster.context()
       let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)

@@ -76,7 +76,7 @@ import Testing
     let node = Samples.spec.nodes[0]
     var observed = Samples.complete()
     observed.only.domains[0].state = .shutoff
-    observed.strays = [node.name]
+    observed.nodesRespondingWithoutVM = [node.name]
     let plan = Samples.plan(.power(.start, [node.name]), on: observed)
     #expect(plan.refusals.first?.next == [.startHypervisor])
   }
@@ -85,7 +85,7 @@ import Testing
     var shrunk = bench.wanted
     shrunk.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let wanted = shrunk
-    let delegate = Unattended()
+    let delegate = UnattendedDelegate()
     _ = try run { try await Workflow(Request(), wanted, context: $0).run() }
     bench.cluster.plant(.hypervisorSilent("hv1"))
     func delete(from spec: ClusterSpec) throws {
@@ -118,7 +118,7 @@ import Testing
     let error = #expect(throws: ForgeError.self) {
       try run { [wanted] in
         try await KeptDisks(wanted.spec, context: $0)
-          .delete(nil, keys: wanted.keys, delegate: Unattended())
+          .delete(nil, keys: wanted.keys, delegate: UnattendedDelegate())
       }
     }
     #expect(error?.subject.contains(".data-") == true)

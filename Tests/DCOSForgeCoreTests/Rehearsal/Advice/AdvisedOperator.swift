@@ -43,7 +43,7 @@ struct AdvisedOperator {
       cluster.plant(.revertFails(incident.node.name))
       _ = try run("snapshot restore old")
     }
-    open = incidents.map { ($0, $0.strike(cluster, driver.rehearsal.spec)) }
+    open = incidents.map { ($0, $0.inject(cluster, driver.rehearsal.spec)) }
     if let failure = try follow(command) { return failure }
     open.removeAll(where: \.incident.isEdit)
     if let failure = try follow("up") { return "with the edits reverted: " + failure }
@@ -81,7 +81,7 @@ struct AdvisedOperator {
         return "repeats without progress: \(remedy.text)"
       }
       log.append("  → \(remedy.text)")
-      if let index = open.firstIndex(where: { $0.incident.isMended(by: remedy) }) {
+      if let index = open.firstIndex(where: { $0.incident.isResolved(by: remedy) }) {
         open.remove(at: index).undo()
       } else if case .run(let line) = remedy.action {
         command = line
@@ -91,7 +91,7 @@ struct AdvisedOperator {
   }
 
   private func isPossible(_ remedy: Remedy) -> Bool {
-    if open.contains(where: { $0.incident.isMended(by: remedy) }) { return true }
+    if open.contains(where: { $0.incident.isResolved(by: remedy) }) { return true }
     return switch remedy.action {
     case .run: true
     case .retry(let options): options.isEmpty
@@ -102,7 +102,8 @@ struct AdvisedOperator {
   /// Runs a command after five simulated minutes.
   ///
   /// Returns the remedies that it advises, or nil if it succeeds.
-  mutating func run(_ line: String, cutShort: Scenario.Interruption? = nil) throws -> [Remedy]? {
+  mutating func run(_ line: String, interruptedBy: Scenario.Interruption? = nil) throws -> [Remedy]?
+  {
     var edited = driver.wanted
     for (incident, _) in open { incident.edit(&edited) }
     let wanted = edited
@@ -117,7 +118,7 @@ struct AdvisedOperator {
       return diagnosis.health.isHealthy ? nil : diagnosis.next
     }
     let command = AdvisedCommand(line, wanted)
-    driver.run(line, command.act, cutShort) { try await command.run($0, delegate) }
+    driver.run(line, command.act, interruptedBy) { try await command.run($0, delegate) }
     guard let last = driver.simulationRun.commandRuns.last else { return [] }
     log.append("\(line) \(last.outcome)")
     var error = last.report?.records.compactMap(\.failure).first

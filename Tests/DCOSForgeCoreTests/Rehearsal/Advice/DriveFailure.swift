@@ -20,7 +20,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     "\(nodes): domain \(domain), system \(system), data \(data), metadata \(metadata)"
   }
 
-  var hasAbsence: Bool { [domain, system, data, metadata].contains(.away) }
+  var hasTemporaryLoss: Bool { [domain, system, data, metadata].contains(.away) }
 
   static func all(of nodes: [NodeName]) -> [DriveFailure] {
     let parts: [WritableKeyPath<DriveFailure, Fate>] = [\.domain, \.system, \.data, \.metadata]
@@ -45,7 +45,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
   /// Powers off the VMs and removes the affected parts.
   ///
   /// Returns the state after the power-off and before the removal.
-  func strike(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> SimulatedWorld {
+  func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> SimulatedWorld {
     nodes.forEach(cluster.powerOff)
     let before = cluster.state
     cluster.change { world in
@@ -59,7 +59,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
       for node in nodes.compactMap(before.node) {
         if system != .present { world.forgetDisk(node.disk) }
         if domain != .present, let uuid = before.domains.on(disk: node.disk)?.record.uuid {
-          world.takeAway(node.disk)
+          world.markNonexistent(node.disk)
           world.domains[uuid] = nil
         }
       }

@@ -77,12 +77,12 @@ import Testing
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     func changes(killedAt point: Int?) throws -> Int {
       var user = AdvisedOperator(rehearsal, seed: 2, [])
-      _ = loss.0.strike(user.cluster, rehearsal.spec)
-      _ = DriveFailure(nodes: loss.1.map(Samples.name), data: .gone).strike(
+      _ = loss.0.inject(user.cluster, rehearsal.spec)
+      _ = DriveFailure(nodes: loss.1.map(Samples.name), data: .gone).inject(
         user.cluster, rehearsal.spec)
       let start = user.cluster.state
       _ = try user.run(
-        "repair --auto --replace-missing-disks", cutShort: point.map { .killAtChange($0) })
+        "repair --auto --replace-missing-disks", interruptedBy: point.map { .killAtChange($0) })
       let changes = user.cluster.state.changes - start.changes
       if cuttingPower { Self.everyNode.forEach(user.cluster.powerOff) }
       let fault = try user.follow("up")
@@ -101,7 +101,7 @@ import Testing
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     let agent = Samples.name("a2")
     var user = AdvisedOperator(rehearsal, seed: 1, [])
-    let before = DriveFailure(nodes: [agent], system: .away).strike(user.cluster, rehearsal.spec)
+    let before = DriveFailure(nodes: [agent], system: .away).inject(user.cluster, rehearsal.spec)
     user.cluster.plant(.neverBoots(agent))
     _ = try user.run("repair --auto")
     user.cluster.powerOff(agent)
@@ -142,8 +142,8 @@ import Testing
   private func recover(
     _ user: inout AdvisedOperator, from failure: DriveFailure, _ spec: ClusterSpec
   ) throws -> String? {
-    let before = failure.strike(user.cluster, spec)
-    if failure.hasAbsence {
+    let before = failure.inject(user.cluster, spec)
+    if failure.hasTemporaryLoss {
       _ = try user.run("repair --auto")
       failure.end(user.cluster, spec, from: before)
     }

@@ -102,7 +102,7 @@ struct Incident: Sendable, CustomStringConvertible {
   }
 
   /// Returns true if `remedy` is an action outside dcosforge that undoes this incident.
-  func isMended(by remedy: Remedy) -> Bool {
+  func isResolved(by remedy: Remedy) -> Bool {
     switch (kind, remedy.action) {
     case (_, .revert): isEdit
     case (.serviceDown, .fix(let id)):
@@ -121,7 +121,7 @@ struct Incident: Sendable, CustomStringConvertible {
   /// Applies the part of the incident that affects the simulated cluster.
   ///
   /// Returns a closure that undoes it as an operator would.
-  func strike(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
+  func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
     let name = node.name
     let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record
     let host = vm?.hypervisor ?? ""
@@ -163,12 +163,12 @@ struct Incident: Sendable, CustomStringConvertible {
     case .hostDown:
       cluster.state.domainRecords(on: host).compactMap(\.metadata?.node).forEach(cluster.powerOff)
       return plant(.hypervisorSilent(host))
-    case .undefined: _ = cluster.suffer(.undefined(name))
-    case .unmountedPool: return cluster.suffer(.unmountedPool)
-    case .missingVolume: return cluster.suffer(.missingVolume(name))
-    case .overlay: return cluster.suffer(.virsh(.snapshotAndUndefine, name))
-    case .migration: return cluster.suffer(.virsh(.migrate, name))
-    case .clone: return cluster.suffer(.virsh(.clone, name))
+    case .undefined: _ = cluster.applyAccident(.undefined(name))
+    case .unmountedPool: return cluster.applyAccident(.unmountedPool)
+    case .missingVolume: return cluster.applyAccident(.missingVolume(name))
+    case .overlay: return cluster.applyAccident(.virsh(.snapshotAndUndefine, name))
+    case .migration: return cluster.applyAccident(.virsh(.migrate, name))
+    case .clone: return cluster.applyAccident(.virsh(.clone, name))
     case .missingLine, .otherAddress, .smallerDisk, .missingMaster, .addedMasters, .otherUser,
       .filesDeleted, .failedRevert:
       break

@@ -46,7 +46,7 @@ struct Executable {
   /// Runs a bash script with `dcosforge` on its `PATH`.
   ///
   /// Standard error is merged into standard output.
-  func runNamed(in script: String) async throws -> CommandResult {
+  func runScriptWithToolOnPath(in script: String) async throws -> CommandResult {
     let programs = URL(filePath: Self.path).deletingLastPathComponent().path(percentEncoded: false)
     return try await LocalProgram.run(
       ["/bin/bash", "-euo", "pipefail", "-c", "exec 2>&1\n" + script],

@@ -12,11 +12,11 @@ struct RemoteShellWorld: Sendable {
   /// This endpoint accepts connections.
   var endpoint: NodeEndpoint
   /// Nothing listens on this endpoint.
-  var nowhere: NodeEndpoint
+  var unreachableEndpoint: NodeEndpoint
   /// This closure waits until a `sleep` command is running on the node.
   var waitForSleep: @Sendable () async throws -> Void
   /// This closure breaks all connections to the node.
-  var cutOff: @Sendable () async throws -> Void
+  var breakConnections: @Sendable () async throws -> Void
 
   func connect() async throws -> any NodeConnection {
     try await shell.connect(to: endpoint, timeout: .seconds(60))
@@ -42,7 +42,7 @@ enum RemoteShellContract {
     #expect(error?.disposition == .retry, sourceLocation: sourceLocation)
   }
 
-  static func statusAndOutputComeBack(on backEnd: RemoteShellBackEnd) async throws {
+  static func runReturnsExitStatusAndOutput(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let chunks = Locked<[UInt8]>([])
@@ -71,7 +71,7 @@ enum RemoteShellContract {
     }
   }
 
-  static func aCommandReadsItsInputOrNone(on backEnd: RemoteShellBackEnd) async throws {
+  static func commandReadsGivenInputOrEmptyInput(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let bytes = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 &* 7) }
@@ -98,18 +98,19 @@ enum RemoteShellContract {
     }
   }
 
-  static func aSilentAddressIsUnreachable(on backEnd: RemoteShellBackEnd) async throws {
+  static func connectReportsSilentAddressAsUnreachable(on backEnd: RemoteShellBackEnd) async throws
+  {
     try await backEnd.inWorld { world in
       let error = await #expect(throws: ForgeError.self) {
-        _ = try await world.shell.connect(to: world.nowhere, timeout: .seconds(2))
+        _ = try await world.shell.connect(to: world.unreachableEndpoint, timeout: .seconds(2))
           .run(.shell("true"), timeout: .seconds(60))
       }
       expectLost(error)
-      #expect(error?.subject == world.nowhere.node.description)
+      #expect(error?.subject == world.unreachableEndpoint.node.description)
     }
   }
 
-  static func anotherHostKeyIsFinal(on backEnd: RemoteShellBackEnd) async throws {
+  static func wrongHostKeyFailsWithoutRetry(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       var endpoint = world.endpoint
       endpoint.hostKey[7] ^= 1
@@ -123,7 +124,7 @@ enum RemoteShellContract {
     }
   }
 
-  static func filesGoAndComeBack(on backEnd: RemoteShellBackEnd) async throws {
+  static func uploadedFileDownloadsUnchanged(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let path = "/tmp/dcosforge-contract-\(UUID().uuidString)/file"
@@ -164,7 +165,7 @@ enum RemoteShellContract {
     }
   }
 
-  static func commandsRunSideBySide(on backEnd: RemoteShellBackEnd) async throws {
+  static func commandsRunConcurrentlyOnOneConnection(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let error = await withTaskGroup(of: ForgeError?.self) { group in
@@ -186,7 +187,9 @@ enum RemoteShellContract {
     }
   }
 
-  static func aDeadlineIsATimeout(on backEnd: RemoteShellBackEnd) async throws {
+  static func slowCommandTimesOutAndConnectionStaysUsable(on backEnd: RemoteShellBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let error = await #expect(throws: ForgeError.self) {
@@ -198,7 +201,7 @@ enum RemoteShellContract {
     }
   }
 
-  static func aCancelledCallEndsAtOnce(on backEnd: RemoteShellBackEnd) async throws {
+  static func cancelingCommandThrowsInterruptedError(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let error = await withTaskGroup(of: ForgeError?.self) { group in
@@ -218,7 +221,7 @@ enum RemoteShellContract {
     }
   }
 
-  static func aBrokenConnectionStaysBroken(on backEnd: RemoteShellBackEnd) async throws {
+  static func brokenConnectionFailsAllLaterCommands(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       let error = await withTaskGroup(of: ForgeError?.self) { group in
@@ -231,7 +234,7 @@ enum RemoteShellContract {
           }
         }
         try? await world.waitForSleep()
-        try? await world.cutOff()
+        try? await world.breakConnections()
         return await group.next() ?? nil
       }
       expectLost(error)
@@ -244,7 +247,7 @@ enum RemoteShellContract {
     }
   }
 
-  static func aClosedConnectionIsBroken(on backEnd: RemoteShellBackEnd) async throws {
+  static func closedConnectionRejectsCommands(on backEnd: RemoteShellBackEnd) async throws {
     try await backEnd.inWorld { world in
       let connection = try await world.connect()
       await connection.close()

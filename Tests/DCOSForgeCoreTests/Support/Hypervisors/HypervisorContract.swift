@@ -9,7 +9,7 @@ import Testing
 /// A back end is an implementation of ``Hypervisor`` that the contract tests run against.
 struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
   /// If a back end lacks one of these features, the contract tests expect an error instead.
-  enum Lack: Sendable {
+  enum MissingFeature: Sendable {
     /// The back end cannot upload data to a volume.
     case uploads
     /// The back end cannot read a volume's size from the image in the volume.
@@ -19,7 +19,7 @@ struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
   }
 
   var testDescription: String
-  var lacks: Set<Lack> = []
+  var lacks: Set<MissingFeature> = []
   /// This closure sets up a fresh test environment, runs a body in it and cleans up.
   var inWorld:
     @Sendable (@escaping @Sendable (HypervisorWorld) async throws -> Void) async throws -> Void
@@ -88,7 +88,7 @@ struct HypervisorWorld: Sendable {
   // MARK: helpers
 
   /// Creates the network, the pool and the volumes that a domain needs.
-  func makeGround() async throws {
+  func createDomainPrerequisites() async throws {
     try await hypervisor.ensureNetwork(network())
     try await hypervisor.ensurePool(pool())
     try await hypervisor.createVolume(Self.disk, in: pool().name)

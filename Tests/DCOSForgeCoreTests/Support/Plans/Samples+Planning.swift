@@ -65,8 +65,8 @@ extension Samples {
       volumes: [blueprint.baseVolume.name])
     for node in wanted.spec.nodes {
       var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
-      domain.metadata.hasAnswered = true
-      domain.metadata.awaitsProof = false
+      domain.metadata.hasCompletedFirstBoot = true
+      domain.metadata.awaitsQuorumVerification = false
       domain.metadata.pending = []
       var record = DomainRecord(
         name: domain.name, uuid: domain.uuid, state: .running, metadata: domain.metadata)

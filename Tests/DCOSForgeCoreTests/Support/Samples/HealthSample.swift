@@ -63,13 +63,13 @@ struct HealthSample {
       let modeInEnsemble = leads ? "leader" : "follower"
       let mode = alone ? "standalone" : modeInEnsemble
       lines += NodeReport.line(
-        "zookeeper", ZooKeeperAnswer.Record(server: "\(node.address)", text: "Mode: \(mode)\n"))
+        "zookeeper", ZooKeeperResponse.Record(server: "\(node.address)", text: "Mode: \(mode)\n"))
     }
     add("dns", "127.0.0.1\n")
     add("checks", #"{"status":0,"checks":{"tar":{"status":0,"output":"x"}}}"#)
     let request = HealthRequest(role: node.role, address: node.address)
     for probe in HealthProbe.list(for: request) {
-      let reading = HTTPReading(
+      let reading = HTTPResult(
         url: probe.url, text: answer(probe.kind, node, version, leads: leads))
       lines += NodeReport.line(
         "probe", HealthReport.ProbeRecord(name: probe.kind, reading: reading))
@@ -116,7 +116,7 @@ struct HealthSample {
   mutating func block(_ source: String, _ targets: [String], _ ports: [Int], error: String = "") {
     for target in nodes where targets.contains("\(target.name)") && source != "\(target.name)" {
       change(source) { report in
-        report.knocks += ports.map {
+        report.failedPortProbes += ports.map {
           .init(
             server: "\(target.address)", port: $0, status: error.isEmpty ? 124 : 1, error: error)
         }
@@ -127,7 +127,7 @@ struct HealthSample {
   mutating func loseLargePackets(from source: String, to target: String) {
     let address = Samples.spec.node(Samples.name(target))?.address.description ?? ""
     change(source) {
-      $0.knocks.append(.init(server: address, port: 5051, status: 90, error: "MTU 1500"))
+      $0.failedPortProbes.append(.init(server: address, port: 5051, status: 90, error: "MTU 1500"))
     }
   }
 
@@ -188,7 +188,7 @@ struct HealthSample {
   }
 
   mutating func answer(
-    _ name: String, _ kind: HealthProbe.Kind, _ body: (inout HTTPReading) -> Void
+    _ name: String, _ kind: HealthProbe.Kind, _ body: (inout HTTPResult) -> Void
   ) {
     change(name) { reading in
       guard var answer = reading.probes[kind] else {

@@ -95,7 +95,7 @@ struct Bench {
   func up(until stage: Stage = .health, yes: Bool = false) throws -> RunReport {
     try Simulated.up(
       on: cluster, wanted: wanted, Request(usesPreparedLayer: usesLayer), until: stage,
-      delegate: Unattended(yes: yes, ring: ring)
+      delegate: UnattendedDelegate(yes: yes, ring: ring)
     ).report
   }
 
@@ -124,7 +124,7 @@ struct Bench {
       .wipe(nodes.map(\.name), extent), force: force, usesPreparedLayer: usesLayer)
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Workflow(request, wanted, context: cluster.context(of: spec)).run(
-        delegate: Unattended(ring: ring))
+        delegate: UnattendedDelegate(ring: ring))
     }.value
   }
 
@@ -137,7 +137,7 @@ struct Bench {
       try await Workflow(
         Request(.undoWipe(names.map(Samples.name))), wanted,
         context: cluster.context(of: wanted.spec)
-      ).undoWipe(delegate: Unattended(ring: ring))
+      ).undoWipe(delegate: UnattendedDelegate(ring: ring))
     }.value
   }
 
@@ -159,7 +159,7 @@ struct Bench {
   }
 
   /// Advances the clock until health checks stop reporting a failed service as still starting.
-  func outwaitStartup() throws {
+  func waitOutStartupGracePeriod() throws {
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
   }
 

@@ -11,14 +11,14 @@ import Testing
 
 /// Returns a closure for benchmarks that plans and renders `up` for `count` nodes.
 ///
-/// With `isThere`, the cluster is already running; otherwise the hypervisors are empty. The closure
+/// With `isInstalled`, the cluster is already running; otherwise the hypervisors are empty. The closure
 /// returns the number of steps.
-func planningWork(_ count: Int, isThere: Bool, on hosts: Int) -> () -> Int {
+func makePlanningBenchmark(_ count: Int, isInstalled: Bool, on hosts: Int) -> () -> Int {
   var spec = Samples.cluster(of: count)
   spec.spread(over: hosts)
   let wanted = Samples.wanted(spec)
   let observed: ObservedCluster
-  if isThere {
+  if isInstalled {
     observed = Samples.complete(wanted)
   } else {
     observed = hosts == 1 ? Samples.empty : Samples.empty(on: hosts)

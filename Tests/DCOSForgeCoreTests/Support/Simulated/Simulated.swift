@@ -34,7 +34,7 @@ enum Simulated {
   static func up(
     on cluster: SimulatedCluster, wanted: WantedCluster = Samples.wanted(),
     _ request: Request = Request(), until stage: Stage = .health, killAtChanges: Int? = nil,
-    delegate: Unattended = Unattended(yes: false)
+    delegate: UnattendedDelegate = UnattendedDelegate(yes: false)
   ) throws -> (report: RunReport, events: [Event]) {
     let events = EventLog()
     let request = request.with(action: .up(.cluster(until: stage)))

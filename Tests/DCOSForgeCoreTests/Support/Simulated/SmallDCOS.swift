@@ -11,7 +11,7 @@ import Testing
 enum SmallDCOS {
   static let version = DCOSVersion(1, 11, 2)
   static let url = "http://10.1.1.1:8080"
-  static let serving = Serving(
+  static let serving = NginxSettings(
     directory: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
     port: 8080)
   /// This is the checksum of the `dcos_install.sh` that ``bootstrap(_:)`` generates.

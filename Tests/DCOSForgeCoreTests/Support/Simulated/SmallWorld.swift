@@ -67,7 +67,9 @@ enum SmallWorld {
   }
 
   /// Creates the network, the pool and the base image.
-  static func ground(_ cluster: SimulatedCluster, _ nodes: [NodeSpec]) async throws {
+  static func createNetworkPoolAndImage(_ cluster: SimulatedCluster, _ nodes: [NodeSpec])
+    async throws
+  {
     try await cluster.hypervisor.ensureNetwork(try network(nodes))
     try await cluster.hypervisor.ensurePool(pool)
     try await cluster.hypervisor.uploadVolume(
@@ -108,7 +110,7 @@ enum SmallWorld {
   /// Creates `count` VMs concurrently and waits until cloud-init has finished on each.
   static func up(_ cluster: SimulatedCluster, count: Int) async throws {
     let nodes = (1...count).map(node)
-    try await ground(cluster, nodes)
+    try await createNetworkPoolAndImage(cluster, nodes)
     try await withThrowingTaskGroup(of: Void.self) { group in
       for node in nodes {
         group.addTask {

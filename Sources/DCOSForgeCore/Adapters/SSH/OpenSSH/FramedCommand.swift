@@ -35,7 +35,7 @@ struct FramedCommand {
 
   /// Returns what the node's shell printed, for the error message when a command ends without an
   /// exit status.
-  var complaint: String {
+  var shellOutput: String {
     let noise = frames.output.noise + [0x0A] + frames.error.noise + [0x0A] + recent
     return SSHErrors.oneLine(String(decoding: noise, as: UTF8.self))
   }
@@ -55,12 +55,12 @@ struct FramedCommand {
       count += bytes.count
     }
     if let limit = request.limit, count > limit { throw .tooMuchOutput(limit, on: endpoint.node) }
-    if request.collects {
+    if request.collectsOutput {
       if isError { kept.error += body } else { kept.output += body }
     }
     // The standard output of a task may contain secrets, so it is kept for error messages only on
     // request.
-    if request.quotesEnd || isError { recent = (recent + body.suffix(400)).suffix(400) }
+    if request.includesTailInErrors || isError { recent = (recent + body.suffix(400)).suffix(400) }
     if frames.output.hasEnded, frames.error.hasEnded, let status = frames.output.status {
       result = .success(
         CommandOutcome(

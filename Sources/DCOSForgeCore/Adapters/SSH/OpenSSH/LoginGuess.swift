@@ -19,7 +19,7 @@ package struct LoginGuess: Sendable {
   private var otherKeys: [String] = []
 
   /// At most this many `ssh -G` processes run concurrently.
-  private static let width = 8
+  private static let maxConcurrentQueries = 8
 
   /// Throws a `configuration` error if `ssh` rejects its configuration.
   package init(from login: OperatorLogin) async throws(ForgeError) {
@@ -82,7 +82,9 @@ package struct LoginGuess: Sendable {
     await withTaskGroup(of: (Int, [OperatorLogin]).self) { group in
       for (index, host) in hosts.enumerated() {
         all.append([])
-        if index >= Self.width, let (done, logins) = await group.next() { all[done] = logins }
+        if index >= Self.maxConcurrentQueries, let (done, logins) = await group.next() {
+          all[done] = logins
+        }
         group.addTask { (index, await logins(to: host)) }
       }
       for await (done, logins) in group { all[done] = logins }

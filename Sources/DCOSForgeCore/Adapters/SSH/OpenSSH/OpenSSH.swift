@@ -135,7 +135,7 @@ package enum OpenSSH {
   /// responded.
   ///
   /// This happens when sshd drops the connection, or when the jump host or ProxyCommand fails.
-  static func isDrop(_ said: some StringProtocol) -> Bool {
+  static func isConnectionDrop(_ said: some StringProtocol) -> Bool {
     said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
   }
 
@@ -155,7 +155,7 @@ package enum OpenSSH {
   /// say that the connection ended.
   static func causes(in said: String) -> [Substring] {
     said.split(whereSeparator: \.isNewline).filter { line in
-      !isDrop(line)
+      !isConnectionDrop(line)
         && !["Connection closed by", "Connection reset by", "Warning: ", "banner exchange"]
           .contains { line.hasPrefix($0) }
     }
@@ -165,13 +165,15 @@ package enum OpenSSH {
   ///
   /// `said` is nil if the remote command had already started.
   static func error(_ said: String?, _ endpoint: NodeEndpoint) -> ForgeError {
-    guard let said else { return SSHErrors.lost(endpoint, SSHFault(code: 0, text: "ssh exited")) }
+    guard let said else {
+      return SSHErrors.lost(endpoint, SSHLibraryError(code: 0, text: "ssh exited"))
+    }
     let words = (endpoint.login?.arguments ?? []).filter { $0 != "--" }
     let ssh = "`ssh \(words.joined(separator: " ")) true`"
     let causes = causes(in: said)
     // If the connection was dropped, the node never responded, so the message is about the jump
     // host.
-    let place = isDrop(said) ? "the jump host of \(endpoint.place)" : endpoint.place
+    let place = isConnectionDrop(said) ? "the jump host of \(endpoint.place)" : endpoint.place
     var error = SSHErrors.unreachable(
       endpoint.node, "cannot connect to \(endpoint.place)",
       observed: SSHErrors.oneLine(causes.isEmpty ? said : causes.joined(separator: "\n")),
@@ -190,7 +192,9 @@ package enum OpenSSH {
     } else if said.contains("Permission denied") || said.contains("authentication failures") {
       error.summary = "login at \(place) was refused"
       error.advice += "; a key with a passphrase needs ssh-add"
-      if isDrop(said) { error.advice += ", and so does a key given with -i, for a jump host" }
+      if isConnectionDrop(said) {
+        error.advice += ", and so does a key given with -i, for a jump host"
+      }
       error.code = .loginRefused
     }
     return error

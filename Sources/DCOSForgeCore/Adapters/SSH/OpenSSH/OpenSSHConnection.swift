@@ -75,7 +75,7 @@ final class OpenSSHConnection: CommandChannel {
         outcome.delay = delay
         return outcome
       }
-      guard let said = command.diagnostics, said.isEmpty || OpenSSH.isDrop(said) else {
+      guard let said = command.diagnostics, said.isEmpty || OpenSSH.isConnectionDrop(said) else {
         throw failure(command.diagnostics)
       }
       // Probe for the cause without multiplexing. With ControlPersist, ssh discards the messages of
@@ -103,7 +103,7 @@ final class OpenSSHConnection: CommandChannel {
   private func failure(_ said: String?) -> ForgeError {
     let error = OpenSSH.error(said, endpoint)
     let isRefusal = [.loginRefused, .hostKeyUnknown, .hostKeyChanged].contains(error.code)
-    if let said, isRefusal, OpenSSH.isDrop(said) {
+    if let said, isRefusal, OpenSSH.isConnectionDrop(said) {
       refused.noteJumpHost(of: endpoint, said: said)
     } else {
       refused.note(endpoint, error: error)
@@ -125,7 +125,7 @@ final class OpenSSHConnection: CommandChannel {
       .send(signal: .resume, allowedDurationToNextStep: Self.hangUpTimeout * 2)
     ]
     var command = FramedCommand(request, endpoint: endpoint)
-    var slot = Slot(queue, patience: request.isControl ? nil : await queue.enter())
+    var slot = Slot(queue, slotTimeout: request.isControl ? nil : await queue.enter())
     starting()
     do {
       try Task.checkCancellation()
@@ -137,7 +137,8 @@ final class OpenSSHConnection: CommandChannel {
       ) { process in await drive(process, &command, &slot, input, output) }
       // ssh exits with 255 for its own errors.
       if command.result == nil, case .exited(let status) = end.terminationStatus, status != 255 {
-        command.result = .failure(SSHErrors.endUnknown(endpoint, observed: command.complaint))
+        command.result = .failure(
+          SSHErrors.missingExitStatus(endpoint, observed: command.shellOutput))
       }
     } catch {
       let cause = Task.isCancelled ? SSHErrors.cancelled(endpoint) : OpenSSH.error(starting: error)
@@ -153,16 +154,16 @@ final class OpenSSHConnection: CommandChannel {
     /// This is the longest time for which the slot may be kept.
     ///
     /// It is nil once the slot has been released.
-    private(set) var patience: Duration?
+    private(set) var slotTimeout: Duration?
     let taken = ContinuousClock.now
 
-    init(_ queue: LoginQueue, patience: Duration?) {
+    init(_ queue: LoginQueue, slotTimeout: Duration?) {
       self.queue = queue
-      self.patience = patience
+      self.slotTimeout = slotTimeout
     }
 
     mutating func release() async {
-      if patience.take() != nil { await queue.leave() }
+      if slotTimeout.take() != nil { await queue.leave() }
     }
   }
 
@@ -184,13 +185,13 @@ final class OpenSSHConnection: CommandChannel {
     let loginTimeout =
       command.request.isControl
       ? timeout : max(connectTimeout, state.withLock(\.hasLoggedIn) ? timeout : .zero)
-    let patience = min(slot.patience ?? loginTimeout, loginTimeout)
+    let slotTimeout = min(slot.slotTimeout ?? loginTimeout, loginTimeout)
     await withDiscardingTaskGroup { group in
       group.addTask { await Self.read(process.standardOutput, as: { .standardOutput($0) }, sink) }
       group.addTask { await Self.read(process.standardError, as: { .standardError($0) }, sink) }
       group.addTask {
-        await Self.send(.loginIsSlow, after: patience, sink)
-        await Self.send(.loginTimedOut, after: loginTimeout - patience, sink)
+        await Self.send(.loginIsSlow, after: slotTimeout, sink)
+        await Self.send(.loginTimedOut, after: loginTimeout - slotTimeout, sink)
       }
       var openStreams = 2
       var hasStarted = false

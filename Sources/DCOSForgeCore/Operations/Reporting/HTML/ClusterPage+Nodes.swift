@@ -12,7 +12,7 @@ extension ClusterPage {
   /// In a larger cluster, the least healthy nodes are chosen.
   static let nodeLimit = 200
 
-  private var shown: [NodeHealth] {
+  private var shownNodes: [NodeHealth] {
     let all = diagnosis.health.nodes
     guard all.count > Self.nodeLimit else { return all }
     let worst = all.indices.sorted { one, other in
@@ -21,8 +21,8 @@ extension ClusterPage {
     return worst.prefix(Self.nodeLimit).sorted().map { all[$0] }
   }
 
-  private var rest: [HTML] {
-    let count = diagnosis.health.nodes.count - shown.count
+  private var omittedNodesNote: [HTML] {
+    let count = diagnosis.health.nodes.count - shownNodes.count
     guard count > 0 else { return [] }
     let words = "\(count.of("more node")) not shown; see dcosforge status".advised
     return [HTML.tag("p", ["class": "quiet"], [text(words)])]
@@ -32,7 +32,7 @@ extension ClusterPage {
 
   /// Renders the "Nodes" section, which groups the nodes by hypervisor.
   var nodes: HTML {
-    let byHost = Dictionary(grouping: shown, by: hypervisor)
+    let byHost = Dictionary(grouping: shownNodes, by: hypervisor)
     let hosts = spec.hypervisors.compactMap { host -> HTML? in
       guard let nodes = byHost[host.name] else { return nil }
       let uri = HTML.tag("span", ["class": "quiet"], [text(host.uri)])
@@ -41,7 +41,7 @@ extension ClusterPage {
     let elsewhere = byHost[nil].map { [host(["Not on a reachable hypervisor"], $0)] } ?? []
     let survival = [StatusText(spec, diagnosis.health).masterFailure, diagnosis.health.survival]
       .compactMap(\.self).map { HTML.tag("p", [:], [text($0)]) }
-    return section("Nodes", survival + hosts + elsewhere + rest)
+    return section("Nodes", survival + hosts + elsewhere + omittedNodesNote)
   }
 
   /// Returns the name of the node's hypervisor, or nil if the node is an existing machine or its
@@ -79,7 +79,7 @@ extension ClusterPage {
       }
     }
     return HTML.tag(
-      "li", ["class": Self.kind(state)],
+      "li", ["class": Self.cssClass(state)],
       [
         HTML.tag("b", [:], [text(node.node.description)]),
         HTML.tag("span", [:], [text(wanted?.address.description ?? "")]),
@@ -108,7 +108,7 @@ extension ClusterPage {
     }
   }
 
-  private static func kind(_ state: HealthState) -> HTML {
+  private static func cssClass(_ state: HealthState) -> HTML {
     switch state {
     case .ok: "ok"
     case .ignored: "ignored"
@@ -124,7 +124,7 @@ extension ClusterPage {
   /// of each problem.
   var checks: HTML {
     let components = HealthComponent.allCases.filter { component in
-      shown.contains { $0[component] != nil }
+      shownNodes.contains { $0[component] != nil }
     }
     let header = HTML.tag(
       "tr", [:],
@@ -132,7 +132,7 @@ extension ClusterPage {
         + components.map { component in
           HTML.tag("th", ["scope": "col"], [HTML.tag("span", [:], [text(component.rawValue)])])
         })
-    let rows = shown.map { node in
+    let rows = shownNodes.map { node in
       HTML.tag(
         "tr", [:],
         [HTML.tag("th", ["scope": "row"], [text(node.node.description)])]
@@ -141,21 +141,21 @@ extension ClusterPage {
     let matrix = HTML.tag(
       "table", ["class": "checks"],
       [HTML.tag("thead", [:], [header]), HTML.tag("tbody", [:], rows)])
-    let parts = shown.flatMap { node in node.components.map { (node.node, $0) } }
-    let ill = parts.filter { $0.1.found != .ok && $0.1.waitsOn == nil }
+    let parts = shownNodes.flatMap { node in node.components.map { (node.node, $0) } }
+    let problems = parts.filter { $0.1.found != .ok && $0.1.waitsOn == nil }
     let waiting = parts.count { $0.1.waitsOn != nil }
     let more = waiting == 0 ? [] : [text("\(waiting.of("more check")) blocked by these.")]
     return section(
       "Checks",
       [scrolling(matrix)]
-        + (ill.isEmpty ? [] : [HTML.tag("h3", [:], ["Problems"]), seen(ill)])
+        + (problems.isEmpty ? [] : [HTML.tag("h3", [:], ["Problems"]), resultsTable(problems)])
         + more.map { HTML.tag("p", ["class": "quiet"], [$0]) }
-        + [details("All check results", [seen(parts)])])
+        + [details("All check results", [resultsTable(parts)])])
   }
 
   private func cell(_ part: ComponentHealth?) -> HTML {
     guard let part else { return HTML.tag("td") }
-    let (sign, kind): (HTML, HTML) =
+    let (sign, cssClass): (HTML, HTML) =
       switch part.state {
       case _ where part.waitsOn != nil: ("…", "waits")
       case .ok: ("✓", "ok")
@@ -165,14 +165,14 @@ extension ClusterPage {
       case .fail: ("✗", "fail")
       }
     return HTML.tag(
-      "td", ["class": kind, "title": text(part.evidence)],
+      "td", ["class": cssClass, "title": text(part.evidence)],
       [
         HTML.tag("span", ["aria-hidden": "true"], [sign]),
-        HTML.tag("span", ["class": "heard"], [kind]),
+        HTML.tag("span", ["class": "heard"], [cssClass]),
       ])
   }
 
-  private func seen(_ parts: [(NodeName, ComponentHealth)]) -> HTML {
+  private func resultsTable(_ parts: [(NodeName, ComponentHealth)]) -> HTML {
     table(
       ["Node", "Check", "State", "Details"],
       parts.map { node, part in

@@ -74,7 +74,8 @@ extension ClusterPage {
     ]
     let legend = keys.flatMap { [HTML.tag("span", ["class": $0]), $1] }
     let more =
-      drawing.hidden == 0 ? [] : [text(" \(drawing.hidden.of("more node")) in the table.")]
+      drawing.omittedNodeCount == 0
+      ? [] : [text(" \(drawing.omittedNodeCount.of("more node")) in the table.")]
     return [
       drawing.html, HTML.tag("p", ["class": "quiet"], legend + more), widths,
     ]

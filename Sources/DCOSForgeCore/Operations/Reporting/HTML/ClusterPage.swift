@@ -48,7 +48,7 @@ package struct ClusterPage: Sendable {
         HTML.tag("style", [:], [HTML(style: PageStyle.sheet)]),
       ])
     let body = HTML.tag(
-      "body", [:], [HTML.tag("main", [:], banner + [opening] + sections), closing])
+      "body", [:], [HTML.tag("main", [:], banner + [pageHeader] + sections), pageFooter])
     return "<!doctype html>\n" + HTML.tag("html", ["lang": "en"], [head, body]).markup + "\n"
   }
 
@@ -110,7 +110,7 @@ package struct ClusterPage: Sendable {
     return [HTML.tag("p", ["class": "banner warn"], content)]
   }
 
-  private var opening: HTML {
+  private var pageHeader: HTML {
     let verdict = diagnosis.health.verdict
     let kind: HTML =
       switch verdict {
@@ -135,7 +135,7 @@ package struct ClusterPage: Sendable {
       ])
   }
 
-  private var closing: HTML {
+  private var pageFooter: HTML {
     let command = isSimulated ? "dcosforge rehearse --report FILE" : "dcosforge report"
     return HTML.tag(
       "footer", [:],
@@ -160,15 +160,15 @@ package struct ClusterPage: Sendable {
     }
     let next = DiagnosisText(spec, diagnosis).next(cause)
     facts.append(("Next", HTML.tag("code", [:], [text(next)])))
-    let proof = diagnosis.journal.map { "\($0.unit): \($0.message)" } + diagnosis.console
+    let evidenceLines = diagnosis.journal.map { "\($0.unit): \($0.message)" } + diagnosis.console
     var content = [
       HTML.tag("h3", [:], [text(cause.description)]),
       HTML.tag("p", [:], [text(diagnosis.health[cause]?.evidence ?? "")]),
       HTML.tag(
         "dl", [:], facts.flatMap { [HTML.tag("dt", [:], [$0]), HTML.tag("dd", [:], [$1])] }),
     ]
-    if !proof.isEmpty {
-      content.append(HTML.tag("pre", [:], [text(proof.joined(separator: "\n"))]))
+    if !evidenceLines.isEmpty {
+      content.append(HTML.tag("pre", [:], [text(evidenceLines.joined(separator: "\n"))]))
     }
     return [section("Root cause", [HTML.tag("div", ["class": "cause"], content)])]
   }

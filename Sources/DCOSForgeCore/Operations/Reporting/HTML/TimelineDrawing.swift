@@ -13,7 +13,7 @@ struct TimelineDrawing {
     var tracks: [[Timeline.Bar]] = []
 
     /// This is true if the lane contains a step that failed or is on the critical path.
-    var decided: Bool {
+    var hasCriticalOrFailedStep: Bool {
       tracks.contains { $0.contains { $0.isCritical || $0.record.failure != nil } }
     }
 
@@ -27,7 +27,7 @@ struct TimelineDrawing {
   private let text: (String) -> HTML
   private let lanes: [Lane]
   /// This is the number of nodes that were omitted because the number of lanes is limited.
-  let hidden: Int
+  let omittedNodeCount: Int
 
   private static let laneLimit = 60
   /// This height and the sizes below are in pixels.
@@ -55,9 +55,11 @@ struct TimelineDrawing {
       lanes[place].add(bar)
     }
     let first = lanes.indices.sorted { one, other in
-      (lanes[one].decided ? 0 : 1, one) < (lanes[other].decided ? 0 : 1, other)
+      (lanes[one].hasCriticalOrFailedStep ? 0 : 1, one) < (
+        lanes[other].hasCriticalOrFailedStep ? 0 : 1, other
+      )
     }.prefix(Self.laneLimit)
-    hidden = lanes.count - first.count
+    omittedNodeCount = lanes.count - first.count
     let order = Dictionary(
       zip(spec.nodes.map(\.name), 1...), uniquingKeysWith: { first, _ in first })
     self.lanes = first.map { lanes[$0] }.sorted { one, other in
@@ -79,7 +81,7 @@ struct TimelineDrawing {
   }
 
   /// Returns each lane with its offset from the top of the drawing, in pixels.
-  private var placed: [(lane: Lane, top: Int)] {
+  private var positionedLanes: [(lane: Lane, top: Int)] {
     var top = Self.axisHeight
     return lanes.map { lane in
       defer { top += height(lane) }
@@ -87,18 +89,18 @@ struct TimelineDrawing {
     }
   }
 
-  private var total: HTML {
+  private var totalHeight: HTML {
     HTML(Double(lanes.reduce(Self.axisHeight) { $0 + height($1) }))
   }
 
   /// Renders the node names on the left, and the bars in a scrolling area beside them.
   var html: HTML {
-    let labels = placed.map { lane, top in
+    let labels = positionedLanes.map { lane, top in
       HTML.tag(
         "text", ["x": "0", "y": HTML(Double(top + 14))],
         [lane.node.map { text($0.description) } ?? "cluster"])
     }
-    let bars: [HTML] = placed.flatMap { lane, top in
+    let bars: [HTML] = positionedLanes.flatMap { lane, top in
       lane.tracks.enumerated().flatMap { track, bars in
         bars.map { bar($0, top: top + track * Self.trackHeight) }
       }
@@ -107,14 +109,14 @@ struct TimelineDrawing {
     return HTML.tag(
       "div", ["class": "chart", "aria-hidden": "true"],
       [
-        HTML.tag("svg", ["width": width, "height": total], labels),
+        HTML.tag("svg", ["width": width, "height": totalHeight], labels),
         HTML.tag(
           "div", ["class": "scroll"],
-          [HTML.tag("svg", ["width": "100%", "height": total], axis + bars)]),
+          [HTML.tag("svg", ["width": "100%", "height": totalHeight], axis + bars)]),
       ])
   }
 
-  private func share(_ time: Duration) -> Double {
+  private func percentOfWidth(_ time: Duration) -> Double {
     time / max(timeline.end, .milliseconds(1)) * 100
   }
 
@@ -122,10 +124,10 @@ struct TimelineDrawing {
     let end = Int(timeline.end.wholeSeconds)
     let step = Self.ticks.first { end / $0 <= Self.tickLimit } ?? max(1, end / Self.tickLimit)
     return stride(from: 0, through: end, by: step).flatMap { second -> [HTML] in
-      let place = HTML(share(.seconds(second)), "%")
-      let line = HTML.tag("line", ["x1": place, "x2": place, "y1": "18", "y2": total])
+      let place = HTML(percentOfWidth(.seconds(second)), "%")
+      let line = HTML.tag("line", ["x1": place, "x2": place, "y1": "18", "y2": totalHeight])
       // A label this close to the right edge would be cut off.
-      guard share(.seconds(second)) < 96 else { return [line] }
+      guard percentOfWidth(.seconds(second)) < 96 else { return [line] }
       let name = text(Duration.seconds(second).fileForm)
       return [line, HTML.tag("text", ["class": "axis", "x": place, "y": "12", "dx": "2"], [name])]
     }
@@ -144,8 +146,8 @@ struct TimelineDrawing {
     return HTML.tag(
       "svg",
       [
-        "class": kind, "x": HTML(share(bar.record.started), "%"), "y": HTML(Double(top)),
-        "width": HTML(max(0.2, share(bar.duration)), "%"), "height": "18",
+        "class": kind, "x": HTML(percentOfWidth(bar.record.started), "%"), "y": HTML(Double(top)),
+        "width": HTML(max(0.2, percentOfWidth(bar.duration)), "%"), "height": "18",
       ],
       [
         HTML.tag("title", [:], [text(title)]),

@@ -168,7 +168,7 @@ package struct SeedSummaryRecord: Codable, Sendable {
     cluster = summary.cluster
     simulationRuns = summary.entries.count
     lives = simulationRuns
-    well = summary.wellCount
+    well = summary.passedCount
     runs = summary.entries.reduce(0) { $0 + $1.runs }
     checks = summary.entries.reduce(0) { $0 + $1.checks }
     healthyAfterMilliseconds = [:]

@@ -28,7 +28,7 @@ package struct DiagnosisText: Sendable {
       ("agents", health.nodes.filter(\.role.isAgent)),
       ("bootstrap", health.nodes.filter { $0.role == .bootstrap }),
     ]
-    var lines: [String] = groups.filter { !$0.1.isEmpty }.flatMap { walk($0.0, $0.1) }
+    var lines: [String] = groups.filter { !$0.1.isEmpty }.flatMap { checkTable($0.0, $0.1) }
     lines += trialLines + explanation
     lines += status.drift + status.closingLines
     let failed = trial.filter { $0.outcome == .failed }.map(\.node)
@@ -58,7 +58,7 @@ package struct DiagnosisText: Sendable {
   /// Returns a table with one row per health check.
   ///
   /// A row shows how many of `nodes` passed, or what was observed on the nodes that did not.
-  private func walk(_ title: String, _ nodes: [NodeHealth]) -> [String] {
+  private func checkTable(_ title: String, _ nodes: [NodeHealth]) -> [String] {
     var table = Table(header: [title.uppercased(), "", ""])
     for component in HealthComponent.allCases {
       let parts = nodes.compactMap { node in node[component].map { (node.node, $0) } }

@@ -8,13 +8,13 @@ import ForgeSupport
 ///
 /// If the UIs were probed, the table also shows whether each one is reachable.
 package struct EndpointText: Sendable {
-  private let rows: [(endpoint: Endpoint, reading: HTTPReading?)]
+  private let rows: [(endpoint: Endpoint, reading: HTTPResult?)]
 
   /// Creates the text.
   ///
   /// `readings` must be in the same order as `endpoints`, or empty if the endpoints were not
   /// probed.
-  package init(_ endpoints: [Endpoint], _ readings: [HTTPReading]) {
+  package init(_ endpoints: [Endpoint], _ readings: [HTTPResult]) {
     rows = endpoints.enumerated().map { index, endpoint in
       (endpoint, index < readings.count ? readings[index] : nil)
     }
@@ -31,8 +31,8 @@ package struct EndpointText: Sendable {
     return table.lines
   }
 
-  private static func word(_ reading: HTTPReading) -> String {
-    reading.isAnswer ? "yes" : "no: \(reading.observation)"
+  private static func word(_ reading: HTTPResult) -> String {
+    reading.isAvailable ? "yes" : "no: \(reading.observation)"
   }
 
   package func record(cluster: String) -> EndpointRecord {
@@ -41,7 +41,7 @@ package struct EndpointText: Sendable {
       endpoints: rows.map { row in
         EndpointRecord.Page(
           service: row.endpoint.service.rawValue.lowercased(), node: row.endpoint.node.description,
-          url: row.endpoint.url, answers: row.reading?.isAnswer,
+          url: row.endpoint.url, answers: row.reading?.isAvailable,
           http: row.reading.flatMap { $0.http == 0 ? nil : $0.http },
           seen: row.reading?.observation)
       })

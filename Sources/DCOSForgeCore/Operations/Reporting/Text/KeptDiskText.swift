@@ -41,10 +41,10 @@ package struct KeptDiskText: Sendable {
         disk.id.pool + (disk.id.hypervisor.isEmpty ? "" : " on \(disk.id.hypervisor)"),
       ])
     }
-    let ways = disks.filter(\.canReturn).map { disk in
+    let undoHints = disks.filter(\.isUndoTarget).map { disk in
       "To return \(disk.node) to \(disk.id.name): \(Remedy.undoWipe("\(disk.node)").command)"
         .advised
     }
-    return table.lines + (ways.isEmpty ? [] : [""] + ways)
+    return table.lines + (undoHints.isEmpty ? [] : [""] + undoHints)
   }
 }

@@ -40,7 +40,7 @@ package struct NodeListingText: Sendable {
         "in the cluster file, but not active in Mesos: " + missing.joined(separator: ", ")
           + "; run `dcosforge status` for details")
     }
-    if let fault = listing.nameFault {
+    if let fault = listing.mesosDNSFailure {
       notes.append("Mesos-DNS returned no masters (\(fault)); using the cluster file's")
     }
     return notes

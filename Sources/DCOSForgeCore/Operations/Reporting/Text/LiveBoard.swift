@@ -73,16 +73,16 @@ package struct LiveBoard: Sendable {
   private let expected: Duration?
 
   /// A terminal with fewer lines than this has no room for the header that names the stages.
-  private static let headerHeight = 6
+  private static let minimumHeightForHeader = 6
   /// At most this many progress messages are shown.
-  private static let wordLimit = 8
+  private static let maximumProgressLines = 8
   /// This many lines are reserved for progress messages, if the terminal has at least four times as
   /// many lines.
-  private static let wordRoom = 4
+  private static let reservedProgressLines = 4
 
   package init(_ spec: ClusterSpec, plan: Plan, expected: Duration? = nil) {
     self.expected = expected
-    let nodes = spec.nodes.filter { !plan.unasked.contains($0.name) }
+    let nodes = spec.nodes.filter { !plan.uninspected.contains($0.name) }
     order = nodes.map { Optional($0.name) } + [nil]
     total = plan.steps.count
     places = Dictionary(zip(plan.steps.map(\.id), 0...)) { first, _ in first }
@@ -103,10 +103,10 @@ package struct LiveBoard: Sendable {
     case .stepStarted(let id, let limit, let attempt, _):
       let started = rows[id.node]?.running[id]?.started ?? event.elapsed
       rows[id.node]?.running[id] = (started, limit)
-      if attempt > 1 { say(id, "attempt \(attempt)") }
-    case .stepProgress(let id, let detail, _): say(id, detail)
+      if attempt > 1 { setProgressMessage(id, "attempt \(attempt)") }
+    case .stepProgress(let id, let detail, _): setProgressMessage(id, detail)
     case .stepRetrying(let id, let error, let delay):
-      say(id, "retrying in \(delay.brief): \(error.summary)")
+      setProgressMessage(id, "retrying in \(delay.brief): \(error.summary)")
     case .stepFinished(let id, let outcome):
       ended += 1
       words.removeAll { $0.id == id }
@@ -122,7 +122,7 @@ package struct LiveBoard: Sendable {
     }
   }
 
-  private mutating func say(_ id: StepID, _ text: String) {
+  private mutating func setProgressMessage(_ id: StepID, _ text: String) {
     words.removeAll { $0.id == id }
     words.append((id, text))
   }
@@ -140,19 +140,21 @@ package struct LiveBoard: Sendable {
     let head =
       "\(title)  \(elapsed.brief)  \(ended) of \(total.of("step"))\(timeLeft(at: elapsed))"
       + (isStopping ? "  stopping" : "")
-    let kept = height < 4 * Self.wordRoom ? 0 : Self.wordRoom
+    let reservedLines = height < 4 * Self.reservedProgressLines ? 0 : Self.reservedProgressLines
     let all = order.compactMap { rows[$0] }
-    let isLow = height < Self.headerHeight
-    let room = max(1, height - (isLow ? 1 : 2) - kept)
+    let hidesHeader = height < Self.minimumHeightForHeader
+    let room = max(1, height - (hidesHeader ? 1 : 2) - reservedLines)
     let candidates = all.count > room ? grouped(all) : all
-    let shown = Self.chosen(candidates, room: room)
+    let shown = Self.rowsThatFit(candidates, room: room)
     let hidden = candidates.count - shown.count
     let layout = Layout(shown, stages, columns: columns)
     var lines = [style.bold(head.cut(to: columns))]
-    if !isLow, !layout.columns.isEmpty { lines.append(style.dim(layout.header.cut(to: columns))) }
+    if !hidesHeader, !layout.columns.isEmpty {
+      lines.append(style.dim(layout.header.cut(to: columns)))
+    }
     lines += shown.map { line($0, layout, elapsed: elapsed, style: style) }
     if hidden > 0 { lines.append(style.dim("  … and \(hidden) more".cut(to: columns))) }
-    return Array((lines + said(height - lines.count, columns, style)).prefix(height))
+    return Array((lines + progressLines(height - lines.count, columns, style)).prefix(height))
   }
 
   private func timeLeft(at elapsed: Duration) -> String {
@@ -163,8 +165,8 @@ package struct LiveBoard: Sendable {
 
   /// Renders the running step that is on the critical path, followed by the latest progress
   /// messages, in at most `room` lines.
-  private func said(_ room: Int, _ columns: Int, _ style: TextStyle) -> [TerminalText] {
-    let shown = words.suffix(max(0, min(Self.wordLimit, room - 1)))
+  private func progressLines(_ room: Int, _ columns: Int, _ style: TextStyle) -> [TerminalText] {
+    let shown = words.suffix(max(0, min(Self.maximumProgressLines, room - 1)))
     let running = rows.values.flatMap(\.running.keys)
     guard let first = running.min(by: { places[$0] ?? .max < places[$1] ?? .max }) else {
       return []
@@ -202,7 +204,7 @@ package struct LiveBoard: Sendable {
   /// Returns the most urgent rows that fit into `room` lines, in their original order.
   ///
   /// One line is left free for the count of omitted rows.
-  private static func chosen(_ rows: [Row], room: Int) -> [Row] {
+  private static func rowsThatFit(_ rows: [Row], room: Int) -> [Row] {
     guard rows.count > room else { return rows }
     let places = rows.indices.sorted { one, other in
       (rows[one].urgency, one) < (rows[other].urgency, other)

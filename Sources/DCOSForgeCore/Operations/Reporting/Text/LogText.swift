@@ -31,8 +31,8 @@ package struct LogText: Sendable {
       + TerminalText(Self.brief(entry.unit).cut(to: Self.widestUnit).padded(to: unitWidth)) + "  "
     let lines = ReportText.plain(entry.message)
       .split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
-    let isBad = entry.priority.map { $0 <= 3 } ?? false
-    return lines.map { head + (isBad ? style.red($0) : TerminalText($0)) }
+    let isError = entry.priority.map { $0 <= 3 } ?? false
+    return lines.map { head + (isError ? style.red($0) : TerminalText($0)) }
   }
 
   /// Returns the unit's name without its `.service` suffix.

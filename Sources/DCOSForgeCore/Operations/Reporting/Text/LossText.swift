@@ -16,7 +16,7 @@ package struct LossText: Sendable {
   /// Returns the lines that list a finished run's permanent losses.
   ///
   /// The result is empty if there are none.
-  package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isLasting)) }
+  package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isPermanent)) }
 
   private func lines(_ title: String, _ losses: [Loss]) -> [String] {
     guard !losses.isEmpty else { return [] }

@@ -13,8 +13,8 @@ package struct ParameterText: Sendable {
     var lines = ["\(parameter.name): \(parameter.meaning)", ""]
     lines.append("  type      \(parameter.kind.rawValue)")
     if !parameter.ruleText.isEmpty { lines.append("  rule      \(parameter.ruleText)") }
-    lines += standings.enumerated().map { index, standing in
-      (index == 0 ? "  value     " : "            ") + standing
+    lines += defaultDescriptions.enumerated().map { index, defaultDescription in
+      (index == 0 ? "  value     " : "            ") + defaultDescription
     }
     lines.append("  versions  \(parameter.span)")
     if !parameter.meaning.isEmpty { lines.append("  change    \(change)") }
@@ -26,7 +26,7 @@ package struct ParameterText: Sendable {
   package var record: ParameterRecord {
     ParameterRecord(
       parameter: parameter.name, meaning: parameter.meaning, type: parameter.kind.rawValue,
-      rule: parameter.ruleText.isEmpty ? nil : parameter.ruleText, values: standings,
+      rule: parameter.ruleText.isEmpty ? nil : parameter.ruleText, values: defaultDescriptions,
       releases: parameter.span.description, change: change,
       advice: parameter.advice.isEmpty ? nil : parameter.advice)
   }
@@ -35,7 +35,7 @@ package struct ParameterText: Sendable {
   var row: String {
     let cells = [
       "`\(parameter.name)`", parameter.meaning, parameter.kind.rawValue, parameter.ruleText,
-      standings.joined(separator: "; "), parameter.span.description, parameter.advice,
+      defaultDescriptions.joined(separator: "; "), parameter.span.description, parameter.advice,
     ]
     return "| "
       + cells.map { $0.isEmpty ? "–" : $0.replacing("|", with: "\\|") }
@@ -44,10 +44,10 @@ package struct ParameterText: Sendable {
 
   /// Describes the parameter's default value, separately for each DC/OS release series if the
   /// default differs between them.
-  private var standings: [String] {
+  private var defaultDescriptions: [String] {
     var found: [(text: String, from: String)] = []
     for version in DCOSVersion.newest where parameter.span.contains(version) {
-      let text = standing(in: version)
+      let text = defaultDescription(in: version)
       if found.last?.text != text { found.append((text, "\(version.major).\(version.minor)")) }
     }
     guard found.count > 1 else { return found.map(\.text) }
@@ -64,7 +64,7 @@ package struct ParameterText: Sendable {
     }
   }
 
-  private func standing(in version: DCOSVersion) -> String {
+  private func defaultDescription(in version: DCOSVersion) -> String {
     if parameter.isFixed(in: version) { return "computed by DC/OS; setting it is an error" }
     if parameter.isRequired(in: version) { return "required when DC/OS uses it" }
     switch parameter.defaultValue(in: version) {

@@ -81,7 +81,7 @@ package struct PlainFilter: Sendable {
   /// Each value is the elapsed time at which a line was last printed for the running step.
   private var shown: [StepID: Duration] = [:]
   /// Maps each distinct error of this run to the first node for which it was printed.
-  private var told: [[String]: NodeName] = [:]
+  private var firstNodeByError: [[String]: NodeName] = [:]
   /// These failures were not printed in full, because they repeat the failure of the step `first`.
   private var repeats: [(node: NodeName, first: StepID)] = []
 
@@ -93,7 +93,7 @@ package struct PlainFilter: Sendable {
   package mutating func shows(_ event: Event) -> Bool {
     switch event.kind {
     case .runStarted:
-      told = [:]
+      firstNodeByError = [:]
       repeats = []
     case .stepStarted(let id, _, _, _): shown[id] = event.elapsed
     case .stepFinished(let id, _): shown[id] = nil
@@ -108,11 +108,13 @@ package struct PlainFilter: Sendable {
   /// Returns the node for which the event's error was already printed, or nil if the error is new.
   ///
   /// Call this with every event, in order.
-  package mutating func firstToTell(_ event: Event) -> NodeName? {
+  package mutating func nodeThatFirstReported(_ event: Event) -> NodeName? {
     switch event.kind {
-    case .stepRetrying(let id, let error, _): return firstToTell(error, in: id, as: "retry")
+    case .stepRetrying(let id, let error, _):
+      return nodeThatFirstReported(error, in: id, as: "retry")
     case .stepFinished(let id, .failed(let error)):
-      guard let node = id.node, let first = firstToTell(error, in: id, as: "failure") else {
+      guard let node = id.node, let first = nodeThatFirstReported(error, in: id, as: "failure")
+      else {
         return nil
       }
       repeats.append((node, StepID(id.kind, first)))
@@ -121,15 +123,15 @@ package struct PlainFilter: Sendable {
     }
   }
 
-  private mutating func firstToTell(_ error: ForgeError, in id: StepID, as form: String)
+  private mutating func nodeThatFirstReported(_ error: ForgeError, in id: StepID, as form: String)
     -> NodeName?
   {
     guard let node = id.node else { return nil }
     let key =
       [form, id.kind.rawValue, spec.generalized(error.observed, of: node)]
-      + error.likeness(on: node, in: spec)
-    if let first = told[key] { return first }
-    told[key] = node
+      + error.groupingKey(on: node, in: spec)
+    if let first = firstNodeByError[key] { return first }
+    firstNodeByError[key] = node
     return nil
   }
 

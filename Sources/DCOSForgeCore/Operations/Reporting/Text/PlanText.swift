@@ -27,7 +27,7 @@ package struct PlanText: Sendable {
       lines += group(
         "hypervisor \(name)", steps[nil, default: []].filter { $0.id.hypervisor == name })
     }
-    let unseen = unseenReasons
+    let unseen = unreachableReasons
     for node in spec.nodes {
       let hypervisor = plan.placement?[node.name] ?? ""
       let vmPlace = hypervisor.isEmpty ? "" : "on \(hypervisor)"
@@ -69,7 +69,7 @@ package struct PlanText: Sendable {
   /// The result is empty if the cluster already exists.
   private var overview: [String] {
     guard plan.createsCluster else { return [] }
-    let nodes = spec.nodes.filter { !plan.unasked.contains($0.name) }
+    let nodes = spec.nodes.filter { !plan.uninspected.contains($0.name) }
     var table = Table(header: ["  NODES", "ROLE", "MEMORY", "VCPUS", "DISKS"])
     func cells(_ node: NodeSpec) -> [String] {
       guard node.existing == nil else { return [node.role.rawValue, "-", "-", "existing machine"] }
@@ -107,7 +107,7 @@ package struct PlanText: Sendable {
   /// Returns why each unreachable node could not be reached.
   ///
   /// A reason that several nodes share is spelled out only for the first of them.
-  private var unseenReasons: [NodeName: String] {
+  private var unreachableReasons: [NodeName: String] {
     var reasons = plan.unseen
     let seen = spec.nodes.compactMap { node in plan.unseen[node.name].map { (node.name, $0) } }
     for (nodes, _) in spec.folded(seen) {
@@ -129,28 +129,29 @@ package struct PlanText: Sendable {
     let unseen = plan.unseen.keys.sorted().map(\.description).joined(separator: ", ")
     let steps = plan.steps.filter { $0.id.node.flatMap { plan.unseen[$0] } == nil }
     let changes = steps.count(where: \.changes)
-    let unasked = plan.unasked.isEmpty ? "" : " \(plan.unasked.count.of("agent")) not checked."
+    let uninspected =
+      plan.uninspected.isEmpty ? "" : " \(plan.uninspected.count.of("agent")) not checked."
     if changes == 0 {
       guard unseen.isEmpty else {
-        return "No changes on reachable nodes. Unreachable: \(unseen).\(unasked)"
+        return "No changes on reachable nodes. Unreachable: \(unseen).\(uninspected)"
       }
       guard command == "up" else { return "No changes." }
-      return unasked.isEmpty
+      return uninspected.isEmpty
         ? "No changes: \(spec.name) matches the cluster file."
-        : "No changes on the checked nodes.\(unasked)"
+        : "No changes on the checked nodes.\(uninspected)"
     }
     let nodes = Set(steps.filter(\.changes).compactMap(\.id.node)).count
     return
       changes.of("change") + (nodes == 0 ? "" : " on \(nodes.of("node"))")
       + ", \((steps.count - changes).of("check"))."
-      + (unseen.isEmpty ? "" : " Unreachable: \(unseen).") + unasked
+      + (unseen.isEmpty ? "" : " Unreachable: \(unseen).") + uninspected
   }
 
   private func group(_ title: String, _ steps: [PlannedStep]) -> [String] {
     guard !steps.isEmpty else { return [] }
     return [title]
       + steps.map { step in
-        let hasLastingLoss = step.losses.contains(where: \.key.kind.isLasting)
+        let hasLastingLoss = step.losses.contains(where: \.key.kind.isPermanent)
         let changeSymbol = step.changes ? "+" : "?"
         let symbol = hasLastingLoss ? "-" : changeSymbol
         return "  \(symbol) \(step.id.kind.rawValue.padded(to: 15)) \(step.reason)"

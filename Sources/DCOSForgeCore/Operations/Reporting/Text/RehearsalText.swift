@@ -67,7 +67,8 @@ package struct RehearsalText: Sendable {
       let ran = records.filter { $0.ended > $0.started || $0.failure != nil }
       guard !records.isEmpty else { continue }
       guard let from = ran.map(\.started).min(), let to = ran.map(\.ended).max() else {
-        let word = records.contains { $0.outcome == .stopped } ? "stopped" : waiting(records)
+        let word =
+          records.contains { $0.outcome == .stopped } ? "stopped" : reasonForNotRunning(records)
         table.add([kind.rawValue, "\(records.count)", "", "", word])
         continue
       }
@@ -81,7 +82,7 @@ package struct RehearsalText: Sendable {
 
   /// Explains why the given steps took no time: either they were skipped, or they had nothing to
   /// do.
-  private func waiting(_ records: [StepRecord]) -> String {
+  private func reasonForNotRunning(_ records: [StepRecord]) -> String {
     for case .skipped(let because, _) in records.map(\.outcome) { return "skipped: \(because)" }
     return "nothing to do"
   }
@@ -181,12 +182,12 @@ package struct SeedSummaryText: Sendable {
     let checks = entries.reduce(0) { $0 + $1.checks }
     var lines = [
       "\(summary.cluster): \(entries.count.of("simulation")), \(runs.of("command"))",
-      "result   \(summary.wellCount) of \(entries.count) simulations "
+      "result   \(summary.passedCount) of \(entries.count) simulations "
         + "kept every invariant (\(checks) evaluations)",
     ]
     lines += [healthy("healthy", from: .nothing), healthy("recovery", from: .healthy)].compactMap(
       \.self)
-    if let broken = summary.firstBroken {
+    if let broken = summary.firstViolation {
       let others = entries.filter { $0.violation != nil }.dropFirst().prefix(8).map { "\($0.seed)" }
       lines.append("FAILED   seed \(broken.seed): \(broken.violation ?? "")")
       if !others.isEmpty { lines.append("         also \(others.joined(separator: ", "))") }

@@ -19,7 +19,8 @@ package struct RunSummary: Sendable {
   package var lines: [String] {
     let failures = SharedFailure.all(
       report.records.filter { $0.failure?.findings.isEmpty == true }, in: spec)
-    var lines = nodeTable(toldBelow: Set(failures.filter { $0.nodes.count > 1 }.flatMap(\.nodes)))
+    var lines = nodeTable(
+      detailedBelow: Set(failures.filter { $0.nodes.count > 1 }.flatMap(\.nodes)))
     lines.append("")
     if case let gone = LossText(report.losses).gone, !gone.isEmpty { lines += gone + [""] }
     lines += warningLines + failureLines(failures) + findingLines
@@ -34,25 +35,25 @@ package struct RunSummary: Sendable {
     return lines + timeLines
   }
 
-  private func nodeTable(toldBelow: Set<NodeName>) -> [String] {
+  private func nodeTable(detailedBelow: Set<NodeName>) -> [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "RESULT"])
     let records = Dictionary(grouping: report.records, by: \.step.id.node)
     let trial = report.records.first { $0.step.id.kind == .trial }
     let verdict = trial ?? report.records.first { $0.step.id.kind == .health }
     // A single cluster-wide step upgrades the masters, so its result applies to every master that
     // has a `fetch-packages` step.
-    let exchange = records[nil, default: []].filter { $0.step.id.kind == .upgradeMasters }
+    let masterUpgrades = records[nil, default: []].filter { $0.step.id.kind == .upgradeMasters }
     let blamed = Dictionary(grouping: records[nil, default: []]) {
       $0.failure.flatMap(spec.node(blamedBy:))
     }
-    for node in spec.nodes where !report.plan.unasked.contains(node.name) {
+    for node in spec.nodes where !report.plan.uninspected.contains(node.name) {
       var own = records[node.name, default: []] + blamed[node.name, default: []]
       if node.role == .master, own.contains(where: { $0.step.id.kind == .fetchPackages }) {
-        own += exchange
+        own += masterUpgrades
       }
       table.add([
         node.name.description, node.role.rawValue, node.address.description,
-        result(of: node.name, own, verdict, isToldBelow: toldBelow.contains(node.name)),
+        result(of: node.name, own, verdict, isDetailedBelow: detailedBelow.contains(node.name)),
       ])
     }
     return table.lines
@@ -63,7 +64,7 @@ package struct RunSummary: Sendable {
   /// It shows the node's first failure, or else why the node was skipped, or else the number of
   /// changes.
   private func result(
-    of node: NodeName, _ own: [StepRecord], _ verdict: StepRecord?, isToldBelow: Bool
+    of node: NodeName, _ own: [StepRecord], _ verdict: StepRecord?, isDetailedBelow: Bool
   )
     -> String
   {
@@ -72,7 +73,7 @@ package struct RunSummary: Sendable {
         return "\(failed.step.id) failed" + (error.subject.isEmpty ? "" : " on \(error.subject)")
       }
       return "FAILED \(failed.step.id.kind.rawValue)"
-        + (isToldBelow ? " (see below)" : ": \(error.summary)")
+        + (isDetailedBelow ? " (see below)" : ": \(error.summary)")
     }
     for record in own {
       switch record.outcome {

@@ -35,7 +35,7 @@ package struct SharedFailure: Sendable {
   private static func gather(_ members: [Member], in spec: ClusterSpec) -> [SharedFailure] {
     members.enumerated().gathered { index, member -> [String] in
       guard let node = member.node else { return ["\(index)"] }
-      return [member.step?.kind.rawValue ?? ""] + member.error.likeness(on: node, in: spec)
+      return [member.step?.kind.rawValue ?? ""] + member.error.groupingKey(on: node, in: spec)
     }.map { SharedFailure(spec: spec, members: $0.map(\.element)) }
   }
 
@@ -103,7 +103,7 @@ package struct SharedFailure: Sendable {
 
 extension ForgeError {
   /// Returns a key that is equal for all errors that belong to the same ``SharedFailure``.
-  func likeness(on node: NodeName, in spec: ClusterSpec) -> [String] {
+  func groupingKey(on node: NodeName, in spec: ClusterSpec) -> [String] {
     ([subject, summary] + adviceLines).map { spec.generalized($0, of: node) }
   }
 }

@@ -43,7 +43,7 @@ package struct StatusText: Sendable {
       ensemble, masterFailure, health.survival,
       health.sampling.map { "connectivity is sampled: \($0)" },
     ].compactMap(\.self)
-    return nodeTable + [""] + matrix + whole + mixture + drift + causes + closingLines
+    return nodeTable + [""] + matrix + whole + versionMismatchLines + drift + causes + closingLines
   }
 
   /// Returns the lines to print instead of the checks when an error makes their results
@@ -130,7 +130,7 @@ package struct StatusText: Sendable {
   /// file.
   ///
   /// That happens before an upgrade, during one, and after one that missed some nodes.
-  private var mixture: [String] {
+  private var versionMismatchLines: [String] {
     let nodes = Dictionary(grouping: health.nodes.filter { $0.release != nil }) { $0.release ?? "" }
     let wanted = spec.dcos.version.description
     let isAsWanted = nodes.keys.allSatisfy { $0.hasPrefix("\(wanted) ") }

@@ -19,7 +19,7 @@ package struct TimelineText: Sendable {
   ///
   /// If there are more steps, the critical and the longest ones get their own rows, and the rest
   /// share one row.
-  static let shownOfAKind = 8
+  static let maximumRowsPerKind = 8
 
   /// Creates the text.
   ///
@@ -100,9 +100,11 @@ package struct TimelineText: Sendable {
         (one.isCritical ? 0 : 1, other.duration, one.id.description)
           < (other.isCritical ? 0 : 1, one.duration, other.id.description)
       }
-      let isLong = bars.count > Self.shownOfAKind
-      shown += byWeight.prefix(isLong ? Self.shownOfAKind - 1 : bars.count).map { Self.row($0) }
-      let rest = byWeight.dropFirst(isLong ? Self.shownOfAKind - 1 : bars.count)
+      let isLong = bars.count > Self.maximumRowsPerKind
+      shown += byWeight.prefix(isLong ? Self.maximumRowsPerKind - 1 : bars.count).map {
+        Self.row($0)
+      }
+      let rest = byWeight.dropFirst(isLong ? Self.maximumRowsPerKind - 1 : bars.count)
       if let row = Self.row(kind, rest) { shown.append(row) }
     }
     return shown.sorted { one, other in

@@ -9,7 +9,7 @@ struct GenerateStep: Step {
   let node: NodeSpec
   /// These nodes are queried for the running configuration, which a recovered installer must
   /// reproduce.
-  let witnesses: [NodeSpec]
+  let referenceNodes: [NodeSpec]
   /// An upgrade script is generated for each of these installed DC/OS versions.
   let upgradesFrom: [DCOSVersion]
   let upgradeScripts: StepOutput<[UpgradeScript]>
@@ -40,7 +40,7 @@ struct GenerateStep: Step {
     let result = try await context.runWithProgress(
       .generate(request), on: node, timeout: context.limits.generate)
     let report = try GenerateReport(result, on: node.name)
-    if let (proof, witness) = running, let output = report.failedProof {
+    if let (proof, witness) = running, let output = report.verificationFailure {
       throw ForgeError(
         .refused, "the recovered installer does not reproduce the running configuration",
         on: "dcos.installer", observed: "\(witness.name): \(proof.request.id)\n\(output)",
@@ -75,27 +75,28 @@ struct GenerateStep: Step {
   /// the installer was recovered from another cluster.
   private func proof(
     _ context: StepContext
-  ) async throws(ForgeError) -> (proof: InstallerProof, witness: NodeSpec)? {
-    let readings = await context.connections.describe(witnesses)
-    var found: [(proof: InstallerProof, witness: NodeSpec)] = []
+  ) async throws(ForgeError) -> (proof: InstallerVerification, witness: NodeSpec)? {
+    let readings = await context.connections.describe(referenceNodes)
+    var found: [(proof: InstallerVerification, witness: NodeSpec)] = []
     var failure: ForgeError?
-    for witness in witnesses {
+    for witness in referenceNodes {
       do throws(ForgeError) {
         guard let own = try readings[witness.name]?.get(), own.dcos.isFinished,
           own.active.version == context.spec.dcos.version
         else { continue }
-        found.append((try InstallerProof(own, of: witness.name), witness))
+        found.append((try InstallerVerification(own, of: witness.name), witness))
       } catch {
         failure = error
       }
     }
     if found.isEmpty, let failure { throw failure }
-    func votes(_ proof: InstallerProof) -> Int { found.count { $0.proof == proof } }
+    func votes(_ proof: InstallerVerification) -> Int { found.count { $0.proof == proof } }
     return found.max { votes($0.proof) < votes($1.proof) }
   }
 
   private func upload(
-    _ proof: InstallerProof, of witness: NodeSpec, to directory: String, _ context: StepContext
+    _ proof: InstallerVerification, of witness: NodeSpec, to directory: String,
+    _ context: StepContext
   ) async throws(ForgeError) {
     var files = proof.files
     for (path, source) in proof.checkPrograms.sorted(by: { $0.key < $1.key }) {

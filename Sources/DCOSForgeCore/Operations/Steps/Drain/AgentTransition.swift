@@ -61,7 +61,7 @@ struct AgentTransition {
   /// Once a drain has taken this long, the frameworks are listed to find disconnected schedulers.
   ///
   /// They are listed only once, because the size of that list is O(nodes).
-  private static let slowDrain = Duration.seconds(20)
+  private static let slowDrainThreshold = Duration.seconds(20)
 
   /// Polls the masters in turn for the leader's agent list, and performs the action that `decide`
   /// returns.
@@ -98,7 +98,7 @@ struct AgentTransition {
         return .wait(.unregistered(agent))
       }
       guard listed?.drain == .draining else { return await decide(listed) }
-      if disconnected == nil, context.now.since(started) >= Self.slowDrain {
+      if disconnected == nil, context.now.since(started) >= Self.slowDrainThreshold {
         let inactive = try? await context.mesos.services(via: master).services.filter {
           !$0.isActive
         }

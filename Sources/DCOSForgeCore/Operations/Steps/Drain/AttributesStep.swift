@@ -35,8 +35,8 @@ struct AttributesStep: Step {
     _ update: AttributeUpdate, _ context: StepContext
   ) async throws(ForgeError) -> [String] {
     let names = update.names.sorted().joined(separator: ";")
-    let resumes = update.record.pending != nil
-    if resumes { try await send(.begin, names, context) }
+    let isResuming = update.record.pending != nil
+    if isResuming { try await send(.begin, names, context) }
     try await context.guardAgent(agent, before: "change its attributes")
     var state: AgentStateReport?
     do throws(ForgeError) {
@@ -49,7 +49,7 @@ struct AttributesStep: Step {
       else { throw error }
       try await context.guardAgent(agent, before: "change its attributes")
     }
-    if !resumes { try await send(.begin, names, context) }
+    if !isResuming { try await send(.begin, names, context) }
 
     let target = update.target(state)
     let restart = update.restart(state)
@@ -59,7 +59,7 @@ struct AttributesStep: Step {
         // reconciliation.
         context.progress("draining")
         try await AgentMaintenance(agent: agent).drain(context)
-      } else if resumes {
+      } else if isResuming {
         try await AgentMaintenance(agent: agent).reactivate(context)
       }
     }

@@ -25,7 +25,7 @@ struct DrainStep: Step {
         // if it returns to service.
         try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       }
-      try await drive(node.address, context) { listed in
+      try await runTransition(node.address, context) { listed in
         guard let listed else { return .finish }
         guard listed.canDrain else {
           outcome = .unchanged("draining requires DC/OS 2.0 or later")
@@ -54,7 +54,7 @@ struct DrainStep: Step {
 
   /// Runs an ``AgentTransition`` for an agent that is leaving the cluster, and that Mesos may
   /// already have forgotten.
-  func drive(
+  func runTransition(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: String = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {

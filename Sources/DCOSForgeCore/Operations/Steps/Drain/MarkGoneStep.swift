@@ -11,7 +11,9 @@ struct MarkGoneStep: Step {
   let agents: [FormerAgent]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    for agent in agents where agent.metadata.isCondemned { try await record(agent, context) }
+    for agent in agents where agent.metadata.isPendingReplacement {
+      try await record(agent, context)
+    }
     var outcomes: [StepOutcome] = []
     for agent in agents where agent.ownsAddress {
       outcomes.append(try await markGone(agent.metadata, context))
@@ -47,7 +49,7 @@ struct MarkGoneStep: Step {
     _ metadata: VMMetadata, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
     var wasListed = false
-    try await DrainStep(agent: node).drive(metadata.address, context) { listed in
+    try await DrainStep(agent: node).runTransition(metadata.address, context) { listed in
       guard let listed else { return .finish }
       wasListed = true
       return .send(.markGone(agent: listed.id))

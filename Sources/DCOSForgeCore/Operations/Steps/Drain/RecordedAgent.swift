@@ -14,8 +14,8 @@ struct RecordedAgent {
   let metadata: VMMetadata
 
   /// Marking one agent gone may delay the erasure of its kept disks by at most this long.
-  private static let keptTimeout = Duration.seconds(30)
-  private static let staleTasks =
+  private static let keptDiskTimeout = Duration.seconds(30)
+  private static let staleTasksWarning =
     "before DC/OS 2.0, the tasks of a gone agent may stay unreachable until the leading master "
     + "is restarted (MESOS-9545)"
 
@@ -46,8 +46,9 @@ struct RecordedAgent {
         guard isKnown else {
           return .done(.notMarkedGone(metadata.node, "Mesos does not know \(id)"))
         }
-        let isSilent = listed.isEmpty && !context.spec.dcos.version.endsUnreachableTasks
-        return .done(.changed("marked gone", warnings: isSilent ? [Self.staleTasks] : []))
+        let mayLeaveStaleTasks = listed.isEmpty && !context.spec.dcos.version.endsUnreachableTasks
+        return .done(
+          .changed("marked gone", warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : []))
       } catch {
         return error.category == .refused
           ? .failed(error) : .pending(error.summary, timeout(error.description))
@@ -65,7 +66,8 @@ struct RecordedAgent {
     var warnings: [String] = []
     for (index, metadata) in vmMetadata.enumerated() {
       do throws(ForgeError) {
-        let outcome = try await Self(metadata: metadata).markGone(context.limited(to: keptTimeout))
+        let outcome = try await Self(metadata: metadata).markGone(
+          context.limited(to: keptDiskTimeout))
         if case .changed = outcome { isChanged = true }
         warnings += outcome.warnings
       } catch {

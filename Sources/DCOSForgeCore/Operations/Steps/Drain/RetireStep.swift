@@ -27,7 +27,7 @@ struct RetireStep: Step {
       // agent if it is added back to the cluster file.
       try await machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       let limited = context.limited(to: context.limits.join)
-      try await DrainStep(agent: agent).drive(node.address, limited) { listed in
+      try await DrainStep(agent: agent).runTransition(node.address, limited) { listed in
         guard let listed, listed.canDrain, listed.drain == nil, listed.isActive else {
           return .finish
         }
@@ -36,7 +36,7 @@ struct RetireStep: Step {
     }
     // A master needs no guarded stop, because it can be retired only if it has never been part of
     // the quorum.
-    let isMember = node.role.isAgent && vm.metadata.hasAnswered
+    let isMember = node.role.isAgent && vm.metadata.hasCompletedFirstBoot
     _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)
     return .changed("retired; its disks are kept")

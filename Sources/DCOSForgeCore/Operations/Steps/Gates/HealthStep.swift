@@ -19,7 +19,7 @@ struct HealthStep: Step {
   /// becomes healthy.
   private static let maxInterval = Duration.seconds(10)
   /// The step's outcome lists at most this many failures of ignored checks.
-  private static let shownFindings = 5
+  private static let maximumShownFindings = 5
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
@@ -76,7 +76,7 @@ struct HealthStep: Step {
       }
       if let failure { return .pending(failure.summary, failure) }
       if excluded.isEmpty { context.verdict.withLock { [health] in $0 = health } }
-      let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
+      let lines = [health.summary] + health.ignoredFindings.prefix(Self.maximumShownFindings)
       return .done(.unchanged(lines.joined(separator: "; ")))
     }
   }

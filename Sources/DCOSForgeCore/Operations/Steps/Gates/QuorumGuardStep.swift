@@ -17,18 +17,19 @@ struct QuorumGuardStep: Step {
     let masters = spec.nodes(.master)
     let domains = try await context.forge.hypervisors.domains()
     let leaving = [master.name] + context.blueprint.request.undoing
-    let going = masters.filter {
-      leaving.contains($0.name) || context.blueprint.transition($0, among: domains).makes
+    let leavingMasters = masters.filter {
+      leaving.contains($0.name) || context.blueprint.transition($0, among: domains).createsVM
     }.map(\.name)
-    let staying = masters.filter { !going.contains($0.name) }
+    let staying = masters.filter { !leavingMasters.contains($0.name) }
     let metadata = context.blueprint.identity.domain(of: master.name, among: domains)?.metadata
     let unverified = QuorumGuard(masters, [:]).refusal(wiping: [master.name], of: spec)
     return try await context.wait(timeout: unverified ?? .stopped) {
       let round = await context.connections.readQuorum(masters, on: staying)
-      let standings = QuorumGuard.standings(masters, wiping: going, round)
-      let isEnsemble = await mayBeEnsemble(context)
+      let standings = QuorumGuard.standings(masters, wiping: leavingMasters, round)
+      let isEnsemble = await mayHaveFormedEnsemble(context)
       var replicas =
-        isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
+        isEnsemble
+        ? await context.healthReader().replicas(after: round, removing: leavingMasters) : [:]
       // Mesos's replicated log needs all masters to form for the first time, so requiring it would
       // make a master with a broken installation block its own wipe.
       let hasLog = replicas.values.contains(where: \.isLogRecovered)
@@ -47,13 +48,13 @@ struct QuorumGuardStep: Step {
   /// Returns true if the masters may have formed a ZooKeeper ensemble.
   ///
   /// It also returns true if a hypervisor is unreachable.
-  private func mayBeEnsemble(_ context: StepContext) async -> Bool {
+  private func mayHaveFormedEnsemble(_ context: StepContext) async -> Bool {
     let blueprint = context.blueprint
     let hypervisors = context.forge.hypervisors
     do throws(ForgeError) {
       let domains = try await hypervisors.domains()
       let volumes = try await hypervisors.volumes(inPool: blueprint.identity.poolUUID)
-      return blueprint.mayBeEnsemble(among: domains, volumes: volumes)
+      return blueprint.mayHaveFormedEnsemble(among: domains, volumes: volumes)
     } catch {
       return true
     }

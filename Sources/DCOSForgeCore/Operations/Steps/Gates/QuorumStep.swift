@@ -17,7 +17,7 @@ struct QuorumStep: Step {
     let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
     // This is recorded before any agent is installed. From this point on, the quorum guard protects
     // these masters.
-    try await context.machines.updateMetadata(of: masters) { $0.awaitsProof = false }
+    try await context.machines.updateMetadata(of: masters) { $0.awaitsQuorumVerification = false }
     // The masters are marked as installed in a second pass. Otherwise, after a power cut, one
     // installed master among unverified ones would look like the survivor of a lost majority.
     try await context.machines.updateMetadata(of: masters) {

@@ -14,8 +14,8 @@ struct TrialStep: Step {
 
   /// If the trial takes longer than this, the health check is repeated, because a node failure may
   /// have caused the delay.
-  private static let verdictLifetime = Duration.seconds(45)
-  private static let shownAgents = 5
+  private static let healthVerdictLifetime = Duration.seconds(45)
+  private static let maximumShownAgents = 5
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let began = context.now
@@ -23,7 +23,7 @@ struct TrialStep: Step {
       context.spec, for: .up, context: context.forge, connections: context.connections)
     let results = try await runner.run(on: agents)
     let failed = results.filter { $0.outcome == .failed }
-    if failed.isEmpty, context.now.since(began) > Self.verdictLifetime {
+    if failed.isEmpty, context.now.since(began) > Self.healthVerdictLifetime {
       _ = try await health.run(context.limited(to: context.limits.health))
     }
     let names = Set(failed.map(\.node))
@@ -38,7 +38,9 @@ struct TrialStep: Step {
     }
     let untested = results.filter { $0.outcome == .notTested }
     var warnings = Self.lines(untested).map { "trial task not tested on \($0)" }
-    if !runner.isClean { warnings.append("a master deletes the trial apps once Marathon responds") }
+    if !runner.hasDeletedAllApps {
+      warnings.append("a master deletes the trial apps once Marathon responds")
+    }
     return .unchanged(
       "passed on \(results.count - untested.count) of \(results.count.of("agent"))",
       warnings: warnings)
@@ -47,8 +49,9 @@ struct TrialStep: Step {
   private static func lines(_ results: [TrialResult]) -> [String] {
     let groups: [String: [TrialResult]] = Dictionary(grouping: results, by: \.reason)
     return groups.map { (reason, same) -> String in
-      let names = same.prefix(shownAgents).map(\.node.description).joined(separator: ", ")
-      let more = same.count > shownAgents ? " and \(same.count - shownAgents) more" : ""
+      let names = same.prefix(maximumShownAgents).map(\.node.description).joined(separator: ", ")
+      let more =
+        same.count > maximumShownAgents ? " and \(same.count - maximumShownAgents) more" : ""
       return "\(names)\(more): \(reason)"
     }.sorted()
   }

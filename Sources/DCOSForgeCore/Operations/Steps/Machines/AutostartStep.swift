@@ -14,7 +14,7 @@ struct AutostartStep: Step {
     // VMs that have never been reachable are skipped. If a power cut interrupts a VM's first boot,
     // the VM must stay off so that `up` recreates it.
     let vms = context.blueprint.identity.owned(among: try await host.domains())
-      .filter { $0.record.autostarts != isOn && $0.metadata.hasAnswered }
+      .filter { $0.record.autostarts != isOn && $0.metadata.hasCompletedFirstBoot }
     for vm in vms { try await host.setAutostart(isOn, uuid: vm.record.uuid) }
     let text = "\(isOn ? "enabled" : "disabled") for \(vms.count.of("VM"))"
     return vms.isEmpty ? .unchanged(text) : .changed(text)

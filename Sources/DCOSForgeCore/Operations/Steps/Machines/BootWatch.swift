@@ -12,19 +12,19 @@ struct BootWatch {
   private static let interval = Duration.seconds(10)
   /// The VM's state is read only once per this many console checks, because reading it requires
   /// listing all VMs.
-  private static let looksPerListing = 6
+  private static let checksPerListing = 6
 
   private let node: NodeSpec
   private let context: StepContext
   private var vm: Provisioner.VM?
-  private var looked: Moment
-  private var looks = 0
+  private var lastCheck: Moment
+  private var checkCount = 0
   private var previous = ""
 
   init(_ node: NodeSpec, _ context: StepContext) {
     self.node = node
     self.context = context
-    looked = context.now
+    lastCheck = context.now
   }
 
   /// Returns an error if the VM has lost power, or if two consecutive checks find the console
@@ -32,17 +32,17 @@ struct BootWatch {
   ///
   /// Returns nil otherwise.
   mutating func failure() async -> ForgeError? {
-    guard node.existing == nil, context.now.since(looked) >= Self.interval else { return nil }
-    looks += 1
-    if vm == nil || looks.isMultiple(of: Self.looksPerListing) {
+    guard node.existing == nil, context.now.since(lastCheck) >= Self.interval else { return nil }
+    checkCount += 1
+    if vm == nil || checkCount.isMultiple(of: Self.checksPerListing) {
       vm = try? await context.machines.findVM(of: node.name)
     }
     let console = await context.forge.hypervisors.consoleTail(of: vm?.record, lines: Self.lines)
     defer {
       previous = console
-      looked = context.now
+      lastCheck = context.now
     }
-    if vm?.record.state.hasMemory == false {
+    if vm?.record.state.hasLiveMemoryState == false {
       let end = console.split(separator: "\n").suffix(5).joined(separator: "\n")
       return ForgeError(
         .timeout, "stopped waiting for SSH", on: node.name.description,
@@ -58,7 +58,7 @@ struct BootWatch {
       next: [
         .fix(
           FaultCode.bootFailed.rawValue,
-          vm.metadata.hasAnswered
+          vm.metadata.hasCompletedFirstBoot
             ? "repair it from `dcosforge console \(node.name)`; if root's password is locked, "
               + "as in cloud images, add rd.break to the kernel's line in GRUB's menu"
             : "check that `image` in the cluster file is an intact cloud image that boots "
@@ -69,14 +69,14 @@ struct BootWatch {
   }
 
   /// These messages come from systemd 219, later systemd versions and dracut, respectively.
-  private static let emergencies = [
+  private static let emergencyModeMessages = [
     "Welcome to emergency mode", "You are in emergency mode", "Entering emergency mode",
   ]
 
   /// These messages show that a boot continued or that a new boot started.
   ///
   /// None of them appears in the trace of a kernel panic.
-  private static let progress = [
+  private static let bootProgressMessages = [
     "SeaBIOS (version", "Linux version", "Rebooting in", "Reached target Basic System",
     "Reached target basic.target", "Switch Root", "Switching root", " login:",
   ]
@@ -96,7 +96,7 @@ struct BootWatch {
     }
     for index in lines.indices.reversed() {
       let line = lines[index]
-      if progress.contains(where: { line.contains($0) }) { return nil }
+      if bootProgressMessages.contains(where: { line.contains($0) }) { return nil }
       // This message is not the last line, because GRUB returns to its menu after printing it.
       if line.contains("Failed to boot both default and fallback entries") {
         return ("GRUB cannot load the kernel", lines[...index].suffix(5).joined(separator: "\n"))
@@ -104,7 +104,7 @@ struct BootWatch {
       if line.contains("Kernel panic - not syncing") {
         return ("kernel panic", lines[...index].suffix(5).joined(separator: "\n"))
       }
-      if emergencies.contains(where: { line.contains($0) }) {
+      if emergencyModeMessages.contains(where: { line.contains($0) }) {
         return ("stopped in emergency mode", lines[...index].suffix(10).joined(separator: "\n"))
       }
     }

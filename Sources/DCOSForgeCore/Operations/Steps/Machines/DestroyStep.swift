@@ -18,7 +18,7 @@ struct DestroyStep: Step {
     let domains = try await host.domains(as: hypervisor.name)
     let vms = identity.owned(among: domains)
     let own = Set(vms.map(\.record.uuid))
-    try await gate.discardTornVolumes(on: hypervisor.name)
+    try await gate.discardPartialVolumes(on: hypervisor.name)
     let all = try await host.poolContents(uuid: identity.poolUUID)?.all ?? []
     let plain = identity.plainVolumes(among: all, domains: domains)
     func inPool(_ name: String) -> VolumeID {
@@ -48,7 +48,7 @@ struct DestroyStep: Step {
     try await gate.incur(shared) { () async throws(ForgeError) in
       if keepsImage {
         for name in all
-        where identity.isOursByName(name) && !ClusterIdentity.isImage(name, among: all) {
+        where identity.isManagedVolumeName(name) && !ClusterIdentity.isImage(name, among: all) {
           try await gate.erase(inPool(name), besides: own)
         }
       } else {

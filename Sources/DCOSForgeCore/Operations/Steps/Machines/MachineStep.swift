@@ -37,7 +37,7 @@ struct MachineStep: Step {
     case .remake(let record, _):
       let isInPlace =
         record.uuid == domain.uuid && record.hypervisor == machines.placement[node.name]
-      let redefinesInPlace = transition.redefines && isInPlace
+      let redefinesInPlace = transition.keepsDomainDefined && isInPlace
       if let metadata = record.metadata, metadata.isReimaging || redefinesInPlace {
         return try await redefine((record, metadata), as: domain, context)
       }
@@ -74,14 +74,14 @@ struct MachineStep: Step {
     let hypervisor = try context.machines.hypervisor(of: node)
     for data in domain.dataVolumes
     where try await !hypervisor.volumes([data.volume.name], in: data.pool).isEmpty {
-      throw otherDisks
+      throw keptDisksChangedError
     }
   }
 
   /// Returns the error that requests a new plan because the node's kept disks differ from the plan.
   ///
   /// This can happen because planning cannot list an inactive pool.
-  private var otherDisks: ForgeError {
+  private var keptDisksChangedError: ForgeError {
     var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
     error.disposition = .replan
     return error
@@ -101,7 +101,7 @@ struct MachineStep: Step {
     }
     let hasCheckpoint = pool.volumes.contains(blueprint.volumes(node).checkpoint)
     guard kept == nil, returning == nil, !hasCheckpoint || reinstalling != nil else {
-      throw otherDisks
+      throw keptDisksChangedError
     }
     try await eraseOrphanedSeed(among: pool.volumes, context)
     let disk = blueprint.diskVolume(node, among: pool.layers)
@@ -140,7 +140,7 @@ struct MachineStep: Step {
     _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
     guard old.metadata.pending.contains(.recovery) || !old.metadata.isReimaging,
-      !old.record.state.hasMemory
+      !old.record.state.hasLiveMemoryState
     else {
       throw .stalePlan(on: node.name)
     }
@@ -153,7 +153,7 @@ struct MachineStep: Step {
     {
       try await context.machines.hypervisor(of: node).setAutostart(false, uuid: old.record.uuid)
     }
-    if !old.metadata.hasAnswered { try await context.gate.discardDisk(of: old.record) }
+    if !old.metadata.hasCompletedFirstBoot { try await context.gate.discardDisk(of: old.record) }
     let volumes = context.blueprint.volumes(node)
     let chain = old.record.systemDisk?.chain.map(\.fileName) ?? []
     var domain = domain.using(volumes.withLatestSystemDisk(among: chain) ?? volumes)
@@ -162,19 +162,19 @@ struct MachineStep: Step {
     if old.metadata.isReimaging {
       domain.metadata.pending.formUnion([.recovery, .disks])
       domain.metadata.pending.formUnion(old.metadata.pending.intersection([.newDisks]))
-      domain.metadata.awaitsProof = old.metadata.awaitsProof
+      domain.metadata.awaitsQuorumVerification = old.metadata.awaitsQuorumVerification
     }
     if old.metadata.isReimaging,
       old.metadata.pending.contains(.rejoin)
         || MachineChange.changes(from: old.metadata, to: domain.metadata).contains(
-          where: \.concernsDisks)
+          where: \.needsFileSystemChange)
     {
       domain.metadata.pending.insert(.rejoin)
     }
     let devices = old.record.extraDevices.map { Loss.Key(.detach, .device($0), of: node.name) }
     let pool = try await pool(context) ?? PoolListing([])
     try await context.gate.incur(devices) { () async throws(ForgeError) in
-      await context.machines.noteConsole(
+      await context.machines.recordConsoleBeforeStart(
         of: node, uuid: domain.uuid, on: try context.machines.hypervisor(of: node))
       try await context.machines.create(
         domain, disk: context.blueprint.diskVolume(node, among: pool.layers), for: node,
@@ -193,12 +193,14 @@ struct MachineStep: Step {
     if try await machines.findVM(of: node.name) != nil {
       _ = try await StopStep(node: node, mode: .forced).run(context)
     }
-    let there = try await hypervisor.volumes(
+    let existingVolumes = try await hypervisor.volumes(
       [domain.diskVolume, domain.seedVolume], in: domain.pool)
-    if !there.contains(where: { $0.name == domain.seedVolume }) {
+    if !existingVolumes.contains(where: { $0.name == domain.seedVolume }) {
       try await machines.uploadSeed(domain.seedVolume, for: node)
     }
-    if there.contains(where: { $0.name == domain.diskVolume && $0.capacity < node.size.disk }) {
+    if existingVolumes.contains(where: {
+      $0.name == domain.diskVolume && $0.capacity < node.size.disk
+    }) {
       domain.metadata.pending.insert(.disks)
     }
     if domain.metadata.pending.contains(.newDisks) {
@@ -217,7 +219,7 @@ struct MachineStep: Step {
       error.disposition = .replan
       throw error
     }
-    await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
+    await machines.recordConsoleBeforeStart(of: node, uuid: domain.uuid, on: hypervisor)
     try await context.gate.start(domain, on: machines.placement[node.name])
     let changes = MachineChange.changes(from: domain.metadata, to: context.blueprint.metadata(node))
     guard

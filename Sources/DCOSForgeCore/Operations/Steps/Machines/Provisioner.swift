@@ -25,7 +25,7 @@ final class Provisioner: Sendable {
   /// A step is currently updating the metadata of each of these nodes.
   ///
   /// The set acts as a per-node lock.
-  private let marking = Locked<Set<NodeName>>([])
+  private let nodesBeingUpdated = Locked<Set<NodeName>>([])
 
   init(
     _ blueprint: Blueprint, context: ForgeContext, connections: NodeConnections, gate: LossGate,
@@ -70,7 +70,9 @@ final class Provisioner: Sendable {
   /// to the next one.
   ///
   /// Call this before starting a VM that is off and may have run before.
-  func noteConsole(of node: NodeSpec, uuid: String, on hypervisor: any Hypervisor) async {
+  func recordConsoleBeforeStart(of node: NodeSpec, uuid: String, on hypervisor: any Hypervisor)
+    async
+  {
     let console = await hypervisor.consoleTail(uuid: uuid, lines: BootWatch.lines)
     consoles.withLock { $0[node.name] = console }
   }
@@ -195,17 +197,17 @@ final class Provisioner: Sendable {
     for node in nodes {
       // Updates are serialized per node, because steps of one node run concurrently and each update
       // writes the whole metadata.
-      while !marking.withLock({ $0.insert(node.name).inserted }) {
+      while !nodesBeingUpdated.withLock({ $0.insert(node.name).inserted }) {
         do { try await context.clock.sleep(for: .milliseconds(50)) } catch { throw .stopped }
       }
-      defer { marking.withLock { _ = $0.remove(node.name) } }
+      defer { nodesBeingUpdated.withLock { _ = $0.remove(node.name) } }
       let domains = try await inventory.domains(of: node.name)
       guard let own = identity.domain(of: node.name, among: domains) else { continue }
       var metadata = own.metadata
       change(&metadata)
       guard metadata != own.metadata else { continue }
       defer { inventory.invalidate(node.name) }
-      if metadata.outdates(own.metadata) {
+      if metadata.requiresNewStoredCopy(own.metadata) {
         try await storeMetadata(metadata, on: own.record.hypervisor)
       }
       try await context.hypervisors.named(own.record.hypervisor).setMetadata(
@@ -220,7 +222,7 @@ final class Provisioner: Sendable {
   }
 
   func storeMetadata(_ metadata: VMMetadata, on host: String) async throws(ForgeError) {
-    guard metadata.hasAnswered, !metadata.pending.contains(.verification) else { return }
+    guard metadata.hasCompletedFirstBoot, !metadata.pending.contains(.verification) else { return }
     let hypervisor = try context.hypervisors.named(host)
     // A VM may have been migrated to a hypervisor that does not have the cluster's pool.
     guard
@@ -321,7 +323,7 @@ final class Provisioner: Sendable {
       identity.volumes(of: (record, metadata)).seed,
       identity.volumes(of: metadata.node, generation: metadata.generation).metadataVolume,
     ]
-    if metadata.preparesLayer, let layer = record.diskName, PreparedLayer.owns(layer),
+    if metadata.isLayerBuilder, let layer = record.diskName, PreparedLayer.owns(layer),
       !PreparedLayer.isSealed(layer, among: try await volumes(on: hypervisor)),
       try await gate.overlays(of: VolumeID(layer, in: identity.poolName, on: record.hypervisor))
         .isEmpty
@@ -342,11 +344,12 @@ extension VMMetadata {
   /// rewritten.
   ///
   /// Clearing the pending state `disks` counts, because that completes a resize.
-  fileprivate func outdates(_ old: VMMetadata) -> Bool {
+  fileprivate func requiresNewStoredCopy(_ old: VMMetadata) -> Bool {
     let toggledStates = pending.symmetricDifference(old.pending)
     let clearedStates = old.pending.subtracting(pending)
-    let cancelsReplacement = old.isCondemned && !isCondemned
-    return hasAnswered != old.hasAnswered || awaitsProof != old.awaitsProof
+    let cancelsReplacement = old.isPendingReplacement && !isPendingReplacement
+    return hasCompletedFirstBoot != old.hasCompletedFirstBoot
+      || awaitsQuorumVerification != old.awaitsQuorumVerification
       || agentID != old.agentID
       || !toggledStates.isDisjoint(with: [.reimage, .recovery])
       || parts != old.parts || cancelsReplacement

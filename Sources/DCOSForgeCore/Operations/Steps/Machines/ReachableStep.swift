@@ -19,10 +19,10 @@ struct ReachableStep: Step {
   private static let loginInterval = PollInterval.backoff(
     from: .milliseconds(250), upTo: .seconds(2))
   /// An existing machine does not need to boot, so it has a shorter timeout than a VM.
-  private static let existingTimeout = Duration.seconds(60)
+  private static let existingMachineTimeout = Duration.seconds(60)
   /// The wait ends this long before the engine cancels the step, which leaves time to read the VM's
   /// console.
-  private static let consoleTime = Duration.seconds(2)
+  private static let consoleReadReserve = Duration.seconds(2)
   /// Docker may start later than sshd and cloud-init.
   ///
   /// On an emulated node, the delay is about a minute.
@@ -32,11 +32,11 @@ struct ReachableStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let started = context.now
-    let context = node.existing == nil ? context : context.limited(to: Self.existingTimeout)
+    let context = node.existing == nil ? context : context.limited(to: Self.existingMachineTimeout)
     var difference: String?
     let cloudInit = try await waitForBoot(context) { () async throws(ForgeError) in
       try await context.machines.updateMetadata(of: [node]) { metadata in
-        metadata.hasAnswered = true
+        metadata.hasCompletedFirstBoot = true
         if metadata.pending.remove(.verification) != nil {
           metadata.parts[.hostKey] = context.blueprint.metadata(node).parts[.hostKey]
         }
@@ -94,7 +94,7 @@ struct ReachableStep: Step {
       let result = try await context.run(
         .facts(request), on: node, timeout: context.deadline.since(context.now))
       let facts = try result.reading(on: node.name, FactsReport.init(_:on:))
-      let docker = facts.prerequisites.first { $0.isToDo && $0.item == "docker:service" }
+      let docker = facts.prerequisites.first { $0.needsFix && $0.item == "docker:service" }
       if awaitsDocker, docker == nil {
         awaitsDocker = false
         end = min(limit, context.now.advanced(by: Self.nginxTimeout))
@@ -121,7 +121,7 @@ struct ReachableStep: Step {
   ) async throws(ForgeError) -> CloudInitReport {
     // The reserve is at most a tenth of the remaining time, so that most of a short timeout is
     // available for the login.
-    let reserve = min(Self.consoleTime, context.deadline.since(context.now) / 10)
+    let reserve = min(Self.consoleReadReserve, context.deadline.since(context.now) / 10)
     let end = context.deadline.advanced(by: .zero - reserve)
     var last: ForgeError?
     var watch = BootWatch(node, context)
@@ -150,7 +150,7 @@ struct ReachableStep: Step {
     } catch {
       var error = error.disposition == .retry ? await timeout(after: error, context) : error
       if [.timeout, .unreachable, .step].contains(error.category), error.code != .bootFailed,
-        (try? await context.machines.findVM(of: node.name))?.metadata.hasAnswered == false
+        (try? await context.machines.findVM(of: node.name))?.metadata.hasCompletedFirstBoot == false
       {
         error.next.append(.discardFirstBoot("\(node.name)"))
         if error.code == .loginRefused { error.code = .firstLoginFailed }

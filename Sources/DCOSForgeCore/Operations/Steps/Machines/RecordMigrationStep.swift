@@ -19,8 +19,8 @@ struct RecordMigrationStep: Step {
     for host in hosts {
       var disk = context.blueprint.identity.disks(of: vm)[0].id
       disk.hypervisor = host
-      if let doubt = try await context.gate.sharedPoolRefusal(disk) {
-        warnings.append("\(disk.name) on \(host) is not marked as outdated: it \(doubt.summary)")
+      if let refusal = try await context.gate.sharedPoolRefusal(disk) {
+        warnings.append("\(disk.name) on \(host) is not marked as outdated: it \(refusal.summary)")
         continue
       }
       var copy = vm

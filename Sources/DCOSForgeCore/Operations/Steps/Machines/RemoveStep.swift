@@ -23,7 +23,8 @@ struct RemoveStep: Step {
       return .changed("erased \(disks.count.of("disk"))")
     }
     let isReplaced =
-      vm.metadata.generation < context.blueprint.generation(node) && vm.metadata.isCondemned
+      vm.metadata.generation < context.blueprint.generation(node)
+      && vm.metadata.isPendingReplacement
     guard isReplaced || context.blueprint.request.undoing.contains(node.name) else {
       throw .stalePlan("the VM was recreated after planning", on: node.name)
     }
@@ -43,7 +44,7 @@ struct RemoveStep: Step {
   /// A clean shutdown is avoided, because the Mesos agent could then report the end of the tasks
   /// that ``DrainStep`` deliberately left running.
   private func flushDisks(of vm: Provisioner.VM, _ context: StepContext) async {
-    guard vm.record.state == .running, vm.metadata.hasAnswered,
+    guard vm.record.state == .running, vm.metadata.hasCompletedFirstBoot,
       let hostKey = vm.metadata.parts[.hostKey].flatMap(HostKey.publicKey)
     else { return }
     var keys = context.blueprint.wanted.keys

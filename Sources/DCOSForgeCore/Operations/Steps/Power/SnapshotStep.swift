@@ -27,7 +27,7 @@ struct SnapshotStep: Step {
     }
     for node in nodes {
       guard case .failure(var error)? = results[node.name] else { continue }
-      if action == .revert, let label = byNode[node.name]?.metadata.awaitedSnapshot {
+      if action == .revert, let label = byNode[node.name]?.metadata.pendingSnapshotRestore {
         error.subject = node.name.description
         error.next.append(
           error.disposition == .retry ? .resumeRestore(of: label) : .abandonRestore(of: label))

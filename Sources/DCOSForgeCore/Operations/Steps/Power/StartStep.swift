@@ -31,7 +31,7 @@ struct StartStep: Step {
       try await machines.uploadSeed(volumes.seed, for: node)
     }
     if !changes.isEmpty {
-      if vm.record.state.isOn, !vm.metadata.awaitsProof {
+      if vm.record.state.isOn, !vm.metadata.awaitsQuorumVerification {
         try await context.guardQuorum(without: node, before: "restart")
       }
       _ = try await StopStep(node: node, mode: .graceful).run(context)
@@ -43,8 +43,8 @@ struct StartStep: Step {
       record.state = .shutoff
       record.isDetached = false
     }
-    if !record.state.hasMemory {
-      await machines.noteConsole(of: node, uuid: record.uuid, on: hypervisor)
+    if !record.state.hasLiveMemoryState {
+      await machines.recordConsoleBeforeStart(of: node, uuid: record.uuid, on: hypervisor)
     }
     do throws(ForgeError) {
       try await context.gate.start(record)
@@ -90,9 +90,9 @@ struct StartStep: Step {
     domain.metadata = vm.metadata
     domain.metadata.parts = wanted.metadata.parts
     domain.metadata.parts[.image] = vm.metadata.parts[.image]
-    domain.metadata.keepLiveParts(of: vm.metadata)
+    domain.metadata.preserveLiveSettings(of: vm.metadata)
     if node.role != .bootstrap { domain.metadata.pending.insert(.rejoin) }
-    if changes.contains(where: \.concernsDisks) {
+    if changes.contains(where: \.needsFileSystemChange) {
       try await context.machines.growDisks(of: domain, for: node, from: vm.metadata)
       domain.metadata.pending.insert(.disks)
     }

@@ -22,13 +22,13 @@ struct StopStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
     let (vm, metadata) = try await machines.vm(of: node)
-    guard vm.state.hasMemory else { return .unchanged("already off") }
+    guard vm.state.hasLiveMemoryState else { return .unchanged("already off") }
     if mode == .guarded { try await context.guardQuorum(without: node, before: "power off") }
     defer { machines.inventory.invalidate(node.name) }
     await context.connections.close(node.name)
     // This relies on the metadata and not on an SSH probe, because a guest that is merely
     // unreachable may be writing data.
-    if mode == .forced, !isRestart, !metadata.hasAnswered {
+    if mode == .forced, !isRestart, !metadata.hasCompletedFirstBoot {
       try await context.gate.powerOff(vm)
       return .changed("powered off: it never completed its first boot")
     }

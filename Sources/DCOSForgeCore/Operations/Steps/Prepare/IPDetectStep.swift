@@ -15,6 +15,6 @@ struct IPDetectStep: Step {
     if let failure = report.failure(of: script, on: node, genconf: context.spec.dcos.genconf) {
       throw failure
     }
-    return .unchanged("prints \(node.address)" + (report.slowness.map { "; \($0)" } ?? ""))
+    return .unchanged("prints \(node.address)" + (report.slownessWarning.map { "; \($0)" } ?? ""))
   }
 }

@@ -18,7 +18,7 @@ struct TimeStep: Step {
       () async throws(ForgeError) -> PollResult<String> in
       let clock = try await context.run(.clock, on: node, timeout: timeout)
         .reading(on: node.name, ClockRecord.init(_:on:))
-      let isLocalServer = settings.servesTo != nil && clock.source == ClockRecord.local
+      let isLocalServer = settings.clientNetwork != nil && clock.source == ClockRecord.local
       if clock.isGood || isLocalServer { return .done(clock.source) }
       context.progress("not synchronized yet (\(clock.source))")
       return .pending(clock.source, unsynchronized(clock, after: timeout))

@@ -32,7 +32,7 @@ struct ReimageStep: Step {
     }
     let metadata = try await machines.vm(of: agent).metadata
     if !metadata.pending.contains(.recovery) { try await save(context) }
-    let mode: StopMode = isForced || !metadata.hasAnswered ? .forced : .graceful
+    let mode: StopMode = isForced || !metadata.hasCompletedFirstBoot ? .forced : .graceful
     _ = try await StopStep(node: agent, mode: mode).run(context)
     try await erase(try await machines.vm(of: agent), context)
     return .changed("erased the system disk")
@@ -48,7 +48,7 @@ struct ReimageStep: Step {
       throw error
     }
     if !isForced, context.spec.dcos.version.drainsAgents {
-      try await DrainStep(agent: agent.name).drive(
+      try await DrainStep(agent: agent.name).runTransition(
         agent.address, context.limited(to: context.limits.join),
         skippedBy: "--keep-data-disks --force"
       ) { entry in

@@ -13,7 +13,7 @@ struct StepClockStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let settings = context.blueprint.timeSettings(node)
-    let hasNoSource = settings.servesTo != nil && settings.servers.isEmpty
+    let hasNoSource = settings.clientNetwork != nil && settings.servers.isEmpty
     _ = try await context.connections.connection(to: node)
     let time = hasNoSource ? context.forge.clock.wallMilliseconds / 1000 : nil
     let result = try await context.run(

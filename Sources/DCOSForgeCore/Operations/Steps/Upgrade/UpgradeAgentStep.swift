@@ -94,7 +94,7 @@ struct UpgradeAgentStep: Step {
         do throws(ForgeError) {
           let after = try await context.mesos.state(of: agent)
           guard let loss = before.loss(in: after) else { return .done(before.tasks(in: after)) }
-          return .pending(loss, lost(loss))
+          return .pending(loss, stateLostError(loss))
         } catch {
           return .pending(error.summary, join.timeout(context, observed: error.description))
         }
@@ -107,7 +107,7 @@ struct UpgradeAgentStep: Step {
     }
   }
 
-  private func lost(_ observed: String) -> ForgeError {
+  private func stateLostError(_ observed: String) -> ForgeError {
     ForgeError(
       .step, "did not recover its state after the upgrade", on: agent.name.description,
       observed: observed,

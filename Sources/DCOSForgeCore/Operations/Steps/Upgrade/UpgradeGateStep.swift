@@ -73,7 +73,8 @@ struct UpgradeGateStep: Step {
     let facts = await context.connections.onEach(context.spec.members) {
       (node) async throws(ForgeError) in try await context.facts(of: node)
     }
-    return context.blueprint.witnessOfUpgrade(among: facts.compactMapValues { try? $0.get() })
+    return context.blueprint.nodeShowingUpgradeBegan(
+      among: facts.compactMapValues { try? $0.get() })
   }
 
   private func refusal(_ state: String, _ observed: String, on subject: String, note: String = "")

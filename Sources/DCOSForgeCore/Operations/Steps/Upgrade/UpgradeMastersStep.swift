@@ -110,7 +110,7 @@ struct UpgradeMastersStep: Step {
       records.append(try await context.facts(of: master).master)
     }
     guard records.contains(where: { $0?.release != version.description }),
-      !UpgradeDecision.canGoBack(to: version, records)
+      !UpgradeDecision.canRollBack(to: version, records)
     else { return }
     throw ForgeError(
       .refused, "can no longer roll back to DC/OS \(version)", on: context.spec.name,

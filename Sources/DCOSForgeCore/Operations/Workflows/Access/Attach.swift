@@ -16,7 +16,7 @@ package struct Attach: Sendable {
   private let hypervisors: Hypervisors
 
   /// Ctrl-] detaches from the console, as it does in `virsh console` and telnet.
-  private static let leavingKey: UInt8 = 0x1D
+  private static let detachKey: UInt8 = 0x1D
 
   package init(_ spec: ClusterSpec, on hypervisors: Hypervisors) {
     self.spec = spec
@@ -72,7 +72,7 @@ package struct Attach: Sendable {
   ) async -> Result<End?, ForgeError> {
     do throws(ForgeError) {
       for await typed in keys {
-        let sent = typed.prefix { $0 != leavingKey }
+        let sent = typed.prefix { $0 != detachKey }
         try await console.send(Array(sent))
         if sent.count < typed.count { return .success(.left) }
       }

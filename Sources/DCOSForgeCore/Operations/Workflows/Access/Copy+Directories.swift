@@ -26,7 +26,7 @@ extension Copy {
     """
 
   /// At most this many bytes of the standard error of `tar` on a node are kept.
-  private static let saidLimit = 4096
+  private static let errorOutputLimit = 4096
 
   /// Copies a file, or a directory recursively, to a path on all the given nodes concurrently.
   ///
@@ -52,8 +52,9 @@ extension Copy {
       let place = try await place(of: name, at: path, on: node, timeout)
       let line = try sudo(on: node) + ShellCommand.line(["sh", "-c", Self.unpack, "sh", place])
       let input = CommandInput(content) { progress(node.name, $0, content.count) }
-      let said = try await run(line, input, on: node, timeout, isGood: [0], about: place)
-      return Copied(path: place, bytes: content.count, remark: said)
+      let errorOutput = try await run(
+        line, input, on: node, timeout, acceptedStatuses: [0], about: place)
+      return Copied(path: place, bytes: content.count, remark: errorOutput)
     }
     withExtendedLifetime(archive) {}
     return results
@@ -98,7 +99,9 @@ extension Copy {
     let line = try sudo(on: node) + ShellCommand.line(["tar", "-C", path, "-cf", "-", "."])
     // `tar` exits with status 1 if a file changed while it was being read, which is normal for
     // logs.
-    let said = try await run(line, nil, on: node, timeout, isGood: [0, 1], about: path) {
+    let errorOutput = try await run(
+      line, nil, on: node, timeout, acceptedStatuses: [0, 1], about: path
+    ) {
       (piece) throws(ForgeError) in
       try archive.write(piece)
       let count = try archive.content().count
@@ -111,7 +114,7 @@ extension Copy {
       progress(node.name, count, 0)
     }
     try await Self.unpack(archive, to: target)
-    return Copied(path: target, bytes: try archive.content().count, remark: said)
+    return Copied(path: target, bytes: try archive.content().count, remark: errorOutput)
   }
 
   /// Runs a shell command on a node, and returns the end of its standard error.
@@ -119,7 +122,7 @@ extension Copy {
   /// Throws if the exit status is not one of the accepted ones.
   private func run(
     _ line: String, _ input: CommandInput?, on node: NodeSpec, _ timeout: Duration,
-    isGood: Set<Int32>, about path: String,
+    acceptedStatuses: Set<Int32>, about path: String,
     output: @escaping @Sendable ([UInt8]) throws(ForgeError) -> Void = { _ in }
   ) async throws(ForgeError) -> String {
     let errors = Locked<[UInt8]>([])
@@ -129,15 +132,16 @@ extension Copy {
       switch chunk {
       case .standardOutput(let bytes): try output(bytes)
       case .standardError(let bytes):
-        errors.withLock { $0 = Array(($0 + bytes).suffix(Self.saidLimit)) }
+        errors.withLock { $0 = Array(($0 + bytes).suffix(Self.errorOutputLimit)) }
       }
     }
-    let said = String(decoding: errors.withLock { $0 }, as: UTF8.self)
+    let errorOutput = String(decoding: errors.withLock { $0 }, as: UTF8.self)
       .split(whereSeparator: \.isNewline).joined(separator: " / ")
-    if case .exited(let code) = status, isGood.contains(code) { return said }
+    if case .exited(let code) = status, acceptedStatuses.contains(code) { return errorOutput }
     throw ForgeError(
       .step, "\(path) cannot be copied", on: node.name.description,
-      observed: said.isEmpty ? "\(status)" : said, advice: NodeReport.sudoAdvice(said))
+      observed: errorOutput.isEmpty ? "\(status)" : errorOutput,
+      advice: NodeReport.sudoAdvice(errorOutput))
   }
 
   // MARK: this machine
@@ -193,15 +197,15 @@ extension Copy {
     _ words: [String], input: FileDescriptor? = nil, output: FileDescriptor? = nil,
     on subject: String
   ) async throws(ForgeError) {
-    let result: (isSuccess: Bool, said: String)
+    let result: (isSuccess: Bool, errorOutput: String)
     do {
-      let nowhere = try FileDescriptor.open(
+      let nullDevice = try FileDescriptor.open(
         FilePath("/dev/null"), .readWrite, options: .closeOnExec)
-      defer { try? nowhere.close() }
+      defer { try? nullDevice.close() }
       let ended = try await Subprocess.run(
         .name("tar"), arguments: Arguments(words),
-        input: .fileDescriptor(input ?? nowhere, closeAfterSpawningProcess: false),
-        output: .fileDescriptor(output ?? nowhere, closeAfterSpawningProcess: false),
+        input: .fileDescriptor(input ?? nullDevice, closeAfterSpawningProcess: false),
+        output: .fileDescriptor(output ?? nullDevice, closeAfterSpawningProcess: false),
         error: .string(limit: 1 << 16))
       result = (ended.terminationStatus.isSuccess, ended.standardError)
     } catch let error as SubprocessError where error.code == .executableNotFound {
@@ -213,7 +217,7 @@ extension Copy {
     }
     guard result.isSuccess else {
       throw ForgeError(
-        .configuration, "the directory cannot be copied", on: subject, observed: result.said)
+        .configuration, "the directory cannot be copied", on: subject, observed: result.errorOutput)
     }
   }
 }

@@ -167,9 +167,9 @@ package struct Copy: Sendable {
   ///
   /// Such a size cannot be trusted, because files in `/proc` report zero bytes and files in `/sys`
   /// report one page.
-  private static let unsureSize = 64 << 10
+  private static let untrustedSizeThreshold = 64 << 10
   /// At most this many bytes are read from a file whose reported size cannot be trusted.
-  private static let unsureLimit = 16 << 20
+  private static let untrustedReadLimit = 16 << 20
 
   private static func localFile(
     _ path: String
@@ -188,7 +188,7 @@ package struct Copy: Sendable {
     else { throw ForgeError(.configuration, "is not a regular file", on: path) }
     let mode = (attributes[.posixPermissions] as? UInt ?? 0o644) & 0o777
     let content: ByteSource =
-      try size > unsureSize ? .file(path: path, size: size) : .bytes(contents(of: path))
+      try size > untrustedSizeThreshold ? .file(path: path, size: size) : .bytes(contents(of: path))
     return (String(name), content, UInt16(mode))
   }
 
@@ -202,11 +202,11 @@ package struct Copy: Sendable {
       // otherwise hang.
       let file = try FileDescriptor.open(
         FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
-      bytes = try file.closeAfter { try file.bytes(limit: unsureLimit) }
+      bytes = try file.closeAfter { try file.bytes(limit: untrustedReadLimit) }
     } catch {
       throw ForgeError(.configuration, "a file cannot be read", on: path, observed: "\(error)")
     }
-    guard bytes.count < unsureLimit else {
+    guard bytes.count < untrustedReadLimit else {
       throw ForgeError(
         .configuration, "a file cannot be read", on: path, observed: "the file keeps growing")
     }

@@ -13,7 +13,7 @@ package struct Execute: Sendable {
   private let input: ByteSource?
   /// This time is added to a command's deadline in an imported cluster, where the SSH login happens
   /// as part of the command.
-  private let loginTime: Duration
+  private let loginAllowance: Duration
 
   /// Represents one line of a node's output.
   package struct Line: Sendable {
@@ -38,7 +38,7 @@ package struct Execute: Sendable {
     self.input = input
     // At least six logins run concurrently.
     let rounds = spec.imported == nil ? 0 : 2 + min(atOnce, spec.nodes.count) / 6
-    loginTime = connections.connectTimeout * rounds
+    loginAllowance = connections.connectTimeout * rounds
   }
 
   /// ``run(_:on:timeout:)`` keeps at most this many bytes of each node's standard output and
@@ -102,7 +102,7 @@ package struct Execute: Sendable {
   ) async -> Result<CommandResult.Status, ForgeError> {
     do throws(ForgeError) {
       _ = try await connections.connection(to: node)
-      let end = clock.now.advanced(by: loginTime + timeout + .seconds(5))
+      let end = clock.now.advanced(by: loginAllowance + timeout + .seconds(5))
       let status = try await withDeadline(end, on: clock) {
         ForgeError(
           .timeout, "the command's output was not consumed within \(timeout.brief)",

@@ -129,10 +129,10 @@ package struct Import: Sendable {
   /// Nodes that the operator named were queried already, so only the others are queried.
   private func add(_ listed: [Candidate], to members: inout Membership) async throws(ForgeError) {
     let hosts = Set(listed.map(\.login.host))
-    var unasked: [Candidate] = []
+    var uninspected: [Candidate] = []
     for entry in listed {
       guard var named = entry.address.flatMap({ members.claim($0, amid: hosts) }) else {
-        unasked.append(entry)
+        uninspected.append(entry)
         continue
       }
       named.role = entry.role
@@ -140,7 +140,7 @@ package struct Import: Sendable {
       named.attributes = entry.attributes
       members.add(listed: named)
     }
-    for candidate in try await describe(unasked) { members.add(listed: candidate) }
+    for candidate in try await describe(uninspected) { members.add(listed: candidate) }
   }
 
   /// Returns the agents that the Mesos leader lists, including those that it expects to
@@ -251,14 +251,14 @@ package struct Import: Sendable {
   ///
   /// A tie is resolved in favor of the node that the operator named.
   private static func source(among masters: [Candidate], _ start: Candidate) -> Candidate {
-    let sound = masters.filter { (try? installation(of: $0)) != nil }
+    let installedMasters = masters.filter { (try? installation(of: $0)) != nil }
     func rank(_ master: Candidate) -> (Int, Int) {
-      let votes = sound.count {
+      let votes = installedMasters.count {
         $0.description?.active.content == master.description?.active.content
       }
       return (votes, master.login == start.login ? 1 : 0)
     }
-    return sound.max { rank($0) < rank($1) } ?? start
+    return installedMasters.max { rank($0) < rank($1) } ?? start
   }
 
   /// Returns one line for each way in which nodes differ from the imported configuration.

@@ -37,11 +37,11 @@ struct NodeSurvey: Sendable {
   ///
   /// The operator is asked once to verify all the unknown host keys.
   func describe(_ candidates: [Candidate]) async throws(ForgeError) -> [Candidate] {
-    var candidates = await ask(candidates[...])
+    var candidates = await query(candidates[...])
     let unknown = candidates.indices.filter { candidates[$0].error?.code == .hostKeyUnknown }
     guard !unknown.isEmpty else { return candidates }
     try await trust(unknown.map { candidates[$0].login })
-    for (index, again) in zip(unknown, await ask(unknown.map { candidates[$0] }[...])) {
+    for (index, again) in zip(unknown, await query(unknown.map { candidates[$0] }[...])) {
       candidates[index] = again
     }
     return candidates
@@ -51,16 +51,16 @@ struct NodeSurvey: Sendable {
   ///
   /// A task group is avoided, because in Swift 6.3 it searches a list of all its children whenever
   /// one finishes.
-  private func ask(_ candidates: ArraySlice<Candidate>) async -> [Candidate] {
+  private func query(_ candidates: ArraySlice<Candidate>) async -> [Candidate] {
     guard candidates.count > 1 else {
       guard let only = candidates.first else { return [] }
-      return [await ask(only)]
+      return [await query(only)]
     }
-    async let second = ask(candidates.dropFirst(candidates.count / 2))
-    return await ask(candidates.prefix(candidates.count / 2)) + second
+    async let second = query(candidates.dropFirst(candidates.count / 2))
+    return await query(candidates.prefix(candidates.count / 2)) + second
   }
 
-  private func ask(_ candidate: Candidate) async -> Candidate {
+  private func query(_ candidate: Candidate) async -> Candidate {
     var first: Candidate?
     for login in candidate.logins {
       // Trying another user or key is pointless if nothing responds on the same port and through

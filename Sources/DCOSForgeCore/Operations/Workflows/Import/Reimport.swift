@@ -101,9 +101,9 @@ package struct Reimport: Sendable {
 
   private mutating func edit(
     _ text: YAMLText, _ read: ([UInt8]) -> ClusterSpec?, else advice: String,
-    isRight: (ClusterSpec) -> Bool
+    isSatisfied: (ClusterSpec) -> Bool
   ) {
-    if read(text.bytes).map(isRight) == true {
+    if read(text.bytes).map(isSatisfied) == true {
       clusterFile = text.bytes
     } else {
       warnings.append("the cluster file cannot be edited safely: \(advice)")

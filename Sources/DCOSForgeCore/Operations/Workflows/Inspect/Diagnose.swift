@@ -60,7 +60,7 @@ package struct Diagnose: Sendable {
   private static let journalTimeout = Duration.seconds(20)
   /// This many of a journal's most recent lines are searched for known faults.
   private static let journalLines = 300
-  private static let tornData = Problem.Kind.zooKeeperData.rawValue
+  private static let zooKeeperDataFaultID = Problem.Kind.zooKeeperData.rawValue
   /// A diagnosis shows at most this many lines of the journal or the console.
   static let shownLines = 8
 
@@ -84,7 +84,7 @@ package struct Diagnose: Sendable {
   /// Otherwise a hung service would be reported as unknown, and the services that depend on it
   /// would be mistaken for the root cause.
   private func readHealth() async -> ClusterHealth {
-    if hasDeadline { await reader.read() } else { await reader.readPatiently() }
+    if hasDeadline { await reader.read() } else { await reader.readWaitingForSlowServices() }
   }
 
   /// Explains the root cause.
@@ -123,7 +123,7 @@ package struct Diagnose: Sendable {
       diagnosis.wait = wait(for: cause, isLooping: isLooping, diagnosis)
       if let wait = diagnosis.wait, diagnosis.fault?.next.first != wait {
         diagnosis.fault = diagnosis.fault?.advising(wait)
-      } else if diagnosis.fault?.id == Self.tornData, spec.nodes(.master).count == 1 {
+      } else if diagnosis.fault?.id == Self.zooKeeperDataFaultID, spec.nodes(.master).count == 1 {
         diagnosis.fault = diagnosis.fault?.advising(.restoreBackup)
       }
       if let fault = diagnosis.fault { diagnosis.fault = await addressed(fault, to: node) }
@@ -177,7 +177,7 @@ package struct Diagnose: Sendable {
     guard cause.component > .ssh else {
       let domains = try? await reader.context.hypervisors.domains()
       let own = ClusterIdentity(spec).domain(of: node.name, among: domains ?? [])
-      if cause.component == .ssh, own?.metadata.hasAnswered == false,
+      if cause.component == .ssh, own?.metadata.hasCompletedFirstBoot == false,
         [.loginRefused, .hostKeyChanged, .sshdStopped, .nodeSilent].contains(diagnosis.fault?.code)
       {
         diagnosis.fault = KnownFaults.named(FaultCode.firstLoginFailed.rawValue)
@@ -198,12 +198,14 @@ package struct Diagnose: Sendable {
     var looping = units.first { states[$0]?.sub == "auto-restart" }
     do throws(ForgeError) {
       let journal = try await journal(of: units, on: node)
-      let proofs = journal.entries.filter { line in
+      let matchingEntries = journal.entries.filter { line in
         guard let fault = KnownFaults.of(cause.component, journal: line.message) else {
           return false
         }
         let isRunning = cause.component == .exhibitor && state?.runsZooKeeper == true
-        if fault.id == Self.tornData { return !isRunning && !journal.predatesStart(line) }
+        if fault.id == Self.zooKeeperDataFaultID {
+          return !isRunning && !journal.predatesStart(line)
+        }
         let isRegistering = check.codes.contains(.agentNotRegistered)
         let ignoresOldLines = isRunning || isRegistering || check.isStarting
         return !ignoresOldLines || !journal.predatesStart(line)
@@ -211,11 +213,12 @@ package struct Diagnose: Sendable {
       // A service's own log identifies a fault more precisely than an external check does. The
       // exception is a lost replicated log, which can be detected only by comparing several
       // masters.
-      if let last = proofs.last, diagnosis.fault?.code != .replicatedLogLost {
+      if let last = matchingEntries.last, diagnosis.fault?.code != .replicatedLogLost {
         diagnosis.fault = KnownFaults.of(cause.component, journal: last.message)
       }
       diagnosis.journal =
-        proofs.isEmpty ? journal.excerpt(limit: Self.shownLines) : proofs.suffix(Self.shownLines)
+        matchingEntries.isEmpty
+        ? journal.excerpt(limit: Self.shownLines) : matchingEntries.suffix(Self.shownLines)
       // A unit in a crash loop may be observed during the few seconds in which it runs, so restarts
       // in the journal count too.
       looping =

@@ -26,8 +26,8 @@ extension Doctor {
         checks += localFaults(hypervisor, found) + kvmDevice(hypervisor, found.host)
         checks += pools(hypervisor, found) + bootFiles(hypervisor, found.host)
         checks += await bridge(hypervisor) + lease(hypervisor)
-        observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
-      case .failure(let error): checks.append(silent(hypervisor, error))
+        observed.hypervisors[hypervisor.name] = withLocalFreeSpace(found, hypervisor)
+      case .failure(let error): checks.append(unreachableCheck(hypervisor, error))
       case nil: break
       }
     }
@@ -63,7 +63,7 @@ extension Doctor {
       .fixed(by: "install libvirt \(oldestLibvirt).0 or newer on \(host.name)")
   }
 
-  private func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
+  private func unreachableCheck(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
     let commands = [
       "libvirt-denied": ["\(sudo)usermod -aG libvirt \"$USER\"  # then log in again"],
       "libvirt-down": [
@@ -83,11 +83,11 @@ extension Doctor {
   /// The result is empty if the user has access, or if that cannot be determined.
   private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
-      let hasList = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
+      let hasACL = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
     else { return [] }
     let text =
       "user \(account.user), which runs the VMs, cannot open it"
-      + (hasList ? " unless its ACL grants access" : "")
+      + (hasACL ? " unless its ACL grants access" : "")
       + ": VMs cannot use KVM, and libvirt may probe QEMU again at every call"
     return [
       DoctorCheck("kvm", on: path, .warn, text).fixed(
@@ -101,7 +101,7 @@ extension Doctor {
   ///
   /// libvirt reports no free space before the pool exists. Afterward it includes the blocks that
   /// are reserved for root (`f_bfree`), which QEMU cannot use.
-  private func withRoom(
+  private func withLocalFreeSpace(
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
   ) -> ObservedHypervisor {
     let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
@@ -232,7 +232,7 @@ extension Doctor {
           "\(owned.count.of("VM")): cannot be checked without the image and the state directory")
       ]
     }
-    let refusals = planner.placeRefusals
+    let refusals = planner.vmRefusals
     guard refusals.isEmpty else {
       return refusals.map { DoctorCheck("machines", on: spec.name, $0) }
     }

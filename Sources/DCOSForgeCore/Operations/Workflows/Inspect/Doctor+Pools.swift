@@ -36,7 +36,7 @@ extension Doctor {
       DoctorCheck("pool-path", on: path, state, text)
     }
     if let obstacle = DirectoryInfo(path: path).obstacleToPool(of: hypervisor) {
-      return check(.fail, obstacle).fixed(by: "correct that, or " + Self.relocation)
+      return check(.fail, obstacle).fixed(by: "correct that, or " + Self.relocationAdvice)
     }
     if isInUse { return check(.ok, "in use by running VMs") }
     guard hypervisor.isLocal else {
@@ -45,7 +45,7 @@ extension Doctor {
     guard let account = host.emulator else {
       return check(.unknown, "libvirt does not report which user runs the VMs")
     }
-    return barrier("pool-path", on: path, for: account, or: Self.relocation)
+    return barrier("pool-path", on: path, for: account, or: Self.relocationAdvice)
       ?? check(.ok, "accessible to user \(account.user), which runs the VMs")
   }
 
@@ -64,11 +64,11 @@ extension Doctor {
   private func barrier(
     _ name: String, on path: String, for account: HostFacts.Account, or alternative: String
   ) -> DoctorCheck? {
-    guard let (directory, hasList) = DirectoryInfo(path: path).barrier(for: account) else {
+    guard let (directory, hasACL) = DirectoryInfo(path: path).barrier(for: account) else {
       return nil
     }
     let text = "\(directory) is not accessible to user \(account.user), which runs the VMs"
-    if hasList {
+    if hasACL {
       return DoctorCheck(name, on: path, .unknown, text + ", unless its ACL grants access")
     }
     let command = (try? ShellCommand.quoted(directory)).map {
@@ -78,7 +78,7 @@ extension Doctor {
       by: "grant access, or \(alternative)", [command].compactMap(\.self))
   }
 
-  private static let relocation = "choose another hypervisor.pool_path or data pool"
+  private static let relocationAdvice = "choose another hypervisor.pool_path or data pool"
 
   /// virt-aa-helper rejects a disk whose path has one of these prefixes (libvirt 11.3,
   /// `valid_path`).
@@ -106,7 +106,9 @@ extension Doctor {
       let isSystem = systemPaths.contains { (path + "/").hasPrefix($0) }
       let hidesBackingFiles = isPrivate && hasOverlays
       guard hidesBackingFiles || isSystem || path.contains("\"") else { break }
-      return [check(.fail, "the libvirt policy denies disks at this path").fixed(by: relocation)]
+      return [
+        check(.fail, "the libvirt policy denies disks at this path").fixed(by: relocationAdvice)
+      ]
     case .selinux where path.hasPrefix("/var/lib/libvirt/images/"):
       return [
         check(.warn, "denies console logs at this path: none are kept")

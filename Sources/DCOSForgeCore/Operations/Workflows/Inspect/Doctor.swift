@@ -91,11 +91,11 @@ package struct Doctor: Sendable {
   package func examine() async -> [DoctorCheck] {
     let (keys, directory) = stateDirectory()
     let (image, contents) = await self.contents()
-    let local = programs + temporaryDirectory + [timeOfDay, directory] + contents + [genconf]
+    let local = programs + temporaryDirectory + [clockCheck, directory] + contents + [genconf]
     guard spec.imported == nil else { return local }
     var wanted = WantedCluster(
       spec: spec, keys: keys ?? ClusterKeys(userPublicLine: "", hosts: [:]))
-    wanted.image = image ?? .unneeded
+    wanted.image = image ?? .placeholder
     wanted.workstation = workstation
     return local + (await host(wanted, isComplete: keys != nil && image != nil))
   }
@@ -123,7 +123,7 @@ package struct Doctor: Sendable {
     return [DoctorCheck("tmpdir", on: fault.subject, fault)]
   }
 
-  private var timeOfDay: DoctorCheck {
+  private var clockCheck: DoctorCheck {
     switch workstation.isClockSynchronised {
     case true?: DoctorCheck("clock", on: Self.here, .ok, "synchronized")
     case false?:
@@ -168,7 +168,7 @@ package struct Doctor: Sendable {
     ]
     for (name, source, artifact) in sources {
       guard let source else { continue }
-      guard artifacts.isAtHand(source) else {
+      guard artifacts.isAvailableLocally(source) else {
         checks.append(
           DoctorCheck(
             name, on: source.place, .unknown,

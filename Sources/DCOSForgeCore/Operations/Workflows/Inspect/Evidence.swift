@@ -52,22 +52,22 @@ package struct Evidence: Sendable {
     for (path, content) in local {
       switch content {
       case .success(let text): bundle.add("local/\(path)", text)
-      case .failure(let error): bundle.miss("local/\(path)", error.description)
+      case .failure(let error): bundle.recordGap("local/\(path)", error.description)
       }
     }
     let deadline = clock.now.advanced(by: Self.limit)
-    async let nodes = connections.closing { await askNodes(until: deadline) }
-    async let machines = askHypervisors(until: deadline)
+    async let nodes = connections.closing { await collectFromNodes(until: deadline) }
+    async let machines = collectFromHypervisors(until: deadline)
     for part in await machines + nodes {
       for file in part.files { bundle.add(file.path, file.text) }
-      for gap in part.gaps { bundle.miss(gap.path, gap.reason) }
+      for gap in part.gaps { bundle.recordGap(gap.path, gap.reason) }
     }
     return bundle
   }
 
   // MARK: nodes
 
-  private func askNodes(until deadline: Moment) async -> [Part] {
+  private func collectFromNodes(until deadline: Moment) async -> [Part] {
     let parts = await connections.onEach(spec.nodes) { (node) async throws(ForgeError) in
       await ask(node, until: deadline)
     }
@@ -80,26 +80,27 @@ package struct Evidence: Sendable {
   private func ask(_ node: NodeSpec, until deadline: Moment) async -> Part {
     let request = EvidenceRequest(
       role: node.role, version: spec.dcos.version, address: node.address)
-    let came = Locked<(output: [UInt8], errors: [UInt8])>(([], []))
+    let received = Locked<(output: [UInt8], errors: [UInt8])>(([], []))
     let directory = "nodes/\(node.name)/"
     var part = Part()
     do throws(ForgeError) {
-      let status = try await withDeadline(deadline, on: clock, expired: { Self.tooLate(node.name) })
-      {
+      let status = try await withDeadline(
+        deadline, on: clock, expired: { Self.timeoutError(node.name) }
+      ) {
         () async throws(ForgeError) in
         try await connections.stream(
           .collectEvidence(request), on: node, timeout: .seconds(EvidenceRequest.seconds + 15)
         ) { chunk in
-          came.withLock { came in
+          received.withLock { received in
             switch chunk {
-            case .standardOutput(let bytes): came.output += bytes
+            case .standardOutput(let bytes): received.output += bytes
             case .standardError(let bytes):
-              came.errors = Array((came.errors + bytes).suffix(4096))
+              received.errors = Array((received.errors + bytes).suffix(4096))
             }
           }
         }
       }
-      let errors = came.withLock { String(decoding: $0.errors, as: UTF8.self) }
+      let errors = received.withLock { String(decoding: $0.errors, as: UTF8.self) }
       let result = CommandResult(status: status, standardError: errors)
       if !result.succeeded {
         let error = NodeReport.failure(result, of: "collecting evidence")
@@ -108,19 +109,19 @@ package struct Evidence: Sendable {
     } catch {
       part.gaps.append((directory, error.description))
     }
-    let reading = EvidenceReport(came.withLock { String(decoding: $0.output, as: UTF8.self) })
+    let reading = EvidenceReport(received.withLock { String(decoding: $0.output, as: UTF8.self) })
     for found in reading.parts {
       let path = "\(directory)\(found.name).txt"
       if !found.text.isEmpty { part.files.append((path, found.text)) }
       if let fault = found.fault { part.gaps.append((path, fault)) }
     }
-    if !reading.isWhole, part.gaps.isEmpty {
+    if !reading.isComplete, part.gaps.isEmpty {
       part.gaps.append((directory, "the node's response was truncated"))
     }
     return part
   }
 
-  private static func tooLate(_ node: NodeName) -> ForgeError {
+  private static func timeoutError(_ node: NodeName) -> ForgeError {
     ForgeError(
       .timeout, "did not respond in time", on: node.description,
       observed: "timed out after \(limit.brief)")
@@ -128,7 +129,7 @@ package struct Evidence: Sendable {
 
   // MARK: hypervisors
 
-  private func askHypervisors(until deadline: Moment) async -> [Part] {
+  private func collectFromHypervisors(until deadline: Moment) async -> [Part] {
     let parts = await hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
       await ask(hypervisor, in: name.isEmpty ? "hypervisor" : "hypervisor/\(name)", until: deadline)
     }

@@ -45,7 +45,7 @@ extension Logs {
     _ node: NodeSpec, _ query: Query, from known: Snapshot?, _ redactor: LogRedactor,
     show: @escaping @Sendable ([LogEntry]) async -> Void, say: @escaping @Sendable (String) -> Void
   ) async {
-    let voice = ReachabilityNotifier(node.name, isSilent: known == nil, say: say)
+    let notifier = ReachabilityNotifier(node.name, isUnreachable: known == nil, say: say)
     var snapshot = known
     var redactor = redactor
     var pause = Self.pauses.first
@@ -54,7 +54,7 @@ extension Logs {
       pause = min(pause * 2, Self.pauses.longest)
       do throws(ForgeError) {
         let first = try await self.snapshot(query, node)
-        voice.answers()
+        notifier.reportReachable()
         await show(redactor.redacted(first.entries))
         snapshot = first
       } catch {
@@ -68,10 +68,10 @@ extension Logs {
     let units = units(of: node, query)
     async let journal: Void = follow(
       node, units.units.isEmpty ? nil : LogRequest(units: units.units), at: snapshot.journalCursor,
-      since: snapshot.reading, left, voice, show)
+      since: snapshot.reading, left, notifier, show)
     async let container: Void = follow(
       node, units.container.map { LogRequest(units: [], container: $0) },
-      at: snapshot.containerCursor, since: snapshot.reading, left, voice, show)
+      at: snapshot.containerCursor, since: snapshot.reading, left, notifier, show)
     _ = await (journal, container)
   }
 
@@ -79,7 +79,7 @@ extension Logs {
   /// cursor.
   private func follow(
     _ node: NodeSpec, _ source: LogRequest?, at cursor: String?, since first: LogReport,
-    _ redactor: LogRedactor, _ voice: ReachabilityNotifier,
+    _ redactor: LogRedactor, _ notifier: ReachabilityNotifier,
     _ show: @escaping @Sendable ([LogEntry]) async -> Void
   ) async {
     guard var request = source else { return }
@@ -98,7 +98,7 @@ extension Logs {
         ) { (chunk) async throws(ForgeError) in
           guard case .standardOutput(let bytes) = chunk else { return }
           let entries = exchange.feed(bytes)
-          if exchange.reading.now != nil { voice.answers() }
+          if exchange.reading.now != nil { notifier.reportReachable() }
           if !entries.isEmpty {
             await show(redactor.withLock { $0.redacted(entries) })
           }
@@ -111,11 +111,11 @@ extension Logs {
           // A request that ends immediately had nothing to follow, because the container or the
           // journal does not exist.
           hasComplained = true
-          voice.complain(exchange.reading.complaint)
+          notifier.reportProblem(exchange.reading.complaint)
         }
       } catch {
         if Task.isCancelled { return }
-        voice.fails(error)
+        notifier.reportFailure(error)
         if error.disposition == .final { return }
         pause = min(max(pause, Self.pauses.first) * 2, Self.pauses.longest)
       }
@@ -161,33 +161,33 @@ private final class Exchange: Sendable {
 /// Reports once when a node becomes unreachable, and once when it is reachable again.
 private final class ReachabilityNotifier: Sendable {
   private let node: NodeName
-  private let isSilent: Locked<Bool>
+  private let isUnreachable: Locked<Bool>
   private let say: @Sendable (String) -> Void
 
-  init(_ node: NodeName, isSilent: Bool, say: @escaping @Sendable (String) -> Void) {
+  init(_ node: NodeName, isUnreachable: Bool, say: @escaping @Sendable (String) -> Void) {
     self.node = node
-    self.isSilent = Locked(isSilent)
+    self.isUnreachable = Locked(isUnreachable)
     self.say = say
   }
 
-  func fails(_ error: ForgeError) {
-    let isNews = isSilent.withLock { isSilent in
-      defer { isSilent = true }
-      return !isSilent
+  func reportFailure(_ error: ForgeError) {
+    let hasChanged = isUnreachable.withLock { isUnreachable in
+      defer { isUnreachable = true }
+      return !isUnreachable
     }
     let more = error.disposition == .final ? "" : "; retrying until it responds"
-    if isNews { say("\(error)\(more)") }
+    if hasChanged { say("\(error)\(more)") }
   }
 
-  func complain(_ text: String) {
+  func reportProblem(_ text: String) {
     if !text.isEmpty { say("\(node): \(text)") }
   }
 
-  func answers() {
-    let isNews = isSilent.withLock { isSilent in
-      defer { isSilent = false }
-      return isSilent
+  func reportReachable() {
+    let hasChanged = isUnreachable.withLock { isUnreachable in
+      defer { isUnreachable = false }
+      return isUnreachable
     }
-    if isNews { say("\(node): reachable again") }
+    if hasChanged { say("\(node): reachable again") }
   }
 }

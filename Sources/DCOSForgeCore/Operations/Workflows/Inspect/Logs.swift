@@ -114,7 +114,7 @@ package struct Logs: Sendable {
           report.notes.append(
             "\(node.name): \(unreadable) \(unreadable == 1 ? "line" : "lines") could not be read")
         }
-        if snapshot.reading.isCut {
+        if snapshot.reading.isTruncated {
           report.notes.append(
             "\(node.name): only the newest \(LogRequest.byteLimit >> 20) MiB are shown; "
               + "specify a component or a later --since")
@@ -157,7 +157,7 @@ package struct Logs: Sendable {
       throw NodeReport.failure(result, of: "reading the journal", on: node.name.description)
     }
     let entries = LogReport.sorted(found, container: units.container)
-    guard reading.isWhole else {
+    guard reading.isComplete else {
       throw ForgeError(
         .step, "the journal output was truncated", on: node.name.description,
         observed: NodeReport.tail(result), disposition: .retry)
@@ -228,7 +228,7 @@ struct LogRedactor: Sendable {
       var stream = streams[source] ?? Redaction.Stream(redaction)
       let messages = stream.texts(indices.map { entries[$0].message })
       for (index, message) in zip(indices, messages) { entries[index].message = message }
-      streams[source] = stream.isAtRest ? nil : stream
+      streams[source] = stream.hasNoOpenSecret ? nil : stream
     }
     return entries
   }

@@ -44,7 +44,7 @@ package struct Trial: Sendable {
     }
     let domains = try? await context.hypervisors.domains()
     for (_, metadata) in ClusterIdentity(spec).owned(among: domains ?? [])
-    where metadata.awaitedSnapshot != nil || metadata.isReimaging {
+    where metadata.pendingSnapshotRestore != nil || metadata.isReimaging {
       return "a restore is pending on \(metadata.node)"
     }
     return health.verdict == .down ? "the cluster is down" : nil

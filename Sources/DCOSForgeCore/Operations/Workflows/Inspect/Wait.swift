@@ -49,7 +49,9 @@ package struct Wait: Sendable {
         until: deadline, every: .atLeast(.seconds(3)), onChange: { status, _ in seen(status) },
         {
           let health = await reader.read()
-          guard let status = Self.unmet(goal, of: nodes, in: health) else { return .done(health) }
+          guard let status = Self.unmetReason(goal, of: nodes, in: health) else {
+            return .done(health)
+          }
           let failing = health.causes.filter { cause in
             nodes.isEmpty
               ? goal == .healthy || (goal == .agents) == (cause.component == .mesosAgent)
@@ -68,7 +70,7 @@ package struct Wait: Sendable {
   }
 
   /// Returns the reason why the goal is not reached yet, or nil if it is reached.
-  private static func unmet(
+  private static func unmetReason(
     _ goal: Goal, of selected: [NodeSpec], in health: ClusterHealth
   ) -> String? {
     if health.obstacle != nil, selected.isEmpty, goal == .quorum { return health.summary }

@@ -16,34 +16,34 @@ package struct WebCheck: Sendable {
   /// `sockets` maps a URL to the local Unix socket through which it is reached. Throws an error of
   /// category `configuration` if `curl` cannot be run.
   package func ask(_ urls: [String], through sockets: [String: String] = [:])
-    async throws(ForgeError) -> [HTTPReading]
+    async throws(ForgeError) -> [HTTPResult]
   {
-    let readings = await withTaskGroup(of: (Int, Result<HTTPReading, ForgeError>).self) { group in
+    let readings = await withTaskGroup(of: (Int, Result<HTTPResult, ForgeError>).self) { group in
       for (index, url) in urls.enumerated() {
         group.addTask { (index, await Self.ask(url, sockets[url])) }
       }
       return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
     }
-    var found: [HTTPReading] = []
+    var found: [HTTPResult] = []
     for index in urls.indices {
       if let reading = readings[index] { found.append(try reading.get()) }
     }
     return found
   }
 
-  private static func ask(_ url: String, _ socket: String?) async -> Result<HTTPReading, ForgeError>
+  private static func ask(_ url: String, _ socket: String?) async -> Result<HTTPResult, ForgeError>
   {
-    let way = socket.map { ["--unix-socket", $0] } ?? []
+    let socketArguments = socket.map { ["--unix-socket", $0] } ?? []
     let words = ["-q", "-sS", "-m", "\(limit)", "--noproxy", "*", "-o", "/dev/null"]
     do {
       let result = try await Subprocess.run(
         .name("curl"),
-        arguments: Arguments(words + way + ["-w", "%{http_code}", "--", url]),
+        arguments: Arguments(words + socketArguments + ["-w", "%{http_code}", "--", url]),
         output: .string(limit: 4096), error: .string(limit: 4096))
       var status = 1
       if case .exited(let code) = result.terminationStatus { status = Int(code) }
       return .success(
-        HTTPReading(
+        HTTPResult(
           status: status, http: Int(result.standardOutput) ?? 0, url: url,
           error: ReportText.trimmed(result.standardError)))
     } catch {
@@ -55,12 +55,12 @@ package struct WebCheck: Sendable {
   }
 }
 
-extension HTTPReading {
+extension HTTPResult {
   /// This is true if the page is available.
   ///
   /// A redirect or a login prompt counts as available, but a gateway error or any other HTTP error
   /// does not.
-  package var isAnswer: Bool {
+  package var isAvailable: Bool {
     status == 0 && ((200..<400).contains(http) || [401, 403].contains(http))
   }
 }

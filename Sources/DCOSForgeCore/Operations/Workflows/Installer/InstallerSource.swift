@@ -56,8 +56,10 @@ struct InstallerSource: Sendable {
         "\(node.name) does not run these packages of its configuration, which are recovered as "
           + "the installer had them: \(replaced.map(\.name).brief)")
     }
-    let silent = members.filter { (try? readings[$0.name]?.get()) == nil }
-    if !silent.isEmpty { warnings.append("not checked: \(silent.map { "\($0.name)" }.brief)") }
+    let unreachable = members.filter { (try? readings[$0.name]?.get()) == nil }
+    if !unreachable.isEmpty {
+      warnings.append("not checked: \(unreachable.map { "\($0.name)" }.brief)")
+    }
   }
 
   private static func refuseUpgrade(

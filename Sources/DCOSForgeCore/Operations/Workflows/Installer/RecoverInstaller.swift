@@ -37,7 +37,7 @@ package struct RecoverInstaller: Sendable {
 
   /// A message lists at most this many files, except that files that need `--accept-risk` are
   /// always listed in full.
-  private static let shownFiles = 20
+  private static let maximumShownFiles = 20
 
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell, clock: any ForgeClock
@@ -116,14 +116,14 @@ package struct RecoverInstaller: Sendable {
     }
     func lines(_ files: (ComparedPackage) -> [String]) -> [String] {
       let all = names(files)
-      let rest = all.count - Self.shownFiles
-      return Array(all.prefix(Self.shownFiles)) + (rest > 0 ? ["and \(rest) more"] : [])
+      let rest = all.count - Self.maximumShownFiles
+      return Array(all.prefix(Self.maximumShownFiles)) + (rest > 0 ? ["and \(rest) more"] : [])
     }
     let own = source.node.name
     let other = source.second?.name.description ?? ""
     let suspect = names(\.suspect)
     guard suspect.isEmpty || acceptsRisk else {
-      if suspect.count > Self.shownFiles {
+      if suspect.count > Self.maximumShownFiles {
         warn((["may have been changed on \(own):"] + suspect).joined(separator: "\n  "))
       }
       throw ForgeError(
@@ -180,17 +180,17 @@ package struct RecoverInstaller: Sendable {
   private func stream(
     _ package: ComparedPackage, from node: NodeSpec, to write: @escaping InstallerParts.Writer
   ) async throws(ForgeError) {
-    let complaint = Locked<[UInt8]>([])
+    let errorBytes = Locked<[UInt8]>([])
     let status = try await connections.stream(
       .readPackages(package.archive), on: node, timeout: spec.limits.transfer
     ) { (chunk) async throws(ForgeError) in
       switch chunk {
       case .standardOutput(let bytes): try await write(bytes)
-      case .standardError(let bytes): complaint.withLock { $0 = ($0 + bytes).suffix(2000) }
+      case .standardError(let bytes): errorBytes.withLock { $0 = ($0 + bytes).suffix(2000) }
       }
     }
-    let said = complaint.withLock { String(decoding: $0, as: UTF8.self) }
-    let result = CommandResult(status: status, standardOutput: "", standardError: said)
+    let errorOutput = errorBytes.withLock { String(decoding: $0, as: UTF8.self) }
+    let result = CommandResult(status: status, standardOutput: "", standardError: errorOutput)
     guard result.succeeded else {
       throw NodeReport.failure(result, of: "reading \(package.id)", on: node.name.description)
     }

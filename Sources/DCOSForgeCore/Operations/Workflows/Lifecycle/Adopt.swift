@@ -58,7 +58,7 @@ package struct Adopt: Sendable {
     /// This is true if the metadata records the state directory's user key.
     var acceptsUserKey: Bool
 
-    var isIncomplete: Bool { record.whyUnusable != nil }
+    var isIncomplete: Bool { record.disposableDiskReason != nil }
     var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
     /// This is nil if the node needs no adoption.
@@ -82,8 +82,8 @@ package struct Adopt: Sendable {
   /// Throws a `refused` error if no domain has the cluster's metadata, and a `configuration` error
   /// if no key is available that the nodes accept.
   package func prepare(isDryRun: Bool = false) async throws(ForgeError) -> Prepared {
-    if !isDryRun { try stateDirectory.removeGarbled(of: spec.nodes) }
-    let observed = try await Observer.holdings(of: spec, context)
+    if !isDryRun { try stateDirectory.removeCorruptFiles(of: spec.nodes) }
+    let observed = try await Observer.readHypervisorObjects(of: spec, context)
     let domains = observed.domains
     let identity = ClusterIdentity(spec)
     let uris = spec.hypervisors.map(\.uri)
@@ -160,7 +160,8 @@ package struct Adopt: Sendable {
   ) -> Machine? {
     guard case .ours(let record, let metadata) = identity.place(of: node, among: domains),
       let host = keys.hosts[node.name],
-      host.generation <= metadata.generation || !metadata.isCondemned && record.whyUnusable == nil
+      host.generation <= metadata.generation
+        || !metadata.isPendingReplacement && record.disposableDiskReason == nil
     else { return nil }
     var atRecordedAddress = node
     atRecordedAddress.address = metadata.address
@@ -193,7 +194,8 @@ package struct Adopt: Sendable {
         case .foreign(let record):
           "\(node.name): domain \(record.name) is not managed by this cluster"
         case .ours(_, let metadata)
-        where metadata.isCondemned && metadata.generation < keys.hosts[node.name]?.generation ?? 1:
+        where metadata.isPendingReplacement
+          && metadata.generation < keys.hosts[node.name]?.generation ?? 1:
           "\(node.name) is being wiped: `dcosforge up` finishes that, and "
             + "`dcosforge wipe \(node.name) --undo` undoes it"
         case .ours: nil

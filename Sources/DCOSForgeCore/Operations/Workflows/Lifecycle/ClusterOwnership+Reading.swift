@@ -15,7 +15,8 @@ extension ClusterOwnership {
     if ClusterIdentity(spec).owned(among: domains).isEmpty,
       context.hypervisors.excluded.count < context.hypervisors.names.count
     {
-      disks = try await Observer.holdings(of: spec, context, reachableOnly: true).keptDisks
+      disks = try await Observer.readHypervisorObjects(of: spec, context, reachableOnly: true)
+        .keptDisks
     }
     return ClusterOwnership(spec, keys: keys, domains: domains, keptDisks: disks)
   }

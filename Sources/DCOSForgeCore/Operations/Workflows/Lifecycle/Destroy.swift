@@ -28,7 +28,7 @@ package struct Destroy: Sendable {
   ///
   /// The list is empty if nothing is left.
   package func inventory() async throws(ForgeError) -> [String] {
-    let observed = try await Observer.holdings(of: identity.spec, context)
+    let observed = try await Observer.readHypervisorObjects(of: identity.spec, context)
     return context.hypervisors.names.flatMap { name in
       let there = observed.hypervisors[name].map(inventory) ?? []
       return name.isEmpty ? there : there.map { "\($0) on \(name)" }
@@ -46,7 +46,7 @@ package struct Destroy: Sendable {
     }
     let kept = found.keptDisks.filter { $0.id.pool != identity.poolName }
       .map { "data disk \($0.id.name) in pool \($0.id.pool)" }
-    let pool = identity.poolInventory(found, keepingImage: keepsImage).map { [$0] } ?? []
+    let pool = identity.poolLossDescription(found, keepingImage: keepsImage).map { [$0] } ?? []
     let networks = found.networks.filter { $0.uuid == identity.networkUUID }
     return vms.map { "domain \($0.record.name)" } + disks + kept + pool
       + networks.map { "network \($0.name)" }

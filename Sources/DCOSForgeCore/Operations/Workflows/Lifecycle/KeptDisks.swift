@@ -21,7 +21,7 @@ package struct KeptDisks: Sendable {
   package func list(
     warn: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (disks: [KeptDisk], layers: [UnusedLayer]) {
-    let observed = try await Observer.holdings(of: spec, context, reachableOnly: true)
+    let observed = try await Observer.readHypervisorObjects(of: spec, context, reachableOnly: true)
     for host in observed.unreachable.keys.sorted() {
       warn("warning: the list may be incomplete: hypervisor \(host) is unreachable")
     }
@@ -31,10 +31,10 @@ package struct KeptDisks: Sendable {
     let former = Dictionary(grouping: disks, by: \.node).compactMap { node, kept -> VolumeID? in
       let vm = identity.domain(of: node, among: domains[node, default: []])
       let disk = identity.formerSystemDisk(before: vm, among: kept)
-      let isReplaced = vm != nil || disk?.metadata?.isCondemned == true
+      let isReplaced = vm != nil || disk?.metadata?.isPendingReplacement == true
       return spec.node(node) != nil && isReplaced ? disk?.id : nil
     }
-    for index in disks.indices { disks[index].canReturn = former.contains(disks[index].id) }
+    for index in disks.indices { disks[index].isUndoTarget = former.contains(disks[index].id) }
     return (disks, layers(in: observed))
   }
 
@@ -72,7 +72,7 @@ package struct KeptDisks: Sendable {
   }
 
   package func request(deleting names: [String]?) async throws(ForgeError) -> Request {
-    let observed = try await Observer.holdings(of: spec, context, reachableOnly: true)
+    let observed = try await Observer.readHypervisorObjects(of: spec, context, reachableOnly: true)
     let layers = layers(in: observed).map(\.id).filter { names?.contains($0.name) == true }
     let others = names?.filter { name in !layers.contains { $0.name == name } }
     return Request(.deleteDisks(try select(others, in: observed).map(\.id) + layers))

@@ -118,7 +118,7 @@ extension Repair {
   /// are ahead, the workstation may have been paused.
   private func clockProblems(_ health: ClusterHealth) -> [Problem] {
     let trustsWorkstation =
-      wanted.workstation?.isClockSynchronised == true && health.lagsWorkstation
+      wanted.workstation?.isClockSynchronised == true && health.isBehindWorkstation
     let codes: [FaultCode] =
       [.clockApart, .clockOffset] + (trustsWorkstation ? [.clockDiffers] : [])
     let problems = health.nodes.compactMap { node -> Problem? in

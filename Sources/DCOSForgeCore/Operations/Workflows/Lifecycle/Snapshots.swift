@@ -15,8 +15,10 @@ package struct Snapshots: Sendable {
   }
 
   package func list() async throws(ForgeError) -> [SnapshotCatalog.Snapshot] {
-    SnapshotCatalog(wanted.spec, try await Observer.holdings(of: wanted.spec, context).hypervisors)
-      .snapshots
+    SnapshotCatalog(
+      wanted.spec, try await Observer.readHypervisorObjects(of: wanted.spec, context).hypervisors
+    )
+    .snapshots
   }
 
   /// Shuts the cluster down, creates a snapshot of every VM, and starts the VMs again.

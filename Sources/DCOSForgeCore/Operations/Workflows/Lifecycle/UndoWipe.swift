@@ -26,7 +26,7 @@ extension Workflow {
     // no effect unless the state directory has a later generation.
     wanted.keys = try delegate.restoreKeys(of: generations)
     for var vm in prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
-    where vm.metadata.isCondemned && generations[vm.metadata.node] != nil {
+    where vm.metadata.isPendingReplacement && generations[vm.metadata.node] != nil {
       vm.metadata.cancelReplacement()
       try await context.hypervisors.named(vm.record.hypervisor).setMetadata(
         vm.metadata, uuid: vm.record.uuid)

@@ -59,7 +59,7 @@ package struct Workflow: Sendable {
     {
       let observer = Observer(
         blueprint: planner.blueprint, context: context, connections: connections)
-      observed.doomedVolumes = await observer.volumes(unknownTo: masters)
+      observed.volumesLostByRebuild = await observer.volumes(unknownTo: masters)
       plan = self.planner(for: observed).plan()
     }
     // A command that cannot be confirmed prints its losses without waiting for the masters.

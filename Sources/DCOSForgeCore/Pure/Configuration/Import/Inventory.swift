@@ -38,7 +38,7 @@ package struct Inventory: Sendable {
     do throws(ForgeError) {
       (hosts, warnings) = try Self.read(bytes, file: file)
     } catch {
-      guard let form = ForeignInventory(bytes) else { throw error }
+      guard let form = UnsupportedInventory(bytes) else { throw error }
       throw ForgeError(.configuration, "the file is \(form.name)", on: file, advice: form.advice)
     }
   }
@@ -112,7 +112,7 @@ struct InventoryReader {
   /// These Ansible variables affect the SSH login but are not read.
   ///
   /// Each maps to the command-line option to use instead.
-  private static let unreadVariables = [
+  private static let unsupportedVariables = [
     "ansible_ssh_common_args": "--jump or --ssh-config", "ansible_ssh_args": "--ssh-config",
     "ansible_ssh_extra_args": "--jump or --ssh-config", "ansible_private_key_file": "--identity",
     "ansible_ssh_private_key_file": "--identity",
@@ -162,8 +162,8 @@ struct InventoryReader {
   /// Returns true if the variable is one that dcosforge reads.
   ///
   /// Records a warning for an unread variable that affects the SSH login.
-  mutating func reads(_ variable: String, line: Int) -> Bool {
-    if let option = Self.unreadVariables[variable] {
+  mutating func shouldRead(_ variable: String, line: Int) -> Bool {
+    if let option = Self.unsupportedVariables[variable] {
       warn("\(variable) is not read; use \(option)", line: line)
     }
     return Self.variables.contains(variable)
@@ -181,7 +181,7 @@ struct InventoryReader {
     entries.append((name, group, line))
     set(variables, of: name)
     guard hostScopes.count <= NodeSet.maximumCount, entries.count <= Self.maximumEntries else {
-      throw tooMany(line: line)
+      throw tooManyHostsError(line: line)
     }
   }
 
@@ -212,7 +212,9 @@ struct InventoryReader {
           "use an ascending range such as agent[01:20] or agent-[a:f], or a header such as "
             + "[masters]")
       }
-      guard names.count * items.count <= NodeSet.maximumCount else { throw tooMany(line: line) }
+      guard names.count * items.count <= NodeSet.maximumCount else {
+        throw tooManyHostsError(line: line)
+      }
       let text = String(rest[..<opening])
       names = names.flatMap { head in items.map { "\(head)\(text)\($0)" } }
       rest = rest[closing...].dropFirst()
@@ -247,7 +249,7 @@ struct InventoryReader {
     }
   }
 
-  private func tooMany(line: Int) -> ForgeError {
+  private func tooManyHostsError(line: Int) -> ForgeError {
     fault(
       "too many hosts", line: line,
       "list only this cluster's hosts, at most \(NodeSet.maximumCount)")
@@ -390,7 +392,7 @@ struct InventoryReader {
     of setting: Setting?, _ type: ScalarType<Value>, _ what: String
   ) throws(ForgeError) -> Value? {
     guard let setting else { return nil }
-    do throws(ScalarFault) { return try type.read(setting.text) } catch {
+    do throws(ScalarError) { return try type.read(setting.text) } catch {
       throw fault(
         "invalid \(what)", line: setting.line,
         "use \(error.reason.isEmpty ? type.name : error.reason)")

@@ -44,12 +44,12 @@ extension InventoryReader {
         var variables: [String: Setting] = [:]
         for field in fields.dropFirst() {
           let (name, value) = try assignment(field[...], line: line)
-          if reads(name, line: line) { variables[name] = Setting(text: value, line: line) }
+          if shouldRead(name, line: line) { variables[name] = Setting(text: value, line: line) }
         }
         try add(pattern: fields.first ?? "", to: group, variables, line: line)
       case .vars:
         let (name, value) = try assignment(text, line: line)
-        guard reads(name, line: line) else { continue }
+        guard shouldRead(name, line: line) else { continue }
         let unquoted = try words(of: value[...], line: line).joined(separator: " ")
         groupVariables[group, default: [:]][name] = Setting(text: unquoted, line: line)
       case .children:

@@ -139,7 +139,7 @@ extension InventoryReader {
 
   private mutating func settings(in node: YAMLNode) throws(ForgeError) -> [String: Setting] {
     var found: [String: Setting] = [:]
-    for member in try members(of: node) where reads(member.name, line: member.line) {
+    for member in try members(of: node) where shouldRead(member.name, line: member.line) {
       found[member.name] = try setting(member.value)
     }
     return found
@@ -172,7 +172,7 @@ extension InventoryReader {
     for pair in pairs {
       let line = pair.key.position.line
       guard case .scalar(let name, _) = pair.key.content,
-        !name.unicodeScalars.contains(where: \.isBlankLike)
+        !name.unicodeScalars.contains(where: \.isInvisibleOrSpace)
       else { throw fault("invalid key", line: line, "use a plain name, and indent with spaces") }
       guard name == "<<" else {
         own.append(Member(name: name, line: line, value: pair.value))

@@ -21,7 +21,7 @@ package struct YAMLText: Sendable {
   /// An empty text removes the key.
   package mutating func replace(_ key: String, with text: String) {
     let range = entry(key)?.lines ?? lines.count..<lines.count
-    lines.replaceSubrange(range, with: YAMLText(Array(text.utf8)).lines.map(ended))
+    lines.replaceSubrange(range, with: YAMLText(Array(text.utf8)).lines.map(withMatchingLineEnding))
   }
 
   /// Replaces the text of a scalar in a top-level section.
@@ -42,10 +42,12 @@ package struct YAMLText: Sendable {
       let first = lines[entry.lines].first(where: { $0.drop { $0 == " " }.hasPrefix("-") })
     else { return }
     let indent = first.prefix { $0 == " " }
-    lines.insert(contentsOf: items.map { ended("\(indent)- \($0)") }, at: entry.lines.upperBound)
+    lines.insert(
+      contentsOf: items.map { withMatchingLineEnding("\(indent)- \($0)") },
+      at: entry.lines.upperBound)
   }
 
-  private func ended(_ line: String) -> String {
+  private func withMatchingLineEnding(_ line: String) -> String {
     lines.first?.utf8.last == 0x0D ? line + "\r" : line
   }
 

@@ -6,19 +6,19 @@ extension GenconfParameters {
   typealias Inputs = GenconfFormula.Inputs
 
   static let masterCountFormula = GenconfFormula(["master_list"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     String(try GenconfRule.texts(inputs["master_list"]).count)
   }
 
   static let ipDetectFormula = GenconfFormula(["ip_detect_filename"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     try script(inputs["ip_detect_filename"], inputs.files)
   }
 
   static let publicIPDetectFormula = GenconfFormula([
     "ip_detect_contents", "ip_detect_public_filename",
   ]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     let path = inputs["ip_detect_public_filename"]
     if path.isEmpty { return "" }
     guard GenconfSpan.v2_1.contains(inputs.version) else { return try script(path, inputs.files) }
@@ -27,7 +27,7 @@ extension GenconfParameters {
   }
 
   static let ip6DetectFormula = GenconfFormula(["ip6_detect_filename"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     let path = inputs["ip6_detect_filename"]
     if !path.isEmpty { try inputs.files.requireText(path) }
     return ""
@@ -35,7 +35,7 @@ extension GenconfParameters {
 
   /// Verifies a script file for which DC/OS reports a validation error, instead of crashing, if it
   /// is missing.
-  private static func script(_ path: String, _ files: GenconfContents) throws(GenconfFault)
+  private static func script(_ path: String, _ files: GenconfContents) throws(GenconfError)
     -> String
   {
     guard files.find(path) != .missing else {
@@ -46,16 +46,16 @@ extension GenconfParameters {
   }
 
   static let credentialsOwnerFormula = GenconfFormula(["cluster_docker_credentials"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     inputs["cluster_docker_credentials"] == "{}" ? "false" : "true"
   }
 
   static let checkFormula = GenconfFormula(["check_time"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     GenconfRule.builtInChecks(in: inputs.version, checksTime: inputs["check_time"] == "true")
   }
 
-  static let checkDirectoryFormula = GenconfFormula([]) { (inputs: Inputs) throws(GenconfFault) in
+  static let checkDirectoryFormula = GenconfFormula([]) { (inputs: Inputs) throws(GenconfError) in
     guard !inputs.files.checkDirectoryHasSubdirectory else {
       throw .rejected("genconf/check_bins must contain only files, but contains a directory")
     }
@@ -63,12 +63,12 @@ extension GenconfParameters {
   }
 
   static let hookFormula = GenconfFormula(["dcos_remove_dockercfg_enable"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     inputs["dcos_remove_dockercfg_enable"] == "true" ? "remover" : ""
   }
 
   static let noProxyFormula = GenconfFormula(["no_proxy"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     guard !inputs["no_proxy"].isEmpty else {
       throw .rejected(
         "must be a list with use_proxy: true",
@@ -79,7 +79,7 @@ extension GenconfParameters {
   }
 
   static let blacklistFormula = GenconfFormula(["dns_bind_ip_blacklist", "dns_bind_ip_reserved"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     _ = try GenconfRule.texts(inputs["dns_bind_ip_blacklist"])
     _ = try GenconfRule.texts(inputs["dns_bind_ip_reserved"])
     return ""
@@ -88,12 +88,12 @@ extension GenconfParameters {
   /// Starting with 1.11.9, DC/OS disables IPv6 overlays when IPv6 is off, so this formula never
   /// fails.
   static let overlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
-    (inputs: Inputs) throws(GenconfFault) in inputs["dcos_overlay_network"]
+    (inputs: Inputs) throws(GenconfError) in inputs["dcos_overlay_network"]
   }
 
   /// Up to 1.11.2, DC/OS rejects custom IPv6 overlays when IPv6 is off.
   static let oldOverlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     let network = inputs["dcos_overlay_network"]
     guard inputs["enable_ipv6"] != "true", network != defaultOverlay else { return network }
     guard case .list(let overlays)? = try GenconfRule.json(network)["overlays"],
@@ -103,7 +103,7 @@ extension GenconfParameters {
   }
 
   static let superuserKeyFormula = GenconfFormula(["superuser_service_account_public_key"]) {
-    (inputs: Inputs) throws(GenconfFault) in
+    (inputs: Inputs) throws(GenconfError) in
     let key = inputs["superuser_service_account_public_key"]
     if !key.isEmpty, !PublicKeyPEM.isRSA(key) {
       throw .rejected(

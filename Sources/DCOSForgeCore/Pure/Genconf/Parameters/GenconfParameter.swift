@@ -171,11 +171,11 @@ struct GenconfFormula: Sendable {
   }
 
   let inputs: [String]
-  let compute: @Sendable (Inputs) throws(GenconfFault) -> String
+  let compute: @Sendable (Inputs) throws(GenconfError) -> String
 
   init(
     _ inputs: [String],
-    _ compute: @escaping @Sendable (Inputs) throws(GenconfFault) -> String
+    _ compute: @escaping @Sendable (Inputs) throws(GenconfError) -> String
   ) {
     self.inputs = inputs
     self.compute = compute
@@ -185,18 +185,18 @@ struct GenconfFormula: Sendable {
   ///
   /// Its result is empty, because no rule depends on the real value.
   static func derived(from inputs: String...) -> GenconfFormula {
-    GenconfFormula(inputs) { (_: Inputs) throws(GenconfFault) in "" }
+    GenconfFormula(inputs) { (_: Inputs) throws(GenconfError) in "" }
   }
 
   /// Creates a formula that returns the value of another parameter.
   static func copy(of name: String) -> GenconfFormula {
-    GenconfFormula([name]) { (inputs: Inputs) throws(GenconfFault) in inputs[name] }
+    GenconfFormula([name]) { (inputs: Inputs) throws(GenconfError) in inputs[name] }
   }
 
   /// Creates a formula that returns `true` if the named parameter is not empty, and `false`
   /// otherwise.
   static func isGiven(_ name: String) -> GenconfFormula {
-    GenconfFormula([name]) { (inputs: Inputs) throws(GenconfFault) in
+    GenconfFormula([name]) { (inputs: Inputs) throws(GenconfError) in
       inputs[name].isEmpty ? "false" : "true"
     }
   }

@@ -71,7 +71,7 @@ extension GenconfParameters {
       "dcos_l4lb_enable_ipv6", .boolean,
       .varying([(.v1_13, .preset("true")), (.all, .preset("false"))]),
       rule: GenconfRule("true or false; false when enable_ipv6 is false") {
-        (_, _) throws(GenconfFault) in
+        (_, _) throws(GenconfError) in
       }, "whether IPv6 VIPs are enabled", "set false together with enable_ipv6: false"),
     Row(
       "dcos_l4lb_enable_ipset", .boolean, .preset("true"), in: .backported11, rule: .boolean,

@@ -110,7 +110,7 @@ extension GenconfParameters {
     Row(
       "rexray_config", .dictionary,
       .fixedIf(
-        "rexray_config_preset", is: "aws", GenconfFormula([]) { (_) throws(GenconfFault) in "{}" },
+        "rexray_config_preset", is: "aws", GenconfFormula([]) { (_) throws(GenconfError) in "{}" },
         .preset("{}")), .indirectly, rule: .dictionary,
       "REX-Ray's configuration for external volumes"),
     Row(
@@ -185,7 +185,7 @@ extension GenconfParameters {
       "mesos_default_container_shm_size", .text, .preset(""),
       .when("has_mesos_default_container_shm_size", is: "true"), in: .v2_0,
       rule: GenconfRule("empty, or a whole number followed by B, KB, MB, GB or TB") {
-        (_, _) throws(GenconfFault) in
+        (_, _) throws(GenconfError) in
       }, "the size of /dev/shm"),
     Row(
       "mesos_cgroups_enable_cfs", .boolean, .preset("true"), in: .v2_1, rule: .boolean,
@@ -239,7 +239,7 @@ extension GenconfParameters {
   /// Returns a Boolean rule that is enforced only in the given versions, because older versions do
   /// not validate the value.
   private static func boolean(in span: GenconfSpan) -> GenconfRule {
-    GenconfRule("true or false") { (value, setting) throws(GenconfFault) in
+    GenconfRule("true or false") { (value, setting) throws(GenconfError) in
       if span.contains(setting.version) { try GenconfRule.boolean.check(value, setting) }
     }
   }
@@ -248,7 +248,7 @@ extension GenconfParameters {
   ///
   /// Earlier versions validate the value in a cross-parameter rule, and only if it is set.
   private static let integerFrom21 = GenconfRule("a whole number") {
-    (value, setting) throws(GenconfFault) in
+    (value, setting) throws(GenconfError) in
     if GenconfSpan.v2_1.contains(setting.version) {
       try GenconfRule.anyInteger.check(value, setting)
     }

@@ -89,7 +89,7 @@ struct PyYAMLDialect {
   /// if PyYAML accepts it too.
   func fault(in bytes: [UInt8], file: String) -> PythonYAML.Failure? {
     var scan = Scan(bytes: bytes, file: file, allowsFlowColon: allowsFlowColon)
-    do throws(YAMLFault) {
+    do throws(YAMLParseError) {
       var events = try YAMLEvents(bytes)
       while true {
         let event = try events.next()

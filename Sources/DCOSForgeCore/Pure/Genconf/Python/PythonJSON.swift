@@ -1,7 +1,7 @@
 /// Parses and writes JSON as Python's `json` module does, which allows integers of any size, `NaN`
 /// and repeated keys.
 package struct PythonJSON {
-  enum Fault: Error {
+  enum ParseError: Error {
     /// Python raises `ValueError`, which DC/OS reports as a validation error.
     case malformed
     /// The nesting exceeds Python's recursion limit.
@@ -17,7 +17,7 @@ package struct PythonJSON {
   private init(_ text: String) { bytes = Array(text.utf8) }
 
   /// Emulates `json.loads`.
-  static func load(_ text: String) throws(Fault) -> PythonValue {
+  static func load(_ text: String) throws(ParseError) -> PythonValue {
     var parser = PythonJSON(text)
     parser.skipSpace()
     let value = try parser.value(depth: 1)
@@ -41,7 +41,7 @@ package struct PythonJSON {
     return true
   }
 
-  private mutating func value(depth: Int) throws(Fault) -> PythonValue {
+  private mutating func value(depth: Int) throws(ParseError) -> PythonValue {
     switch next {
     case UInt8(ascii: "{"): return try object(depth: depth)
     case UInt8(ascii: "["): return try array(depth: depth)
@@ -56,7 +56,7 @@ package struct PythonJSON {
     }
   }
 
-  private mutating func object(depth: Int) throws(Fault) -> PythonValue {
+  private mutating func object(depth: Int) throws(ParseError) -> PythonValue {
     guard depth <= Self.maximumDepth else { throw .tooDeep }
     var pairs = PythonDictionary()
     index += 1
@@ -76,7 +76,7 @@ package struct PythonJSON {
     }
   }
 
-  private mutating func array(depth: Int) throws(Fault) -> PythonValue {
+  private mutating func array(depth: Int) throws(ParseError) -> PythonValue {
     guard depth <= Self.maximumDepth else { throw .tooDeep }
     var items: [PythonValue] = []
     index += 1
@@ -97,7 +97,7 @@ package struct PythonJSON {
     return index - start
   }
 
-  private mutating func number() throws(Fault) -> PythonValue {
+  private mutating func number() throws(ParseError) -> PythonValue {
     let start = index
     _ = skip("-")
     if !skip("0") {
@@ -119,7 +119,7 @@ package struct PythonJSON {
     return .float(Double(text) ?? .nan)
   }
 
-  private mutating func string() throws(Fault) -> String {
+  private mutating func string() throws(ParseError) -> String {
     index += 1
     var text: [UInt8] = []
     while let byte = next {
@@ -134,7 +134,7 @@ package struct PythonJSON {
     throw .malformed
   }
 
-  private mutating func escape() throws(Fault) -> Character {
+  private mutating func escape() throws(ParseError) -> Character {
     guard let byte = next else { throw .malformed }
     index += 1
     switch byte {
@@ -150,7 +150,7 @@ package struct PythonJSON {
     }
   }
 
-  private mutating func unicodeEscape() throws(Fault) -> Character {
+  private mutating func unicodeEscape() throws(ParseError) -> Character {
     let high = try fourHexDigits()
     let start = index
     if (0xD800...0xDBFF).contains(high), skip("\\u"), let low = try? fourHexDigits(),
@@ -165,7 +165,7 @@ package struct PythonJSON {
     return Character(Unicode.Scalar(high) ?? "\u{FFFD}")
   }
 
-  private mutating func fourHexDigits() throws(Fault) -> UInt32 {
+  private mutating func fourHexDigits() throws(ParseError) -> UInt32 {
     guard index + 4 <= bytes.count else { throw .malformed }
     let text = String(decoding: bytes[index..<index + 4], as: UTF8.self)
     guard text.utf8.count == 4, text.allSatisfy({ $0.isASCII && $0.isHexDigit }),

@@ -37,7 +37,7 @@ enum PythonText {
   }
 
   /// Returns the number of whitespace-separated words.
-  static func words(_ text: String) -> Int {
+  static func wordCount(_ text: String) -> Int {
     text.unicodeScalars.split(whereSeparator: isSpace).count
   }
 
@@ -52,19 +52,19 @@ enum PythonText {
       rest.removeFirst()
     }
     var value = 0
-    var mayUnderscore = false
+    var allowsUnderscore = false
     guard !rest.isEmpty else { return nil }
     for scalar in rest {
       if scalar == "_" {
-        guard mayUnderscore else { return nil }
-        mayUnderscore = false
+        guard allowsUnderscore else { return nil }
+        allowsUnderscore = false
         continue
       }
       guard let digit = digit(scalar) else { return nil }
-      mayUnderscore = true
+      allowsUnderscore = true
       value = clampedAppend(digit, to: value)
     }
-    guard mayUnderscore else { return nil }
+    guard allowsUnderscore else { return nil }
     return isNegative ? -value : value
   }
 

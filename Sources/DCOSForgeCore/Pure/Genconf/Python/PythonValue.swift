@@ -120,7 +120,7 @@ extension PythonValue {
 }
 
 /// Describes how DC/OS's installer fails on a parameter.
-enum GenconfFault: Error, Hashable {
+enum GenconfError: Error, Hashable {
   /// DC/OS reports the message as a validation error of the parameter.
   ///
   /// If `fix` is empty, the rule's description serves as the advice.

@@ -42,7 +42,7 @@ enum YAML11 {
   // MARK: Patterns
 
   private static func isDigit(_ byte: UInt8) -> Bool { (48...57).contains(byte) }
-  private static func isDigitOrLine(_ byte: UInt8) -> Bool { isDigit(byte) || byte == 0x5F }
+  private static func isDigitOrUnderscore(_ byte: UInt8) -> Bool { isDigit(byte) || byte == 0x5F }
 
   /// Drops the leading bytes that match, and returns their count.
   private static func drop(
@@ -64,7 +64,7 @@ enum YAML11 {
   }
 
   /// Drops the `:NN` groups of a base-60 number such as `1:30:00`, and returns their count.
-  private static func dropSixties(_ rest: inout ArraySlice<UInt8>) -> Int {
+  private static func dropBase60Groups(_ rest: inout ArraySlice<UInt8>) -> Int {
     var count = 0
     while rest.first == UInt8(ascii: ":") {
       let digits = rest.dropFirst().prefix(while: isDigit)
@@ -84,13 +84,15 @@ enum YAML11 {
     if [".inf", ".Inf", ".INF"].contains(word) { return true }
     if !isSigned, [".nan", ".NaN", ".NAN"].contains(word) { return true }
     if let first = rest.first, isDigit(first) {
-      _ = drop(&rest, while: isDigitOrLine)
-      let hasSixties = dropSixties(&rest) > 0
+      _ = drop(&rest, while: isDigitOrUnderscore)
+      let hasBase60Groups = dropBase60Groups(&rest) > 0
       guard drop(&rest, ".") else { return false }
-      _ = drop(&rest, while: isDigitOrLine)
-      return rest.isEmpty || (!hasSixties && isExponent(rest))
+      _ = drop(&rest, while: isDigitOrUnderscore)
+      return rest.isEmpty || (!hasBase60Groups && isExponent(rest))
     }
-    guard !isSigned, drop(&rest, "."), drop(&rest, while: isDigitOrLine) > 0 else { return false }
+    guard !isSigned, drop(&rest, "."), drop(&rest, while: isDigitOrUnderscore) > 0 else {
+      return false
+    }
     return rest.isEmpty || isExponent(rest)
   }
 
@@ -116,8 +118,8 @@ enum YAML11 {
       default: return rest.dropFirst().allSatisfy { $0 == 0x5F || (48...55).contains($0) }
       }
     }
-    _ = drop(&rest, while: isDigitOrLine)
-    _ = dropSixties(&rest)
+    _ = drop(&rest, while: isDigitOrUnderscore)
+    _ = dropBase60Groups(&rest)
     return rest.isEmpty
   }
 
@@ -189,7 +191,7 @@ enum YAML11 {
 
   /// A binary, octal, hexadecimal or base-60 number may be at most this many bytes long, because
   /// converting it takes quadratic time.
-  private static let notationLimit = 1_000
+  private static let maximumNonDecimalLength = 1_000
 
   private static func integer(_ text: String) -> String? {
     var rest = text.replacing("_", with: "")[...]
@@ -205,7 +207,7 @@ enum YAML11 {
       let value = digits.drop { $0 == 0 }.map(String.init).joined()
       return value.isEmpty ? "0" : (isNegative ? "-" : "") + value
     }
-    guard rest.utf8.count <= notationLimit else { return nil }
+    guard rest.utf8.count <= maximumNonDecimalLength else { return nil }
     var number = BigNumber()
     if rest.hasPrefix("0b") {
       guard number.append(rest.dropFirst(2), radix: 2) else { return nil }

@@ -11,7 +11,7 @@ extension GenconfReview {
   /// network.
   private static let shippedResolver = "10.1.1.1"
 
-  func staleValues() -> [GenconfFinding] {
+  func staleValueFindings() -> [GenconfFinding] {
     guard let cluster, cluster.imported == nil else { return [] }
     return [name(of: cluster), resolvers(of: cluster), peer(of: cluster)].compactMap(\.self)
   }
@@ -43,7 +43,7 @@ extension GenconfReview {
     let isShadowed = ranges().contains { range in
       cluster.network.nameServers.contains { (range.first...range.last).contains($0.rawValue) }
     }
-    let faults = ResolverFault.all(in: planned, nodes: cluster.nodes.map(\.address.description))
+    let faults = ResolverProblem.all(in: planned, nodes: cluster.nodes.map(\.address.description))
     let wanted = planned.joined(separator: ", ")
     return finding(
       "resolvers-not-planned", "resolvers",

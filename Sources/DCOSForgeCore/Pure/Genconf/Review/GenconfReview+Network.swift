@@ -119,7 +119,7 @@ extension GenconfReview {
     let nodes = list("master_list") + (cluster?.nodes.map(\.address.description) ?? [])
     // Skip the warnings for network.resolvers, because the cluster file's validation already
     // reports them.
-    let faults = ResolverFault.all(in: items, nodes: nodes).filter {
+    let faults = ResolverProblem.all(in: items, nodes: nodes).filter {
       $0.isFatal || resolversKey == name
     }
     var findings = faults.map { fault in
@@ -182,7 +182,7 @@ extension GenconfReview {
   ///
   /// Exhibitor starts a master's ZooKeeper only after it has read its configuration from the
   /// external one. The source is DC/OS's documentation of `exhibitor_storage_backend: zookeeper`.
-  func zooKeepers() -> [GenconfFinding] {
+  func zooKeeperFindings() -> [GenconfFinding] {
     let masters = list("master_list")
     let own = zooKeeperHosts.filter {
       masters.contains($0.host) || $0.host == "localhost" || $0.host.hasPrefix("127.")

@@ -18,14 +18,14 @@ extension GenconfReview {
     var isRouted = false
 
     /// Returns true if an address inside this range is certain to be unreachable for DC/OS.
-    fileprivate func shadows(_ outer: OuterAddress) -> Bool {
+    fileprivate func shadows(_ outer: ExternalAddress) -> Bool {
       outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
     }
   }
 
   /// Represents an address that nodes must be able to reach, and which therefore must be outside
   /// the reserved ranges.
-  fileprivate struct OuterAddress {
+  fileprivate struct ExternalAddress {
     var what: String
     var parameter: String
     var item: String
@@ -33,10 +33,10 @@ extension GenconfReview {
     var isUsedByDCOS = true
   }
 
-  private func outerAddresses() -> [OuterAddress] {
-    func outer(_ what: String, _ parameter: String, _ item: String) -> OuterAddress? {
+  private func externalAddresses() -> [ExternalAddress] {
+    func outer(_ what: String, _ parameter: String, _ item: String) -> ExternalAddress? {
       IPv4Address(URLAuthority(of: item).host).map {
-        OuterAddress(what: what, parameter: parameter, item: item, address: $0)
+        ExternalAddress(what: what, parameter: parameter, item: item, address: $0)
       }
     }
     var found = list("master_list").map { outer("the master", "master_list", $0) }
@@ -62,7 +62,7 @@ extension GenconfReview {
   /// planned cluster's network.
   func overlaps() -> [GenconfFinding] {
     guard !values.isEmpty else { return [] }
-    let addresses = outerAddresses()
+    let addresses = externalAddresses()
     let network = cluster.map {
       (
         $0.network.cidr.address.rawValue & $0.network.cidr.mask.rawValue,
@@ -75,10 +75,10 @@ extension GenconfReview {
         range.first <= last
       {
         let used = cluster.nodes.map(\.address) + [cluster.network.gateway]
-        let isHit = used.contains { (range.first...range.last).contains($0.rawValue) }
+        let containsUsedAddress = used.contains { (range.first...range.last).contains($0.rawValue) }
         return [
           finding(
-            "network-overlap", range.parameter, error: isHit,
+            "network-overlap", range.parameter, error: containsUsedAddress,
             "the nodes' network \(cluster.network.cidr) overlaps \(range.name)",
             range.parameter.isEmpty
               ? "choose another network.cidr in the cluster file"
@@ -115,7 +115,7 @@ extension GenconfReview {
   /// `repair`.
   func importedOverlaps() -> [GenconfFinding] {
     guard let cluster, cluster.imported != nil, !values.isEmpty else { return [] }
-    let checked = Set(outerAddresses().map(\.address))
+    let checked = Set(externalAddresses().map(\.address))
     let nodes = cluster.nodes.filter { !checked.contains($0.address) }
     return ranges().compactMap { range in
       let inside = nodes.filter { (range.first...range.last).contains($0.address.rawValue) }

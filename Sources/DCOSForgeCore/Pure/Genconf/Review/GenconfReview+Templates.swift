@@ -10,7 +10,8 @@ extension GenconfReview {
   /// Reports values that pass DC/OS's validation but break the rendering of its templates.
   func generation() -> [GenconfFinding] {
     var findings: [GenconfFinding] = given.keys.sorted().compactMap { name in
-      guard let text = given[name], values[name] != nil, !Self.encodedAgain.contains(name) else {
+      guard let text = given[name], values[name] != nil, !Self.reencodedParameters.contains(name)
+      else {
         return nil
       }
       let fails = "DC/OS accepts it but then fails to write its files"
@@ -37,7 +38,7 @@ extension GenconfReview {
   }
 
   /// DC/OS parses or encodes these parameters before it inserts them into a template.
-  private static let encodedAgain: Set<String> = [
+  private static let reencodedParameters: Set<String> = [
     "superuser_service_account_public_key", "rexray_config", "custom_checks", "check_config",
     "no_proxy", "agent_list", "public_agent_list",
   ]

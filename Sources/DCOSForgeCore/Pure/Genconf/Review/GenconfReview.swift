@@ -28,24 +28,25 @@ struct GenconfReview {
   let isSSH: Bool
 
   /// At most this many findings with the same ID are shown, and the rest are only counted.
-  static let maximumOfAKind = 100
+  static let maximumFindingsPerID = 100
 
   /// Runs every check, and returns the findings in a fixed order of checks.
   func findings() -> [GenconfFinding] {
     let all =
-      keys() + notations() + cloud() + durations() + names() + bootstrap() + masters()
-      + resolvers() + urls() + proxies() + zooKeepers() + overlaps() + importedOverlaps()
-      + services() + credentials() + generation() + templates() + scripts() + staleValues()
+      keys() + notationFindings() + cloud() + durations() + names() + bootstrap() + masters()
+      + resolvers() + urls() + proxies() + zooKeeperFindings() + overlaps() + importedOverlaps()
+      + services() + credentials() + generation() + templates() + scripts() + staleValueFindings()
     var counts: [String: Int] = [:]
     let shown = all.filter { finding in
       counts[finding.id, default: 0] += 1
-      return counts[finding.id, default: 0] <= Self.maximumOfAKind
+      return counts[finding.id, default: 0] <= Self.maximumFindingsPerID
     }
-    let more = counts.filter { $0.value > Self.maximumOfAKind }.sorted { $0.key < $1.key }
+    let more = counts.filter { $0.value > Self.maximumFindingsPerID }.sorted { $0.key < $1.key }
     return shown
       + more.map { id, count in
         GenconfFinding(
-          id: id, severity: .warning, message: "\(count - Self.maximumOfAKind) more of this kind",
+          id: id, severity: .warning,
+          message: "\(count - Self.maximumFindingsPerID) more of this kind",
           fix: "fix these first", source: .dcosforge)
       }
   }
@@ -180,7 +181,7 @@ struct GenconfReview {
 
   /// Warns about unquoted values that YAML 1.1 reads differently from how they are written, such as
   /// an octal number.
-  private func notations() -> [GenconfFinding] {
+  private func notationFindings() -> [GenconfFinding] {
     document.nodes.keys.sorted().compactMap { name in
       guard case .scalar(let written, .plain)? = document.nodes[name]?.content,
         let text = given[name], text != written

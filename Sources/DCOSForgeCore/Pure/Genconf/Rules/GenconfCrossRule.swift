@@ -12,11 +12,11 @@ struct GenconfCrossRule: Sendable {
   let parameters: [String]
   /// This is true if only DC/OS's SSH installer applies the rule.
   let isSSH: Bool
-  let check: @Sendable ([String: String]) throws(GenconfFault) -> Void
+  let check: @Sendable ([String: String]) throws(GenconfError) -> Void
 
   init(
     _ id: String, in span: GenconfSpan = .all, _ parameters: [String], isSSH: Bool = false,
-    _ check: @escaping @Sendable ([String: String]) throws(GenconfFault) -> Void
+    _ check: @escaping @Sendable ([String: String]) throws(GenconfError) -> Void
   ) {
     self.id = id
     self.span = span
@@ -27,13 +27,14 @@ struct GenconfCrossRule: Sendable {
 
   static let all: [GenconfCrossRule] = [
     defaultOverlay, ipv6, discovery, tls, taskHistory, checkNames, superuser, sharedMemory,
-    calicoWithoutSwitch, calico, apart("master_list", "agent_list"),
-    apart("master_list", "public_agent_list"), apart("agent_list", "public_agent_list"),
+    calicoWithoutSwitch, calico, disjointAddresses("master_list", "agent_list"),
+    disjointAddresses("master_list", "public_agent_list"),
+    disjointAddresses("agent_list", "public_agent_list"),
   ]
 
   static let defaultOverlay = GenconfCrossRule(
     "default-overlay", ["dcos_overlay_network_default_name", "dcos_overlay_network"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     let name = values["dcos_overlay_network_default_name"] ?? ""
     let overlay = try GenconfRule.json(values["dcos_overlay_network"] ?? "")
     guard case .list(let overlays)? = overlay["overlays"],
@@ -50,7 +51,7 @@ struct GenconfCrossRule: Sendable {
 
   static let ipv6 = GenconfCrossRule(
     "l4lb-without-ipv6", ["dcos_l4lb_enable_ipv6", "enable_ipv6"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     let value = values["dcos_l4lb_enable_ipv6"] ?? ""
     guard value == "true" || value == "false" else {
       throw .rejected("dcos_l4lb_enable_ipv6 must be true or false, but is \(value.excerpt)")
@@ -64,7 +65,7 @@ struct GenconfCrossRule: Sendable {
 
   static let discovery = GenconfCrossRule(
     "discovery-without-static", ["master_discovery", "exhibitor_storage_backend"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     guard
       values["master_discovery"] == "static" || values["exhibitor_storage_backend"] != "static"
     else {
@@ -77,7 +78,7 @@ struct GenconfCrossRule: Sendable {
   static let tls = GenconfCrossRule(
     "no-tls",
     ["adminrouter_tls_1_0_enabled", "adminrouter_tls_1_1_enabled", "adminrouter_tls_1_2_enabled"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     guard values.values.contains("true") else {
       throw .rejected(
         "at least one TLS version must be enabled", fix: "set adminrouter_tls_1_2_enabled: 'true'")
@@ -87,7 +88,7 @@ struct GenconfCrossRule: Sendable {
   static let taskHistory = GenconfCrossRule(
     "task-history", in: .before(.v2_1),
     ["mesos_max_completed_tasks_per_framework", "has_mesos_max_completed_tasks_per_framework"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     guard values["has_mesos_max_completed_tasks_per_framework"] == "true" else { return }
     let value = values["mesos_max_completed_tasks_per_framework"] ?? ""
     guard PythonText.integer(value) != nil else {
@@ -97,7 +98,7 @@ struct GenconfCrossRule: Sendable {
 
   static let checkNames = GenconfCrossRule(
     "reserved-check", ["custom_checks", "check_config"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     let own = try GenconfRule.checkNames(values["custom_checks"] ?? "")
     let builtIn = try GenconfRule.checkNames(values["check_config"] ?? "")
     let shared = own.cluster.intersection(builtIn.cluster).union(
@@ -112,7 +113,7 @@ struct GenconfCrossRule: Sendable {
   static let superuser = GenconfCrossRule(
     "half-superuser", in: .v1_13,
     ["superuser_service_account_uid", "superuser_service_account_public_key"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     guard Set(values.values.map(\.isEmpty)).count == 1 else {
       throw .rejected(
         "the superuser's uid and public key must both be set or both be empty",
@@ -126,7 +127,7 @@ struct GenconfCrossRule: Sendable {
   static let sharedMemory = GenconfCrossRule(
     "shm-size", in: .v2_0,
     ["mesos_default_container_shm_size", "has_mesos_default_container_shm_size"]
-  ) { (values) throws(GenconfFault) in
+  ) { (values) throws(GenconfError) in
     guard values["has_mesos_default_container_shm_size"] == "true" else { return }
     let value = values["mesos_default_container_shm_size"] ?? ""
     guard let parts = PythonText.numberAndUnit(value), !parts.number.contains("."),
@@ -146,7 +147,7 @@ struct GenconfCrossRule: Sendable {
     ["dcos_overlay_network", "dcos_overlay_enable", "calico_network_cidr", "calico_enabled"],
     checkCalico)
 
-  private static func checkCalico(_ values: [String: String]) throws(GenconfFault) {
+  private static func checkCalico(_ values: [String: String]) throws(GenconfError) {
     guard values["dcos_overlay_enable"] == "true", values["calico_enabled"] != "false" else {
       return
     }
@@ -162,10 +163,10 @@ struct GenconfCrossRule: Sendable {
     }
   }
 
-  private static func apart(_ one: String, _ other: String) -> GenconfCrossRule {
+  private static func disjointAddresses(_ one: String, _ other: String) -> GenconfCrossRule {
     GenconfCrossRule(
       "shared-address", in: .before(.v2_0), [one, other], isSSH: true
-    ) { (values) throws(GenconfFault) in
+    ) { (values) throws(GenconfError) in
       let shared = Set(try GenconfRule.texts(values[one] ?? ""))
         .intersection(try GenconfRule.texts(values[other] ?? ""))
       guard shared.isEmpty else {

@@ -5,7 +5,7 @@ extension GenconfRule {
   static let checks = GenconfRule(
     "cluster_checks and node_checks as documented: names without spaces; description, cmd as a "
       + "list, timeout such as 5s; every node check in prestart or poststart"
-  ) { (value, _) throws(GenconfFault) in
+  ) { (value, _) throws(GenconfError) in
     guard case .dictionary(let sections) = try object(value) else { return }
     for section in sections {
       switch section.key {
@@ -16,7 +16,7 @@ extension GenconfRule {
     }
   }
 
-  private static func nodeChecks(_ value: PythonValue) throws(GenconfFault) {
+  private static func nodeChecks(_ value: PythonValue) throws(GenconfError) {
     guard case .dictionary(let parts) = value else {
       throw .rejected("node_checks must be a mapping")
     }
@@ -42,17 +42,17 @@ extension GenconfRule {
   }
 
   /// Validates a mapping from check names to their definitions, which must not be empty.
-  private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfFault) {
+  private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {
     guard case .dictionary(let checks) = value, !checks.isEmpty else {
       throw .rejected("checks must be a mapping with at least one check")
     }
     for check in checks {
       guard isName(check.key) else { throw .rejected("check names must not contain spaces") }
-      try one(check.value, allowsRoles: allowsRoles)
+      try validateCheck(check.value, allowsRoles: allowsRoles)
     }
   }
 
-  private static func one(_ value: PythonValue, allowsRoles: Bool) throws(GenconfFault) {
+  private static func validateCheck(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {
     guard case .dictionary(let fields) = value else { throw .rejected("a check must be a mapping") }
     for field in fields {
       switch (field.key, field.value) {
@@ -103,7 +103,7 @@ extension GenconfRule {
 
   /// Returns the names of the cluster checks and node checks in a value that has already been
   /// validated.
-  static func checkNames(_ value: String) throws(GenconfFault) -> (
+  static func checkNames(_ value: String) throws(GenconfError) -> (
     cluster: Set<String>, node: Set<String>
   ) {
     let checks = try json(value)

@@ -5,20 +5,20 @@ extension GenconfRule {
   /// Returns true if `inet_pton` accepts the text as an IPv4 address.
   ///
   /// Throws a crash for a NUL character, as DC/OS's installer does.
-  static func isV4(_ text: String) throws(GenconfFault) -> Bool {
+  static func isV4(_ text: String) throws(GenconfError) -> Bool {
     guard !text.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")
     }
     return IPv4Address(text) != nil
   }
 
-  static let v4Address = GenconfRule("an IPv4 address") { (value, _) throws(GenconfFault) in
+  static let v4Address = GenconfRule("an IPv4 address") { (value, _) throws(GenconfError) in
     guard try isV4(value) else {
       throw .rejected("must be an IPv4 address, but is \(value.excerpt)")
     }
   }
 
-  static let v6Address = GenconfRule("an IPv6 address") { (value, _) throws(GenconfFault) in
+  static let v6Address = GenconfRule("an IPv6 address") { (value, _) throws(GenconfError) in
     guard !value.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")
     }
@@ -28,15 +28,15 @@ extension GenconfRule {
   }
 
   static let v4List = GenconfRule("a list of IPv4 addresses, without duplicates") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     let items = try texts(value)
-    try refuseRepeated(items)
-    try refuseForeign(items)
+    try rejectDuplicates(items)
+    try requireIPv4Addresses(items)
   }
 
   static let endpoints = GenconfRule(
     "a list of IPv4 addresses, each with or without :port, without duplicates"
-  ) { (value, _) throws(GenconfFault) in try checkEndpoints(value) }
+  ) { (value, _) throws(GenconfError) in try checkEndpoints(value) }
 
   /// Validates `resolvers`.
   ///
@@ -44,10 +44,10 @@ extension GenconfRule {
   static let resolvers = GenconfRule(
     "a list of IPv4 addresses, each with or without :port, without duplicates; since 2.2 not "
       + "198.51.100.1 to .3"
-  ) { (value, setting) throws(GenconfFault) in
+  ) { (value, setting) throws(GenconfError) in
     if GenconfSpan.v2_2.contains(setting.version) {
       let items = try texts(value)
-      try refuseRepeated(items)
+      try rejectDuplicates(items)
       let own = items.first { item in
         let host = item.split(separator: ":", omittingEmptySubsequences: false).first ?? ""
         return ["198.51.100.1", "198.51.100.2", "198.51.100.3"].contains(host)
@@ -57,30 +57,30 @@ extension GenconfRule {
     try checkEndpoints(value)
   }
 
-  private static func checkEndpoints(_ value: String) throws(GenconfFault) {
+  private static func checkEndpoints(_ value: String) throws(GenconfError) {
     let items = try texts(value)
-    try refuseRepeated(items)
+    try rejectDuplicates(items)
     var hosts: [String] = []
     for item in items { hosts.append(try host(of: item)) }
-    try refuseForeign(hosts)
+    try requireIPv4Addresses(hosts)
   }
 
   /// Returns the host of `HOST[:PORT]`, and throws if the port is invalid.
-  private static func host(of item: String) throws(GenconfFault) -> String {
+  private static func host(of item: String) throws(GenconfError) -> String {
     let (host, port) = PythonText.lastPartition(item, at: ":")
     guard let host else { return item }
-    try inRange(port, 1, 65535)
+    try requireInteger(port, 1, 65535)
     return host
   }
 
-  private static func refuseRepeated(_ items: [String]) throws(GenconfFault) {
+  private static func rejectDuplicates(_ items: [String]) throws(GenconfError) {
     var seen: Set<[Unicode.Scalar]> = []
     for item in items where !seen.insert(Array(item.unicodeScalars)).inserted {
       throw .rejected("contains \(item.excerpt) twice")
     }
   }
 
-  private static func refuseForeign(_ items: [String]) throws(GenconfFault) {
+  private static func requireIPv4Addresses(_ items: [String]) throws(GenconfError) {
     for item in items where item.unicodeScalars.contains("\0") {
       throw .crash("an address contains a NUL character")
     }
@@ -92,7 +92,7 @@ extension GenconfRule {
   /// Validates `dns_forward_zones`.
   static let forwardZones = GenconfRule(
     "a mapping from zones to lists of IPv4 addresses, each with or without :port"
-  ) { (value, _) throws(GenconfFault) in
+  ) { (value, _) throws(GenconfError) in
     // DC/OS up to 1.10 took a list of pairs, `[[zone, [address]]]`, so the advice mentions that
     // form.
     let written = try json(value, as: "a mapping")
@@ -116,12 +116,12 @@ extension GenconfRule {
   ///
   /// Up to 2.0, DC/OS also accepts an IPv6 network here.
   static let network = GenconfRule("an IPv4 network without host bits") {
-    (value, setting) throws(GenconfFault) in
+    (value, setting) throws(GenconfError) in
     try requireNetwork(.string(value), isV6: false, setting.version)
   }
 
   static func requireNetwork(_ value: PythonValue, isV6: Bool, _ version: DCOSVersion)
-    throws(GenconfFault)
+    throws(GenconfError)
   {
     let shown = PythonJSON.dump(value) ?? value.typeName
     guard let network = PythonNetwork(value) else {

@@ -9,10 +9,12 @@ extension GenconfRule {
   static let overlay = GenconfRule(
     "vtep_mac_oui, vtep_subnet, since 2.1 vtep_subnet6, and overlays with a name of at most 13 "
       + "characters and subnet or subnet6, all without host bits"
-  ) { (value, setting) throws(GenconfFault) in
+  ) { (value, setting) throws(GenconfError) in
     let version = setting.version
     let overlay = try json(value)
-    guard try holds("overlays", in: overlay) else { throw .rejected("overlays is missing") }
+    guard try pythonContains("overlays", in: overlay) else {
+      throw .rejected("overlays is missing")
+    }
     guard let overlays = overlay["overlays"] else { throw .crash("the value is not a mapping") }
     guard let count = length(of: overlays) else { throw .crash("overlays is not a list") }
     guard count > 0 else { throw .rejected("overlays is empty") }
@@ -22,9 +24,9 @@ extension GenconfRule {
 
   /// Validates one item of the `overlays` list.
   private static func check(_ item: PythonValue, in overlay: PythonValue, _ version: DCOSVersion)
-    throws(GenconfFault)
+    throws(GenconfError)
   {
-    guard try holds("name", in: item) else { throw .rejected("an overlay has no name") }
+    guard try pythonContains("name", in: item) else { throw .rejected("an overlay has no name") }
     guard let name = item["name"] else { throw .crash("an overlay is not a mapping") }
     guard let count = length(of: name) else {
       throw .crash("the name of an overlay is not a string")
@@ -37,7 +39,7 @@ extension GenconfRule {
       if let subnet = item["subnet"] { try requireNetwork(subnet, isV6: false, version) }
       if let subnet = item["subnet6"] { try requireNetwork(subnet, isV6: true, version) }
     } else {
-      try checkOld(item, in: overlay, version)
+      try checkLegacyOverlay(item, in: overlay, version)
     }
     if GenconfSpan.backported9.contains(version), let enabled = item["enabled"],
       !enabled.isEqual(to: .bool(true)), !enabled.isEqual(to: .bool(false))
@@ -51,7 +53,7 @@ extension GenconfRule {
   /// Starting with 2.1, both the IPv4 and the IPv6 VTEP subnet are required, whichever overlays are
   /// defined.
   private static func checkTunnels(of overlay: PythonValue, _ version: DCOSVersion)
-    throws(GenconfFault)
+    throws(GenconfError)
   {
     guard overlay["vtep_mac_oui"] != nil else { throw .rejected("vtep_mac_oui is missing") }
     for (key, isV6) in [("vtep_subnet", false), ("vtep_subnet6", true)] {
@@ -61,9 +63,9 @@ extension GenconfRule {
     try checkMTU(of: overlay)
   }
 
-  private static func checkOld(
+  private static func checkLegacyOverlay(
     _ item: PythonValue, in overlay: PythonValue, _ version: DCOSVersion
-  ) throws(GenconfFault) {
+  ) throws(GenconfError) {
     guard overlay["vtep_mac_oui"] != nil else { throw .rejected("vtep_mac_oui is missing") }
     if GenconfSpan.v1_12.contains(version) { try checkMTU(of: overlay) }
     for (own, tunnel) in [("subnet", "vtep_subnet"), ("subnet6", "vtep_subnet6")] {
@@ -83,11 +85,11 @@ extension GenconfRule {
     }
   }
 
-  private static func checkMTU(of overlay: PythonValue) throws(GenconfFault) {
+  private static func checkMTU(of overlay: PythonValue) throws(GenconfError) {
     switch overlay["vtep_mtu"] {
     case nil: return
-    case .integer(let digits): try inRange(digits, 552, nil)
-    case .string(let text): try inRange(text, 552, nil)
+    case .integer(let digits): try requireInteger(digits, 552, nil)
+    case .string(let text): try requireInteger(text, 552, nil)
     case .bool: throw .rejected("vtep_mtu must be at least 552")
     case .float(let number):
       if number.isNaN { throw .rejected("vtep_mtu must be a whole number") }
@@ -101,7 +103,9 @@ extension GenconfRule {
 
   /// Emulates Python's `in` operator, which tests for a dictionary key, a list element or a
   /// substring.
-  private static func holds(_ text: String, in value: PythonValue) throws(GenconfFault) -> Bool {
+  private static func pythonContains(_ text: String, in value: PythonValue) throws(GenconfError)
+    -> Bool
+  {
     switch value {
     case .dictionary: value[text] != nil
     case .list(let items): items.contains(.string(text))

@@ -17,22 +17,22 @@ struct GenconfRule: Sendable {
   }
 
   /// Throws the rejection or crash that DC/OS's installer would produce for the value.
-  let check: @Sendable (String, Setting) throws(GenconfFault) -> Void
+  let check: @Sendable (String, Setting) throws(GenconfError) -> Void
 
   init(
     _ text: String,
-    _ check: @escaping @Sendable (String, Setting) throws(GenconfFault) -> Void
+    _ check: @escaping @Sendable (String, Setting) throws(GenconfError) -> Void
   ) {
     self.text = text
     self.check = check
   }
 
   /// Accepts every value.
-  static let none = GenconfRule("") { (_, _) throws(GenconfFault) in }
+  static let none = GenconfRule("") { (_, _) throws(GenconfError) in }
 
   static func choice(_ values: String...) -> GenconfRule {
     GenconfRule("one of " + values.map { $0.isEmpty ? "empty" : $0 }.joined(separator: ", ")) {
-      (value, _) throws(GenconfFault) in
+      (value, _) throws(GenconfError) in
       guard values.contains(value) else {
         throw .rejected(
           "must be one of \(values.joined(separator: ", ")), but is \(value.excerpt)")
@@ -46,10 +46,10 @@ struct GenconfRule: Sendable {
   static func integer(_ low: Int, _ high: Int? = nil) -> GenconfRule {
     GenconfRule(
       high.map { "a whole number from \(low) to \($0)" } ?? "a whole number of at least \(low)"
-    ) { (value, _) throws(GenconfFault) in try inRange(value, low, high) }
+    ) { (value, _) throws(GenconfError) in try requireInteger(value, low, high) }
   }
 
-  static func inRange(_ value: String, _ low: Int, _ high: Int?) throws(GenconfFault) {
+  static func requireInteger(_ value: String, _ low: Int, _ high: Int?) throws(GenconfError) {
     guard let number = PythonText.integer(value) else {
       throw .rejected("must be a whole number, but is \(value.excerpt)")
     }
@@ -59,7 +59,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  static let anyInteger = GenconfRule("a whole number") { (value, _) throws(GenconfFault) in
+  static let anyInteger = GenconfRule("a whole number") { (value, _) throws(GenconfError) in
     guard PythonText.integer(value) != nil else {
       throw .rejected("must be a whole number, but is \(value.excerpt)")
     }
@@ -69,7 +69,7 @@ struct GenconfRule: Sendable {
   ///
   /// DC/OS's check has no error message, so a number out of range crashes the installer.
   static let grpcPort = GenconfRule("a whole number from 1 to 65535") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
       throw .rejected("must be a whole number, but is \(value.excerpt)")
     }
@@ -82,7 +82,7 @@ struct GenconfRule: Sendable {
   ///
   /// A non-numeric value crashes DC/OS's installer.
   static let logRetention = GenconfRule("a whole number of at least 1024") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
       throw .crash("\(value.excerpt) is not a whole number")
     }
@@ -92,7 +92,7 @@ struct GenconfRule: Sendable {
   /// Validates `num_masters`.
   ///
   /// A non-numeric value crashes DC/OS's installer.
-  static let masterCount = GenconfRule("1, 3, 5, 7 or 9") { (value, _) throws(GenconfFault) in
+  static let masterCount = GenconfRule("1, 3, 5, 7 or 9") { (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
       throw .crash("\(value.excerpt) is not a whole number")
     }
@@ -101,22 +101,22 @@ struct GenconfRule: Sendable {
     }
   }
 
-  static let absolutePath = GenconfRule("an absolute path") { (value, _) throws(GenconfFault) in
+  static let absolutePath = GenconfRule("an absolute path") { (value, _) throws(GenconfError) in
     guard value.hasPrefix("/") else {
       throw .rejected("must be an absolute path, but is \(value.excerpt)")
     }
   }
 
-  static let dictionary = GenconfRule("a mapping") { (value, _) throws(GenconfFault) in
+  static let dictionary = GenconfRule("a mapping") { (value, _) throws(GenconfError) in
     _ = try object(value)
   }
 
-  static let textList = GenconfRule("a list of strings") { (value, _) throws(GenconfFault) in
+  static let textList = GenconfRule("a list of strings") { (value, _) throws(GenconfError) in
     _ = try texts(value)
   }
 
   static let bootstrapURL = GenconfRule("longer than one character, no trailing slash") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     guard value.unicodeScalars.count > 1 else { throw .rejected("must be a URL") }
     guard !value.hasSuffix("/") else {
       throw .rejected("must not end in /", fix: "http://<bootstrap node>:<port>")
@@ -125,7 +125,7 @@ struct GenconfRule: Sendable {
 
   /// Validates `exhibitor_bootstrap_ca_url`.
   static let authorityURL = GenconfRule("empty, or https:// without a trailing slash") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     guard !value.isEmpty else { return }
     guard !value.hasSuffix("/") else { throw .rejected("must not end in /") }
     guard value.hasPrefix("https://"),
@@ -133,27 +133,27 @@ struct GenconfRule: Sendable {
     else { throw .rejected("must be an https:// URL") }
   }
 
-  static let s3Prefix = GenconfRule("no trailing slash") { (value, _) throws(GenconfFault) in
+  static let s3Prefix = GenconfRule("no trailing slash") { (value, _) throws(GenconfError) in
     guard !value.hasSuffix("/") else { throw .rejected("must not end in /") }
   }
 
   /// Validates `exhibitor_zk_hosts`.
   static let zooKeeperHosts = GenconfRule("does not start with zk://") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     guard !value.hasPrefix("zk://") else {
       throw .rejected("must be host:port,host:port without zk://")
     }
   }
 
   /// Validates `exhibitor_zk_path`.
-  static let zooKeeperPath = GenconfRule("starts with /") { (value, _) throws(GenconfFault) in
+  static let zooKeeperPath = GenconfRule("starts with /") { (value, _) throws(GenconfError) in
     guard value.hasPrefix("/") else { throw .rejected("must start with /") }
   }
 
   /// Validates `dns_search`.
   static let searchDomains = GenconfRule(
     "at most 6 space-separated domains, under 256 characters, no comma, no newline"
-  ) { (value, _) throws(GenconfFault) in
+  ) { (value, _) throws(GenconfError) in
     guard !value.unicodeScalars.contains("\n") else { throw .rejected("must be one line") }
     guard !value.unicodeScalars.contains(",") else {
       throw .rejected("domains must be separated by spaces, not commas")
@@ -161,13 +161,13 @@ struct GenconfRule: Sendable {
     guard value.unicodeScalars.count < 256 else {
       throw .rejected("must be shorter than 256 characters")
     }
-    guard PythonText.words(value) <= 6 else { throw .rejected("must have at most 6 domains") }
+    guard PythonText.wordCount(value) <= 6 else { throw .rejected("must have at most 6 domains") }
   }
 
   /// Validates `mesos_recovery_timeout`.
   static let recoveryTimeout = GenconfRule(
     "a number followed by one of ns, us, ms, secs, mins, hrs, days, weeks"
-  ) { (value, _) throws(GenconfFault) in
+  ) { (value, _) throws(GenconfError) in
     guard let parts = PythonText.numberAndUnit(value) else {
       throw .rejected("must be a number with a unit, but is \(value.excerpt)")
     }
@@ -184,7 +184,7 @@ struct GenconfRule: Sendable {
 
   /// Validates `adminrouter_x_frame_options`.
   static let frameOptions = GenconfRule("DENY, SAMEORIGIN or ALLOW-FROM with a URL") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     var text = value.unicodeScalars[...]
     if text.last == "\n" { text.removeLast() }
     let upper = String(text).uppercased()
@@ -202,9 +202,9 @@ struct GenconfRule: Sendable {
   ///
   /// A value that is not valid JSON crashes DC/OS's installer.
   static let storeModes = GenconfRule("a list of lww and set, each at most once, not empty") {
-    (value, _) throws(GenconfFault) in
+    (value, _) throws(GenconfError) in
     let loaded: PythonValue
-    do throws(PythonJSON.Fault) { loaded = try PythonJSON.load(value) } catch {
+    do throws(PythonJSON.ParseError) { loaded = try PythonJSON.load(value) } catch {
       throw .crash("\(value.excerpt) is not valid JSON")
     }
     guard case .list(let modes) = loaded else { throw .rejected("must be a list") }
@@ -217,7 +217,7 @@ struct GenconfRule: Sendable {
 
   /// Validates the private key of DC/OS's SSH installer, in the versions that check it.
   static let key = GenconfRule("an unencrypted key file not accessible by group or others") {
-    (value, setting) throws(GenconfFault) in
+    (value, setting) throws(GenconfError) in
     guard !GenconfSpan.uncheckedKey.contains(setting.version) else { return }
     let finding = setting.contents.find(value)
     guard finding != .impossible else {
@@ -238,8 +238,8 @@ struct GenconfRule: Sendable {
   /// If it is malformed, the error says that the value must be `what`.
   static func json(
     _ value: String, as what: String = "a list or a mapping"
-  ) throws(GenconfFault) -> PythonValue {
-    do throws(PythonJSON.Fault) { return try PythonJSON.load(value) } catch {
+  ) throws(GenconfError) -> PythonValue {
+    do throws(PythonJSON.ParseError) { return try PythonJSON.load(value) } catch {
       switch error {
       case .malformed: throw .rejected("must be \(what), but is \(value.excerpt)")
       case .tooDeep: throw .crash("nested too deeply")
@@ -247,7 +247,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  static func object(_ value: String) throws(GenconfFault) -> PythonValue {
+  static func object(_ value: String) throws(GenconfError) -> PythonValue {
     let loaded = try json(value, as: "a mapping")
     guard case .dictionary = loaded else {
       throw .rejected("must be a mapping, but is \(loaded.kindName)")
@@ -255,7 +255,7 @@ struct GenconfRule: Sendable {
     return loaded
   }
 
-  static func texts(_ value: String) throws(GenconfFault) -> [String] {
+  static func texts(_ value: String) throws(GenconfError) -> [String] {
     guard case .list(let items) = try json(value, as: "a list") else {
       throw .rejected("must be a list")
     }

@@ -75,8 +75,10 @@ extension ClusterHealth {
     let causeIsMaster = nodes.contains {
       $0.node == cause.node && $0.tier(of: cause.component) == .master
     }
-    let silentHost = nodes.lazy.filter { $0.node == cause.node && $0.hasSilentHost }
-      .map(\.machine).first
+    let unreachableHypervisor = nodes.lazy.filter {
+      $0.node == cause.node && $0.hasUnreachableHypervisor
+    }
+    .map(\.machine).first
     let hostFault = nodes.first { $0.node == cause.node && cause.component == .machine }?.hostFault
     for index in nodes.indices {
       if hostFault?.state == .fail, nodes[index].hostFault == hostFault,
@@ -102,9 +104,9 @@ extension ClusterHealth {
             cause.component.explains(component) && (causeIsMaster || nodes[index].role != .master)
         } else {
           let sharesHypervisor =
-            nodes[index].machine == silentHost && nodes[index][.machine]?.state == .fail
+            nodes[index].machine == unreachableHypervisor && nodes[index][.machine]?.state == .fail
           let dependsOnMaster =
-            causeIsMaster && component.isOfDCOS && cause.component != .docker && isLater
+            causeIsMaster && component.isDCOSService && cause.component != .docker && isLater
           follows = sharesHypervisor || dependsOnMaster
         }
         if follows { nodes[index].components[part].waitsOn = cause }

@@ -58,7 +58,7 @@ package struct ClusterHealth: Hashable, Sendable {
   /// It is read only if the cluster is unhealthy.
   package var run: LockHolder?
   /// This is true if most nodes' clocks are more than a minute behind the workstation's.
-  package var lagsWorkstation = false
+  package var isBehindWorkstation = false
   /// This is true if the VMs' metadata shows that no `up` has finished yet.
   package var isNew = false
   /// Contains one error for each node with an unfinished wipe, which describes the remaining work
@@ -105,7 +105,7 @@ extension ClusterHealth {
     let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
       verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health)
-    lagsWorkstation = (clocks.offsetFromWorkstation ?? 0) < 0
+    isBehindWorkstation = (clocks.offsetFromWorkstation ?? 0) < 0
     firstCause = isHealthy ? nil : rootCause(hasZooKeeperQuorum: plane.hasZooKeeperQuorum)
     if let firstCause { Self.annotate(&self.nodes, waitingOn: firstCause) }
   }

@@ -11,10 +11,10 @@ import ForgeSupport
 struct ControlPlane {
   private let masters: [NodeSpec]
   /// These masters have no running VM.
-  private var off: Set<NodeName> = []
+  private var stoppedMasters: Set<NodeName> = []
   /// On these masters, the probes of both ZooKeeper and Mesos were conclusive, with either a
   /// response or a refused connection.
-  private var answered: Set<NodeName> = []
+  private var conclusiveMasters: Set<NodeName> = []
   /// These two sets contain the masters whose ZooKeeper server, and whose Mesos master, reported
   /// its state.
   private var zooKeeperReporters: Set<NodeName> = []
@@ -27,8 +27,8 @@ struct ControlPlane {
   private var zooKeeperLeaders: Set<NodeName> = []
   /// These two sets contain the masters whose replica of the Mesos log is voting, and those whose
   /// replica certainly is not.
-  private var withMesos: Set<NodeName> = []
-  private var withoutMesos: Set<NodeName> = []
+  private var votingReplicas: Set<NodeName> = []
+  private var nonVotingReplicas: Set<NodeName> = []
   /// These two sets contain the Mesos masters that report being elected, and the elected ones that
   /// have also recovered their registry.
   private var elected: Set<NodeName> = []
@@ -41,7 +41,8 @@ struct ControlPlane {
       switch (seen.reading, seen.machine) {
       case (.success(let reading), _): add(reading, of: name)
       case (.failure, .domain(.running)), (.failure, .existing), (.failure, .unknown): break
-      case (.failure, .domain), (.failure, .absent), (.failure, .foreign): off.insert(name)
+      case (.failure, .domain), (.failure, .absent), (.failure, .foreign):
+        stoppedMasters.insert(name)
       }
     }
   }
@@ -50,7 +51,7 @@ struct ControlPlane {
     let mesos = reading.probes[.mesosMaster]
     if reading.conclusiveZooKeeper != nil {
       zooKeeperReporters.insert(name)
-      if reading.inconclusive(.mesosMaster) == nil { answered.insert(name) }
+      if reading.inconclusive(.mesosMaster) == nil { conclusiveMasters.insert(name) }
     }
     if let mode = reading.zooKeeper?.mode {
       serving.insert(name)
@@ -58,10 +59,14 @@ struct ControlPlane {
         zooKeeperLeaders.insert(name)
       }
     }
-    if mesos?.isRefused == true { withoutMesos.insert(name) }
+    if mesos?.isRefused == true { nonVotingReplicas.insert(name) }
     guard let metrics = reading.masterMetrics, let isElected = metrics.isElected else { return }
     mesosReporters.insert(name)
-    if metrics.isLogRecovered { withMesos.insert(name) } else { withoutMesos.insert(name) }
+    if metrics.isLogRecovered {
+      votingReplicas.insert(name)
+    } else {
+      nonVotingReplicas.insert(name)
+    }
     if isElected { elected.insert(name) }
     if metrics.isLeading { mesosLeaders.insert(name) }
   }
@@ -80,14 +85,14 @@ struct ControlPlane {
     _ nodes: inout [NodeHealth], _ component: HealthComponent, leaders: Set<NodeName>,
     of reported: Set<NodeName>, _ what: String
   ) {
-    let nobody = leaders.isEmpty && reported.count == masters.count
-    guard leaders.count > 1 || nobody else { return }
+    let hasNoLeader = leaders.isEmpty && reported.count == masters.count
+    guard leaders.count > 1 || hasNoLeader else { return }
     let names = leaders.sorted().map(\.description).joined(separator: ", ")
-    let seen = nobody ? "no \(what)" : "more than one \(what): \(names)"
-    let zooKeeperCode: FaultCode = nobody ? .noZooKeeperLeader : .twoZooKeeperLeaders
+    let seen = hasNoLeader ? "no \(what)" : "more than one \(what): \(names)"
+    let zooKeeperCode: FaultCode = hasNoLeader ? .noZooKeeperLeader : .twoZooKeeperLeaders
     let code: FaultCode = component == .mesosMaster ? .noMesosLeader : zooKeeperCode
     for index in nodes.indices where nodes[index].role == .master {
-      guard nobody || leaders.contains(nodes[index].node) else { continue }
+      guard hasNoLeader || leaders.contains(nodes[index].node) else { continue }
       for part in nodes[index].components.indices
       where nodes[index].components[part].component == component
         && nodes[index].components[part].state.isGood
@@ -103,17 +108,18 @@ struct ControlPlane {
   var outage: ClusterHealth.Verdict? {
     guard !masters.isEmpty else { return nil }
     let quorum = masters.count / 2 + 1
-    let lost = max(zooKeeperReporters.count - serving.count, withoutMesos.count) + off.count
+    let lost =
+      max(zooKeeperReporters.count - serving.count, nonVotingReplicas.count) + stoppedMasters.count
     // Count the surviving masters instead of trusting the Mesos leader, which notices a lost quorum
     // only when it next writes to its registry.
     if masters.count - lost < quorum || zooKeeperLeaders.count > 1 { return .down }
     if zooKeeperLeaders.isEmpty, zooKeeperReporters.count == masters.count { return .down }
     if serving.count >= quorum, elected.count == 1, mesosLeaders.count == 1 {
-      return withMesos.count >= quorum ? nil : .unknown
+      return votingReplicas.count >= quorum ? nil : .unknown
     }
     // Unless every master is accounted for, the missing leader or quorum could be on a master that
     // has not reported.
-    return answered.count + off.count == masters.count ? .down : .unknown
+    return conclusiveMasters.count + stoppedMasters.count == masters.count ? .down : .unknown
   }
 }
 

@@ -31,10 +31,10 @@ package struct HostFault: Hashable, Sendable {
 /// hypervisor.
 package struct HostReview: Sendable {
   /// The nodes assume the standard Ethernet MTU.
-  private static let usualMTU = 1500
+  private static let standardMTU = 1500
   /// If the pool has less free space than this, a paused VM was most likely stopped by a failed
   /// write.
-  private static let fullPool = ByteCount.mebibytes(64)
+  private static let fullPoolThreshold = ByteCount.mebibytes(64)
 
   private let spec: NetworkSpec
   private let location: String
@@ -60,8 +60,8 @@ package struct HostReview: Sendable {
   ///
   /// A running VM whose node responds gets at most a warning.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
-    guard vm.state == .running else { return reasonForStandstill(of: vm) }
-    return (isSilent ? reasonForSilence(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault
+    guard vm.state == .running else { return faultOfStoppedVM(of: vm) }
+    return (isSilent ? faultOfUnresponsiveVM(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault
   }
 
   package var forwardingFault: HostFault? {
@@ -71,10 +71,10 @@ package struct HostReview: Sendable {
       command: "sysctl -w net.ipv4.ip_forward=1")
   }
 
-  private func reasonForStandstill(of vm: DomainRecord) -> HostFault? {
+  private func faultOfStoppedVM(of vm: DomainRecord) -> HostFault? {
     guard let pool, let (text, code) = vm.fault else { return nil }
     if vm.state == .paused {
-      guard let freeSpace, freeSpace < Self.fullPool else { return nil }
+      guard let freeSpace, freeSpace < Self.fullPoolThreshold else { return nil }
       return HostFault(.fail, "\(text), and pool \(pool.name) on \(location) is full", code)
     }
     guard !pool.isActive else { return nil }
@@ -82,7 +82,7 @@ package struct HostReview: Sendable {
     return HostFault(.fail, "\(text); pool \(pool.name) on \(location) is inactive" + mount, code)
   }
 
-  private func reasonForSilence(of vm: DomainRecord) -> HostFault? {
+  private func faultOfUnresponsiveVM(of vm: DomainRecord) -> HostFault? {
     let bridge = vm.interfaces.first?.bridge ?? spec.name
     let isManaged = spec.mode != .bridge
     let attachment = isManaged ? "network \(spec.name)" : "bridge \(bridge)"
@@ -130,10 +130,10 @@ package struct HostReview: Sendable {
   }
 
   private func smallMTU(of vm: DomainRecord) -> HostFault? {
-    guard let mtu = vm.tapDevice?.mtu, mtu < Self.usualMTU, let tap = vm.interfaces.first?.tap
+    guard let mtu = vm.tapDevice?.mtu, mtu < Self.standardMTU, let tap = vm.interfaces.first?.tap
     else { return nil }
     return HostFault(
-      .warn, "its port \(tap) on \(location) has MTU \(mtu), below \(Self.usualMTU)", .pathMTU)
+      .warn, "its port \(tap) on \(location) has MTU \(mtu), below \(Self.standardMTU)", .pathMTU)
   }
 
   /// Builds an `ip` command line, or returns nil if a name reported by the host would need shell

@@ -121,9 +121,9 @@ package struct KnownFault: Sendable {
   /// Converts a command into a remedy, or returns nil if the command only inspects.
   private static func remedy(running command: String) -> Remedy? {
     if command.hasPrefix("dcosforge repair") { return .repair }
-    let mends = ["systemctl restart", "systemctl enable", "systemctl disable", "groupadd"]
+    let fixesFault = ["systemctl restart", "systemctl enable", "systemctl disable", "groupadd"]
       .contains { command.hasPrefix("dcosforge exec --node NODE -- \($0) ") }
-    return mends ? .run(String(command.trimmingPrefix("dcosforge "))) : nil
+    return fixesFault ? .run(String(command.trimmingPrefix("dcosforge "))) : nil
   }
 
   /// Returns the remedies to suggest when the affected node is unknown.

@@ -21,7 +21,8 @@ extension KnownFaults {
       cause:
         "the cluster was created by another user, as with or without sudo, or with another "
         + "--state-dir; or the directory was lost",
-      fix: Remedy.findingKeys.text, command: "dcosforge doctor", next: Remedy.findingKeys,
+      fix: Remedy.missingKeyRemedies.text, command: "dcosforge doctor",
+      next: Remedy.missingKeyRemedies,
       source: "dcosforge: ownership metadata"),
     KnownFault(
       "machine-gone", "the node's VM does not exist",

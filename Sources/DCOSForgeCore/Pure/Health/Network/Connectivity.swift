@@ -45,7 +45,7 @@ struct Connectivity {
   /// `specs` and `reports` must be in the same order as `nodes`.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
-    guard reports.contains(where: { $0?.knocks.isEmpty == false }) else { return }
+    guard reports.contains(where: { $0?.failedPortProbes.isEmpty == false }) else { return }
     var cluster = Connectivity()
     for (index, spec) in specs.enumerated() {
       cluster.counts[spec.role, default: 0] += 1
@@ -53,7 +53,7 @@ struct Connectivity {
         Peer(spec: spec, health: nodes[index], report: $0)
       }
     }
-    for index in nodes.indices where reports[index]?.knocks.isEmpty == false {
+    for index in nodes.indices where reports[index]?.failedPortProbes.isEmpty == false {
       guard let source = cluster.peers[specs[index].address.description] else { continue }
       cluster.annotate(&nodes[index], source)
     }
@@ -81,11 +81,11 @@ struct Connectivity {
   private func annotate(_ node: inout NodeHealth, _ source: Peer) {
     var blocked: [BlockedPath] = []
     var isIncomplete = false
-    for knock in source.report.knocks {
+    for knock in source.report.failedPortProbes {
       guard let target = peers[knock.server], target.spec.name != node.node else { continue }
       if knock.lostPacketSize != nil { continue }
       var path = BlockedPath(target: target, number: knock.port, reason: "")
-      guard knock.isRefused ? wasListening(path, for: source) : wouldAnswer(path) else { continue }
+      guard knock.isRefused ? wasListening(path, for: source) : wouldRespond(path) else { continue }
       let reason =
         knock.isRefused
         ? "rejected" : knock.status == 124 ? "timed out" : Self.routingErrors[knock.error]
@@ -121,9 +121,9 @@ struct Connectivity {
   /// Mesos's pings still pass on such a path, so agents stay registered while larger messages never
   /// arrive.
   private func markLargePacketLoss(_ node: inout NodeHealth, _ source: Peer) {
-    let knocks = source.report.knocks.filter { $0.lostPacketSize != nil }
-    let targets = knocks.compactMap { peers[$0.server] }
-    guard let mtu = knocks.first?.lostPacketSize, !targets.isEmpty else { return }
+    let failedPortProbes = source.report.failedPortProbes.filter { $0.lostPacketSize != nil }
+    let targets = failedPortProbes.compactMap { peers[$0.server] }
+    guard let mtu = failedPortProbes.first?.lostPacketSize, !targets.isEmpty else { return }
     let masters = targets.filter { $0.spec.role == .master }
     // The loss affects all ports, so it blocks every replicated store.
     for master in masters {
@@ -162,7 +162,7 @@ struct Connectivity {
 
   /// Returns true if the target was up, and so would have accepted or refused a connection that
   /// reached it.
-  private func wouldAnswer(_ path: BlockedPath) -> Bool {
+  private func wouldRespond(_ path: BlockedPath) -> Bool {
     let target = path.target
     guard let port = path.port else { return target.health[.installer]?.state == .ok }
     if let unit = port.optionalUnit, target.report.units[unit] == nil { return false }

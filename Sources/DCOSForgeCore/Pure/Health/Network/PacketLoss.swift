@@ -7,7 +7,7 @@ enum PacketLoss {
   /// Losing this many of about fifty pings counts as a failure.
   ///
   /// Even a good network loses an occasional packet.
-  private static let tooMany = 5
+  private static let lostPingThreshold = 5
 
   /// Fails the `firewall` check of the master that loses packets to the most peers, because both
   /// ends of a lossy link see the loss.
@@ -46,7 +46,7 @@ enum PacketLoss {
       let numbers = echoes.map { Int($0.number) }.sorted()
       let sent = numbers[numbers.count - 1] - numbers[0] + 1
       let lost = sent - numbers.count
-      return lost < tooMany ? nil : "\(lost) of \(sent) pings to \(peer) were lost"
+      return lost < lostPingThreshold ? nil : "\(lost) of \(sent) pings to \(peer) were lost"
     }
   }
 }

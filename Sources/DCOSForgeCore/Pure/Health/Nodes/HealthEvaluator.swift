@@ -23,7 +23,7 @@ struct HealthEvaluator {
 
   /// Maps each component to the fault code to report if its unit is not running or its port does
   /// not respond.
-  private static let outages: [HealthComponent: FaultCode] = [
+  private static let outageCodes: [HealthComponent: FaultCode] = [
     .exhibitor: .exhibitorDown, .mesosMaster: .mesosMasterDown, .mesosDNS: .mesosDNSDown,
     .dnsForwarder: .dnsForwarderDown, .marathon: .marathonNoLeader, .jobs: .jobsDown,
     .adminRouter: .routerDown, .agentRouter: .routerDown, .mesosAgent: .agentDown,
@@ -40,7 +40,7 @@ struct HealthEvaluator {
       names = Set(wanted.keys).subtracting(others + [NodeChecks.unit]).sorted()
     }
     return names.compactMap { name in
-      let code = name.hasPrefix("dcos-telegraf.") ? .telegrafOwnership : Self.outages[component]
+      let code = name.hasPrefix("dcos-telegraf.") ? .telegrafOwnership : Self.outageCodes[component]
       return wanted[name].map {
         Self.observation(of: .named(name, on: node.role), $0).coded(code).about([name])
       }
@@ -64,12 +64,12 @@ struct HealthEvaluator {
   }
 
   private func answers(_ component: HealthComponent) -> [Observation] {
-    func probe(_ kind: HealthProbe.Kind, _ evaluate: (HTTPReading) -> Observation) -> Observation {
+    func probe(_ kind: HealthProbe.Kind, _ evaluate: (HTTPResult) -> Observation) -> Observation {
       guard let answer = reading.probes[kind] else { return reading.timedOut(kind.rawValue) }
       if let unknown = reading.inconclusive(kind) { return unknown }
       guard !answer.isGood else { return evaluate(answer) }
       let seen = "\(kind.target.path) on port \(kind.target.port): \(answer.observation)"
-      return .fail(seen).coded(Self.outages[component])
+      return .fail(seen).coded(Self.outageCodes[component])
     }
     return switch component {
     case .exhibitor: [zooKeeper, slowExhibitor ?? probe(.exhibitor, exhibitor)]
@@ -127,7 +127,7 @@ extension HealthEvaluator {
   /// at its next poll (`MonitorRunningInstance.java` of dcos/exhibitor).
   private var exhibitorStart: String? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
-      case .servers(let servers) = ExhibitorAnswer(answer),
+      case .servers(let servers) = ExhibitorResponse(answer),
       let own = servers.first(where: { $0.hostname == node.address.description })
     else { return nil }
     guard reading.zooKeeper?.mode != nil else {
@@ -139,8 +139,8 @@ extension HealthEvaluator {
       ? "ZooKeeper is serving" : nil
   }
 
-  private func exhibitor(_ answer: HTTPReading) -> Observation {
-    switch ExhibitorAnswer(answer) {
+  private func exhibitor(_ answer: HTTPResult) -> Observation {
+    switch ExhibitorResponse(answer) {
     case .failed(let why): return .fail("Exhibitor: \(why)")
     case .servers(let servers):
       guard let own = servers.first(where: { $0.hostname == node.address.description }) else {
@@ -153,7 +153,7 @@ extension HealthEvaluator {
     }
   }
 
-  private func mesosMaster(_ answer: HTTPReading) -> Observation {
+  private func mesosMaster(_ answer: HTTPResult) -> Observation {
     guard let metrics = MesosMetrics(answer) else { return .fail("no metrics") }
     guard metrics.isLogRecovered else {
       return .fail("the replicated log is not recovered", .replicatedLog)
@@ -179,13 +179,13 @@ extension HealthEvaluator {
 
   private var dns: Observation {
     let silent = reading.nameServers.filter { $0.status != 0 }.map(\.server).sorted()
-    let own = silent.filter(Self.isOfDCOSNet)
-    let others = silent.filter { !Self.isOfDCOSNet($0) }
+    let own = silent.filter(Self.isDCOSNetAddress)
+    let others = silent.filter { !Self.isDCOSNetAddress($0) }
     let groups = [("dcos-net on", own), ("DNS server", others)].filter { !$0.1.isEmpty }
     let seen = groups.map { "no response from \($0) \($1.joined(separator: ", "))" }
     let code: FaultCode = others.isEmpty ? .dnsForwarderDown : .nameServerSilent
     // A slow node's incomplete report may not yet show which DNS servers failed to respond.
-    guard let answer = reading.dns, reading.isWhole || !reading.nameServers.isEmpty else {
+    guard let answer = reading.dns, reading.isComplete || !reading.nameServers.isEmpty else {
       return seen.isEmpty
         ? reading.timedOut("getent") : .fail(seen.joined(separator: "; "), code)
     }
@@ -199,15 +199,17 @@ extension HealthEvaluator {
     }
     guard !silent.isEmpty else { return .ok("ready.spartan resolves") }
     // An unresponsive DNS server only causes delays as long as another upstream server responds.
-    let answers = reading.nameServers.contains { $0.status == 0 && !Self.isOfDCOSNet($0.server) }
+    let answers = reading.nameServers.contains {
+      $0.status == 0 && !Self.isDCOSNetAddress($0.server)
+    }
     return Observation(
       others.isEmpty || answers ? .warn : .fail, seen.joined(separator: "; "), [code])
   }
 
   /// Returns true if the DNS server's address is one on which dcos-net listens.
-  private static func isOfDCOSNet(_ server: String) -> Bool { server.hasPrefix("198.51.100.") }
+  private static func isDCOSNetAddress(_ server: String) -> Bool { server.hasPrefix("198.51.100.") }
 
-  private func marathon(_ answer: HTTPReading) -> Observation {
+  private func marathon(_ answer: HTTPResult) -> Observation {
     struct Leader: Decodable { var leader: String }
     guard let leader = ReportText.decode(Leader.self, from: answer.text)?.leader else {
       return .fail("Marathon reports no leader", .marathonNoLeader)
@@ -215,7 +217,7 @@ extension HealthEvaluator {
     return .ok("leader \(leader)")
   }
 
-  private func router(_ answer: HTTPReading) -> Observation {
+  private func router(_ answer: HTTPResult) -> Observation {
     struct Version: Decodable { var version: String }
     guard let seen = ReportText.decode(Version.self, from: answer.text)?.version else {
       return .fail("Admin Router reports no version")
@@ -224,7 +226,7 @@ extension HealthEvaluator {
       ? .ok("DC/OS \(seen)") : .warn("DC/OS \(seen), expected \(version)", .routerOtherRelease)
   }
 
-  private func mesosAgent(_ answer: HTTPReading) -> Observation {
+  private func mesosAgent(_ answer: HTTPResult) -> Observation {
     guard let metrics = MesosMetrics(answer) else { return .fail("no metrics") }
     return metrics.isRegistered
       ? .ok("registered") : .fail("not registered with a master", .agentNotRegistered)

@@ -13,7 +13,7 @@ extension HealthReport {
   /// Returns an unknown result for a probe that timed out, with advice to allow more time if that
   /// could help.
   func timedOut(_ what: String) -> Observation {
-    guard isWhole, !timeoutsAreHangs else { return .unknown("\(what) timed out") }
+    guard isComplete, !timeoutsAreHangs else { return .unknown("\(what) timed out") }
     return .unknown(
       "\(what) timed out; allow more time with --node-timeout 60s or limits.answer", .probeTimeout)
   }
@@ -29,7 +29,7 @@ extension HealthReport {
   }
 
   /// Returns ZooKeeper's response, or nil if ZooKeeper could not be queried or may merely be busy.
-  var conclusiveZooKeeper: ZooKeeperAnswer? {
+  var conclusiveZooKeeper: ZooKeeperResponse? {
     zooKeeper == .hanging && !timeoutsAreHangs ? nil : zooKeeper
   }
 

@@ -19,7 +19,7 @@ struct HostEvaluator {
       case .machine: machine
       case .address: address
       case .ssh: ssh
-      default: inside(component)
+      default: guestObservation(component)
       }
     return ComponentHealth(component, observation)
   }
@@ -97,7 +97,7 @@ struct HostEvaluator {
   /// Reports a failure if Exhibitor's server list is not empty but lacks this master's address.
   private func exhibitor(_ reading: HealthReport) -> Observation? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
-      case .servers(let servers) = ExhibitorAnswer(answer), !servers.isEmpty,
+      case .servers(let servers) = ExhibitorResponse(answer), !servers.isEmpty,
       !servers.contains(where: { $0.hostname == node.address.description })
     else { return nil }
     let listed = servers.map(\.hostname).joined(separator: ", ")
@@ -116,7 +116,7 @@ struct HostEvaluator {
 
   // MARK: guest checks
 
-  private func inside(_ component: HealthComponent) -> Observation {
+  private func guestObservation(_ component: HealthComponent) -> Observation {
     guard case .success(let reading) = seen.reading else { return .unknown("was not queried") }
     return switch component {
     case .clock: clocks.observation(of: reading, offset: seen.clockOffset)
@@ -147,8 +147,8 @@ struct HostEvaluator {
   /// A file system counts as full if at most this percentage of its blocks or inodes is free.
   ///
   /// The next constant is the threshold for a warning.
-  private static let full: Int64 = 1
-  private static let nearlyFull: Int64 = 5
+  private static let fullPercent: Int64 = 1
+  private static let nearlyFullPercent: Int64 = 5
 
   private func disk(_ reading: HealthReport) -> Observation {
     if let path = reading.unreadable.first { return .fail("\(path) returns I/O errors", .ioError) }
@@ -167,10 +167,10 @@ struct HostEvaluator {
           return .unknown("\(disk.path) reports no usable figure for free \(what)")
         }
         let all = share.all
-        let hundredfold = share.free * 100
-        if all == 0 || hundredfold > all * Self.nearlyFull { return .ok() }
-        let seen = "\(disk.path) has \(hundredfold / all)% of its \(what) left"
-        return hundredfold > all * Self.full ? .warn(seen, code) : .fail(seen, code)
+        let freeTimes100 = share.free * 100
+        if all == 0 || freeTimes100 > all * Self.nearlyFullPercent { return .ok() }
+        let seen = "\(disk.path) has \(freeTimes100 / all)% of its \(what) left"
+        return freeTimes100 > all * Self.fullPercent ? .warn(seen, code) : .fail(seen, code)
       }
     }
     return .worst(of: observations)
@@ -184,7 +184,7 @@ struct HostEvaluator {
     }
     if let unit, unit.state != .ok { return unit }
     guard let ping = reading.docker, ping.status != 124 else {
-      return reading.timeoutsAreHangs && reading.isWhole
+      return reading.timeoutsAreHangs && reading.isComplete
         ? .fail("the daemon does not respond to a ping: timed out", .dockerStuck)
         : reading.timedOut("docker")
     }
@@ -218,7 +218,7 @@ struct Firewall {
   private var rules: Observation {
     guard let filter = reading.filter else {
       // A slow node may have run out of time before it reached iptables.
-      return Observation(reading.isWhole ? .warn : .unknown, "iptables timed out")
+      return Observation(reading.isComplete ? .warn : .unknown, "iptables timed out")
     }
     guard filter.status == 0 else {
       // This is only a warning, so that it cannot fail a gate. A blocked port also fails the check
@@ -227,14 +227,15 @@ struct Firewall {
     }
     let lines = ReportText.lines(filter.text)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
-    let barring = FilterRule.barring(lines, ports: ports, for: node.address, among: cluster)
-    if !barring.rules.isEmpty {
-      let seen = barring.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
+    let blockingRules = FilterRule.blockingRules(
+      lines, ports: ports, for: node.address, among: cluster)
+    if !blockingRules.rules.isEmpty {
+      let seen = blockingRules.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
       // A match is uncertain if a custom chain comes first, because that chain may already have
       // accepted the packet.
-      let isLossy = barring.rules.contains { $0.contains("-m statistic") }
+      let isLossy = blockingRules.rules.contains { $0.contains("-m statistic") }
       return Observation(
-        barring.isCertain ? .fail : .warn, seen, [isLossy ? .packetLoss : .filterRule])
+        blockingRules.isCertain ? .fail : .warn, seen, [isLossy ? .packetLoss : .filterRule])
     }
     let runsDocker = reading.units["docker.service"]?.active == "active"
     if runsDocker, !lines.contains("-N DOCKER") {
@@ -268,7 +269,7 @@ struct FilterRule {
   /// certainly do so.
   ///
   /// `nodes` must be sorted.
-  static func barring(
+  static func blockingRules(
     _ lines: [Substring], ports: [Int], for address: IPv4Address, among nodes: [IPv4Address]
   ) -> (rules: [String], isCertain: Bool) {
     var rules: [String] = []
@@ -285,9 +286,9 @@ struct FilterRule {
           // An ACCEPT rule for other source addresses does not open the port for the cluster's
           // nodes.
           guard rule.source?.contains(address) ?? true else { continue }
-          open.removeAll { rule.concerns($0) }
+          open.removeAll { rule.matchesPort($0) }
         case .drop:
-          if open.contains(where: rule.concerns) { rules.append(String(line)) }
+          if open.contains(where: rule.matchesPort) { rules.append(String(line)) }
         }
       }
     }
@@ -355,7 +356,7 @@ struct FilterRule {
     }
   }
 
-  private func concerns(_ port: Int) -> Bool { ports.contains { $0.contains(port) } }
+  private func matchesPort(_ port: Int) -> Bool { ports.contains { $0.contains(port) } }
 
   /// Parses a port specification such as `2888:3888` or `80,443`.
   private static func ranges(_ text: String) -> [ClosedRange<Int>]? {

@@ -101,7 +101,7 @@ package struct NodeHealth: Hashable, Sendable {
   /// This is the ZooKeeper server's mode.
   ///
   /// It is nil on agents, and if the server is not serving.
-  package var zooKeeper: ZooKeeperAnswer.Mode?
+  package var zooKeeper: ZooKeeperResponse.Mode?
   /// This is true if the node gave a conclusive report on its ZooKeeper, even if ZooKeeper is down.
   var hasZooKeeperReport = false
   /// This is true if the node's ZooKeeper is the leader or a standalone server.
@@ -146,7 +146,7 @@ package struct NodeHealth: Hashable, Sendable {
   package var leadsMesos = false
 
   /// This is true if the node's hypervisor could not be queried.
-  var hasSilentHost: Bool { if case .unknown = machine { true } else { false } }
+  var hasUnreachableHypervisor: Bool { if case .unknown = machine { true } else { false } }
 
   /// Returns the worst state among the components that are not ignored.
   package var state: HealthState {
@@ -194,16 +194,16 @@ package struct NodeHealth: Hashable, Sendable {
       self.components =
         components.filter { $0 <= .clock }.map(host.health)
         + components.filter { $0 > .clock }.map {
-          $0.isOfDCOS ? evaluator.health($0) : host.health($0)
+          $0.isDCOSService ? evaluator.health($0) : host.health($0)
         }
-      if !reading.isWhole { markSlow() }
+      if !reading.isComplete { markSlow() }
     case .failure(let error):
       self.components = components.map { component in
         guard component > .ssh else { return host.health(component) }
         return ComponentHealth(component, .unknown, error.summaryWithCause)
       }
     }
-    markUnread()
+    attributeUnknownChecks()
   }
 
   /// Records a result derived from other nodes' reports, unless the component's own check found
@@ -231,7 +231,7 @@ package struct NodeHealth: Hashable, Sendable {
 
   /// Attributes the unknown checks to the VM, address or SSH failure that made the node
   /// unreachable.
-  private mutating func markUnread() {
+  private mutating func attributeUnknownChecks() {
     guard let barrier = components.first(where: { $0.component <= .ssh && $0.state == .fail })
     else {
       return

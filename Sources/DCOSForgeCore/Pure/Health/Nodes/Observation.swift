@@ -33,8 +33,8 @@ struct Observation {
   static func worst(of observations: [Observation]) -> Observation {
     let state = observations.map(\.state).max() ?? .unknown
     let worst = observations.filter { $0.state == state }
-    var said: Set = [""]
-    let seen = worst.map(\.seen).filter { said.insert($0).inserted }
+    var uniqueTexts: Set = [""]
+    let seen = worst.map(\.seen).filter { uniqueTexts.insert($0).inserted }
     return Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
       .about(worst.flatMap(\.units))
   }

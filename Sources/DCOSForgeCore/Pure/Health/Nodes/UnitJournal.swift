@@ -10,7 +10,7 @@ package struct UnitJournal: Sendable {
   ///
   /// Exhibitor logs everything that `zkServer.sh` writes to standard error as an error, a single
   /// ZooKeeper server always complains about being alone, and the unit polls ZooKeeper with curl.
-  private static let routine = [
+  private static let harmlessMessages = [
     "Using config: ", "JMX enabled by default", "only one server specified", "] INFO ",
     "Failed to connect to localhost port 2181",
   ]
@@ -41,7 +41,7 @@ package struct UnitJournal: Sendable {
     for entry in all where entry.isFromSystemd {
       let age = now - entry.microseconds / 1_000_000
       if age >= 60, entry.message.hasPrefix("Started ") { starts[entry.unit] = entry.microseconds }
-      if age <= Self.loopSeconds, entry.says(Self.restarts) { restarted.insert(entry.unit) }
+      if age <= Self.loopSeconds, entry.containsAny(Self.restarts) { restarted.insert(entry.unit) }
     }
     entries = all.filter { $0.microseconds >= (starts[$0.unit] ?? .min) }
     self.restarted = restarted
@@ -61,20 +61,22 @@ package struct UnitJournal: Sendable {
   ///
   /// These are the program's last error and the lines after it, followed by systemd's last message.
   package func excerpt(limit: Int) -> [LogEntry] {
-    let remarks = entries.filter { $0.isFromSystemd && !$0.says(Self.noise) }
+    let systemdMessages = entries.filter { $0.isFromSystemd && !$0.containsAny(Self.noise) }
     // Prefer the output of a process that has exited, because it is more informative than that of
     // one that has just started.
     let exit = entries.lastIndex { $0.isFromSystemd && $0.message.contains("process exited") }
     let ended = entries[..<(exit ?? 0)].filter { !$0.isFromSystemd }
     let own = (ended.isEmpty ? entries.filter { !$0.isFromSystemd } : ended).suffix(100)
-    guard !own.isEmpty else { return remarks.suffix(limit) }
-    let verdict = exit.map { [entries[$0]] } ?? Array(remarks.suffix(1))
+    guard !own.isEmpty else { return systemdMessages.suffix(limit) }
+    let verdict = exit.map { [entries[$0]] } ?? Array(systemdMessages.suffix(1))
     let room = limit - verdict.count
     let error =
-      own.lastIndex { $0.says(Self.fatalWords) || $0.message.prefixMatch(of: #/F\d{4} /#) != nil }
+      own.lastIndex {
+        $0.containsAny(Self.fatalWords) || $0.message.prefixMatch(of: #/F\d{4} /#) != nil
+      }
       ?? own.lastIndex { entry in
         Self.errorWords.contains(where: entry.message.lowercased().contains)
-          && !entry.says(Self.routine) && !entry.message.hasPrefix("INFO ")
+          && !entry.containsAny(Self.harmlessMessages) && !entry.message.hasPrefix("INFO ")
       }
     return (error.map { own[$0...].prefix(room) } ?? own.suffix(room)) + verdict
   }
@@ -83,5 +85,7 @@ package struct UnitJournal: Sendable {
 extension LogEntry {
   package var isFromSystemd: Bool { pid == 1 }
 
-  fileprivate func says(_ phrases: [String]) -> Bool { phrases.contains { message.contains($0) } }
+  fileprivate func containsAny(_ phrases: [String]) -> Bool {
+    phrases.contains { message.contains($0) }
+  }
 }

@@ -139,14 +139,14 @@ struct QuorumEvaluator {
         }
       }
     }
-    var complaints: [(weight: Int, reason: QuorumEvaluation.Reason)] = []
-    for server in masters { complaints += zooKeeper(server, readings) }
-    for (observer, reading) in readings { complaints += exhibitor(on: observer, reading) }
+    var weightedReasons: [(weight: Int, reason: QuorumEvaluation.Reason)] = []
+    for server in masters { weightedReasons += zooKeeper(server, readings) }
+    for (observer, reading) in readings { weightedReasons += exhibitor(on: observer, reading) }
     // Sort by weight, because a problem that several masters report is more likely to be the cause.
-    let order = complaints.indices.sorted {
-      (complaints[$1].weight, $0) < (complaints[$0].weight, $1)
+    let order = weightedReasons.indices.sorted {
+      (weightedReasons[$1].weight, $0) < (weightedReasons[$0].weight, $1)
     }
-    reasons += order.map { complaints[$0].reason }
+    reasons += order.map { weightedReasons[$0].reason }
     return reasons + leaders(readings)
   }
 
@@ -155,7 +155,7 @@ struct QuorumEvaluator {
   private func zooKeeper(
     _ server: NodeSpec, _ readings: [(observer: NodeSpec, reading: QuorumReport)]
   ) -> [(weight: Int, reason: QuorumEvaluation.Reason)] {
-    var observations: [(answer: ZooKeeperAnswer?, observers: [String])] = []
+    var observations: [(answer: ZooKeeperResponse?, observers: [String])] = []
     for (observer, reading) in readings {
       let answer = reading.servers[server.address]
       let isGood =

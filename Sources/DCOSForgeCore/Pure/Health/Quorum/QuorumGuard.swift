@@ -79,16 +79,16 @@ package struct QuorumGuard: Sendable {
   ) -> [NodeName: Standing] {
     var readings: [QuorumReport] = []
     var standings: [NodeName: Standing] = [:]
-    let goes = masters.allSatisfy { going.contains($0.name) } ? [] : Set(going)
+    let ignoredObservers = masters.allSatisfy { going.contains($0.name) } ? [] : Set(going)
     for master in masters {
       switch round.readings[master.name] {
       case .success(let reading):
-        if !goes.contains(master.name) { readings.append(reading) }
+        if !ignoredObservers.contains(master.name) { readings.append(reading) }
       case .failure(let error): standings[master.name] = .unproved(error.summaryWithCause)
       case nil: standings[master.name] = .unproved("was not queried")
       }
     }
-    func modes(of master: NodeSpec) -> [ZooKeeperAnswer.Mode?] {
+    func modes(of master: NodeSpec) -> [ZooKeeperResponse.Mode?] {
       readings.map { $0.servers[master.address]?.mode }
     }
     let leaders = masters.filter { master in
@@ -216,8 +216,8 @@ package struct QuorumGuard: Sendable {
   ) -> ForgeError? {
     let majority = masters.count / 2 + 1
     for store in stores {
-      let doubts = problems(in: [store]) { !going.contains($0) }
-      let serving = masters.count - going.count - doubts.count
+      let unverifiedMasters = problems(in: [store]) { !going.contains($0) }
+      let serving = masters.count - going.count - unverifiedMasters.count
       guard serving < majority else {
         if let refusal = partitionRefusal(without: going, in: store, spec) { return refusal }
         continue
@@ -226,9 +226,9 @@ package struct QuorumGuard: Sendable {
       let count = "\(serving) of \(masters.count) masters are verified as serving without \(names)"
       return refused(
         "this would leave \(store.rawValue) without a majority", spec,
-        seen: (["\(count); \(majority) are required"] + doubts + blockedPaths).joined(
+        seen: (["\(count); \(majority) are required"] + unverifiedMasters + blockedPaths).joined(
           separator: "\n"),
-        next: doubts.isEmpty
+        next: unverifiedMasters.isEmpty
           ? [.retry("select fewer masters"), .run("stop", to: "stop the entire cluster")]
           : recovery)
     }
@@ -291,11 +291,11 @@ package struct QuorumGuard: Sendable {
   ///
   /// In many DC/OS versions, the services of a restarted master wait for all other masters.
   private func secondMasterRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
-    let doubts = problems { $0 != master }
-    guard isHealthy(master), !doubts.isEmpty else { return nil }
+    let unverifiedMasters = problems { $0 != master }
+    guard isHealthy(master), !unverifiedMasters.isEmpty else { return nil }
     return refused(
       "this would take down a master while another has not rejoined", spec,
-      seen: doubts.joined(separator: "\n"), next: recovery)
+      seen: unverifiedMasters.joined(separator: "\n"), next: recovery)
   }
 
   /// Returns a refusal to wipe a healthy master while CockroachDB is under-replicated, which could

@@ -56,13 +56,13 @@ package struct ClusterSpec: Hashable, Sendable {
 
   package func node(_ name: NodeName) -> NodeSpec? { index.places[name].map { nodes[$0] } }
 
-  /// The nodes' DNS domain is the one configured for the network, or else ``ownDomain``.
-  package var domain: String { network.domain ?? ownDomain }
+  /// The nodes' DNS domain is the one configured for the network, or else ``defaultDomain``.
+  package var domain: String { network.domain ?? defaultDomain }
 
   /// The cluster's default DNS domain is `<name>.internal`, with underscores replaced by hyphens.
   ///
   /// ICANN reserves the top-level domain `internal` for private use.
-  package var ownDomain: String {
+  package var defaultDomain: String {
     String(name.map { $0 == "_" ? "-" : $0 }) + ".internal"
   }
 

@@ -151,7 +151,7 @@ package enum ExitStatus: Int32, Sendable, CaseIterable {
 extension ExitStatus {
   /// This is true if a run with this exit status may have failed for a reason on the cluster, so
   /// that diagnostic evidence is worth collecting.
-  package var callsForEvidence: Bool {
+  package var shouldCollectEvidence: Bool {
     switch self {
     case .internalFault, .hypervisor, .unreachable, .step, .timeout: true
     case .success, .changes, .configuration, .refused, .locked, .degraded, .down, .unknown,

@@ -17,7 +17,7 @@ extension Remedy {
   /// These remedies apply when the cluster's keys are missing.
   ///
   /// None of them erases data, because the cluster may belong to someone else.
-  package static let findingKeys: [Remedy] = [
+  package static let missingKeyRemedies: [Remedy] = [
     .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
     renameCluster,
     .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),

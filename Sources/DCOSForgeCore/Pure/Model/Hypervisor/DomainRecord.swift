@@ -13,7 +13,7 @@ package struct DomainRecord: Hashable, Sendable {
 
     /// This is true if the guest has not shut down, so that its disks are in use and its size
     /// cannot change.
-    package var hasMemory: Bool { isOn || self == .saved }
+    package var hasLiveMemoryState: Bool { isOn || self == .saved }
 
     /// Returns the reason why a VM in this state is unreachable, or nil if libvirt shows no reason.
     package func fault(isLinkDown: Bool) -> (text: String, code: FaultCode)? {
@@ -90,7 +90,7 @@ package struct DomainRecord: Hashable, Sendable {
   /// This is the hypervisor's name in the cluster file.
   package var hypervisor = ""
   /// This is the memory size of a running domain that has no dcosforge metadata to record its size.
-  package var unmarkedMemory: ByteCount?
+  package var unmanagedDomainMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
   /// If true, the domain starts when its host boots.

@@ -33,19 +33,20 @@ package struct Lease: Hashable, Sendable {
   package var origin: String
   /// The holder increments this counter on each renewal, so a changing value shows that the holder
   /// is alive.
-  package var beat: Int
+  package var renewalCount: Int
   /// This is the time of the last renewal, in milliseconds since 1970-01-01 00:00 UTC by the
   /// holder's clock.
   package var renewed: Int64
 
   package init(
-    cluster: String, uuid: String, holder: LockHolder, origin: String, beat: Int, renewed: Int64
+    cluster: String, uuid: String, holder: LockHolder, origin: String, renewalCount: Int,
+    renewed: Int64
   ) {
     self.cluster = cluster
     self.uuid = uuid
     self.holder = holder
     self.origin = origin
-    self.beat = beat
+    self.renewalCount = renewalCount
     self.renewed = renewed
   }
 

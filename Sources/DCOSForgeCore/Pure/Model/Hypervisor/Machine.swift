@@ -32,7 +32,7 @@ package struct NetworkDefinition: Hashable, Sendable {
   /// If true, the network's DNS server never forwards queries for ``domain``.
   ///
   /// This is false for a site's domain, which contains other names too.
-  package var isOwnDomain = true
+  package var usesDefaultDomain = true
   package var hosts: [Host]
 
   package init(
@@ -298,16 +298,16 @@ package struct PoolContents: Hashable, Sendable {
   /// This names the complete volumes, and excludes those whose creation was interrupted.
   package var volumes: [String]
   /// This names the volumes whose creation was interrupted.
-  package var torn: [String]
-  package var all: [String] { volumes + torn }
+  package var partialVolumes: [String]
+  package var all: [String] { volumes + partialVolumes }
 
   package init(
-    path: String, available: ByteCount, volumes: [String], torn: [String] = []
+    path: String, available: ByteCount, volumes: [String], partialVolumes: [String] = []
   ) {
     self.path = path
     self.available = available
     self.volumes = volumes
-    self.torn = torn
+    self.partialVolumes = partialVolumes
   }
 }
 

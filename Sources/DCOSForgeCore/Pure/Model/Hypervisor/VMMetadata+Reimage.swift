@@ -10,7 +10,9 @@ extension VMMetadata {
       case .dataDisks:
         // The affected disks include new disks that would be mounted over a directory of an
         // existing disk.
-        let affected = wanted.dataDisks.filter { new in dataDisks.contains { $0.holds(new.mount) } }
+        let affected = wanted.dataDisks.filter { new in
+          dataDisks.contains { $0.containsPath(new.mount) }
+        }
         return shrinks || !DataDisk.canChange(from: dataDisks, to: affected)
       default: return change.need == .keys || change.need == .scratch
       }
@@ -21,11 +23,13 @@ extension VMMetadata {
   ///
   /// That disk must not shrink, because the agent offers its space as a resource.
   private var workDiskSize: Int64 {
-    let disk = dataDisks.filter { $0.holds("/var/lib/mesos/slave") }.max { $0.mount < $1.mount }
+    let disk = dataDisks.filter { $0.containsPath("/var/lib/mesos/slave") }.max {
+      $0.mount < $1.mount
+    }
     return (disk?.size ?? parts[.disk].flatMap { ByteCount($0) })?.bytes ?? 0
   }
 }
 
 extension DataDisk {
-  package func holds(_ path: String) -> Bool { (path + "/").hasPrefix(mount + "/") }
+  package func containsPath(_ path: String) -> Bool { (path + "/").hasPrefix(mount + "/") }
 }

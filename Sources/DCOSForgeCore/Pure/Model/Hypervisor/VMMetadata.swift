@@ -25,21 +25,21 @@ package struct VMMetadata: Hashable, Sendable {
   ///
   /// A VM that was powered off before then must be created again, because a power cut corrupts the
   /// files of the first boot, and cloud-init does not write them twice.
-  package var hasAnswered = false
+  package var hasCompletedFirstBoot = false
   /// If true, this is a temporary VM that only builds a prepared layer.
   ///
   /// A run that finds it replaces it with the node's real VM.
-  package var preparesLayer = false
+  package var isLayerBuilder = false
   /// This is true for a master that has not yet passed a quorum gate.
   ///
   /// A master without this flag may be part of a ZooKeeper ensemble, as may every VM whose metadata
   /// predates the flag.
-  package var awaitsProof = false
+  package var awaitsQuorumVerification = false
   /// This names the snapshot that an unfinished restore still has to apply to the VM.
   ///
   /// Restoring the snapshot clears the name, because it replaces this metadata with the snapshot's
   /// own.
-  package var awaitedSnapshot: String?
+  package var pendingSnapshotRestore: String?
   /// If true, a cluster file manages the VM, so commands that use the built-in default cluster must
   /// not touch it.
   package var isFromFile = false
@@ -66,7 +66,7 @@ package struct VMMetadata: Hashable, Sendable {
 
   /// Copies from `former` the settings that only a step inside the node can change, because
   /// redefining the VM does not apply them.
-  package mutating func keepLiveParts(of former: VMMetadata) {
+  package mutating func preserveLiveSettings(of former: VMMetadata) {
     for change in MachineChange.changes(from: former, to: self) where change.need == .live {
       parts[change.part] = former.parts[change.part]
       if change.part == .login { keyLabels = former.keyLabels }
@@ -131,7 +131,7 @@ package struct VMMetadata: Hashable, Sendable {
   /// This is true while a `wipe --keep-data-disks` of the node is unfinished.
   package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
 
-  package var isCondemned: Bool { pending.contains(.replacement) }
+  package var isPendingReplacement: Bool { pending.contains(.replacement) }
 
   package mutating func cancelReplacement() {
     pending.subtract([.replacement, .wiping, .missingDisk, .uninstalled])
@@ -140,7 +140,7 @@ package struct VMMetadata: Hashable, Sendable {
   /// This is true if the node may be removed from the cluster file, which holds for any agent, and
   /// for a master that never joined the ensemble.
   package var mayRetire: Bool {
-    let isMasterThatNeverJoined = role == .master && awaitsProof && generation == 1
+    let isMasterThatNeverJoined = role == .master && awaitsQuorumVerification && generation == 1
     return role.isAgent || isMasterThatNeverJoined
   }
 
@@ -190,7 +190,7 @@ package enum MachinePart: String, CaseIterable, Sendable {
 }
 
 /// The action required to apply a change in the cluster file to an existing node.
-package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
+package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
   /// A step applies the change inside the running node, and then records it in the metadata.
   case live
   /// The change takes effect when the VM next starts.
@@ -204,7 +204,7 @@ package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
   case scratch = "from scratch"
 
   /// Orders the cases from the least destructive to the most destructive.
-  package static func < (one: ChangeNeed, other: ChangeNeed) -> Bool {
+  package static func < (one: ChangeRequirement, other: ChangeRequirement) -> Bool {
     one.ordinal < other.ordinal
   }
 
@@ -239,7 +239,7 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  package var need: ChangeNeed {
+  package var need: ChangeRequirement {
     switch part {
     case .memory, .vcpus, .boot: .restart
     case .userKey, .hostKey: .keys
@@ -272,7 +272,7 @@ package struct MachineChange: Hashable, Sendable {
   }
 
   /// This is true if the change also requires creating or growing a file system in the guest.
-  package var concernsDisks: Bool { part == .disk || part == .dataDisks }
+  package var needsFileSystemChange: Bool { part == .disk || part == .dataDisks }
 
   /// This explains to the operator why the change requires ``need``.
   package var reason: String {

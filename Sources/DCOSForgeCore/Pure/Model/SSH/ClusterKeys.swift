@@ -65,7 +65,7 @@ extension ClusterKeys {
     ForgeError(
       .unreachable, "the state directory does not have the cluster's SSH keys", on: subject,
       observed: "looked in \(directory); each user has their own, and sudo changes the user",
-      next: Remedy.findingKeys, disposition: .final, code: .keysMissing)
+      next: Remedy.missingKeyRemedies, disposition: .final, code: .keysMissing)
   }
 
   /// Returns the error for a state directory that has the cluster's user key, but not the node's

@@ -36,7 +36,7 @@ package struct DetectIPReport: Hashable, Sendable {
     package var stderr: String
 
     /// This is true if the script timed out.
-    package var isStopped: Bool { status == 124 || status == 137 }
+    package var isTimedOut: Bool { status == 124 || status == 137 }
 
     package init(status: Int, milliseconds: Int, stdout: [UInt8], stderr: String = "") {
       self.status = status
@@ -90,8 +90,8 @@ package struct DetectIPReport: Hashable, Sendable {
     case 126, 127: findings.append("the script could not be started (status \(last.status))")
     default: findings.append("the script exited with status \(last.status)")
     }
-    let answered = runs.filter { !$0.isStopped }
-    if let bad = (last.isStopped ? runs : answered).first(where: { !$0.stderr.isEmpty }) {
+    let answered = runs.filter { !$0.isTimedOut }
+    if let bad = (last.isTimedOut ? runs : answered).first(where: { !$0.stderr.isEmpty }) {
       findings.append("the script wrote to standard error: \(Self.shown(Array(bad.stderr.utf8)))")
     }
     if last.status == 0 { findings += Self.answerFindings(last.output, planned, isMaster) }
@@ -113,21 +113,21 @@ package struct DetectIPReport: Hashable, Sendable {
       IPDetectScript.findings(Array(script.utf8))
       + findings(planned: node.address, isMaster: node.role == .master)
     guard !faults.isEmpty else { return nil }
-    let isStopped = runs.last?.isStopped == true
+    let isTimedOut = runs.last?.isTimedOut == true
     return ForgeError(
       .step, "ip-detect does not return the expected address \(node.address)",
       on: node.name.description, observed: faults.joined(separator: "\n"),
-      advice: isStopped
+      advice: isTimedOut
         ? "check the load on the node, and whether ip-detect in \(genconf) blocks"
         : "fix ip-detect in the genconf directory \(genconf)",
-      disposition: isStopped ? .retry : .afterFix, code: .detectIPWrong)
+      disposition: isTimedOut ? .retry : .afterFix, code: .detectIPWrong)
   }
 
   /// This is a warning if the script is too slow for DC/OS's own check, and nil otherwise.
   ///
   /// It is not an error, because that check only reports, and an emulated or busy node is slow at
   /// everything.
-  package var slowness: String? {
+  package var slownessWarning: String? {
     guard let fastest = runs.map(\.milliseconds).min(), fastest > Self.limitMilliseconds else {
       return nil
     }

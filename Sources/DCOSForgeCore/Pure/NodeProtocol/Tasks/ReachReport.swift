@@ -5,7 +5,8 @@ extension NodeScript {
   static func reachPeers(_ peers: [IPv4Address]) -> NodeScript {
     NodeScript(
       [
-        ("peers", .list(peers.map(\.description))), ("large", .text(String(ReachReport.largeData))),
+        ("peers", .list(peers.map(\.description))),
+        ("large", .text(String(ReachReport.largePingPayload))),
       ], files: [PackageResources.reach_peers_sh])
   }
 }
@@ -35,7 +36,7 @@ package struct ReachReport: Sendable {
   package static let largePacket = 1470
   /// This is the ping payload that yields ``largePacket``, after 20 bytes of IP header and 8 bytes
   /// of ICMP header.
-  static let largeData = largePacket - 28
+  static let largePingPayload = largePacket - 28
 
   private static let kind = "peer"
 

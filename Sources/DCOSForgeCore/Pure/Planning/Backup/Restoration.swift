@@ -24,7 +24,7 @@ package struct Restoration: Hashable, Sendable {
   /// Creates a restoration that rebuilds the masters from a survivor, whose archive does not exist
   /// yet.
   package init(rebuilding spec: ClusterSpec) {
-    var backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
+    var backup = BackupArchive(path: "", file: .placeholder, clusterID: "", release: "")
     backup.hasUsers = spec.dcos.version.hasBouncer
     backup.hasEtcd = spec.dcos.version.hasCalico
     self.init(backup)

@@ -47,7 +47,7 @@ package enum StepArguments: Hashable, Sendable {
   /// A recovered installer must reproduce the configuration of the listed nodes.
   ///
   /// `upgradesFrom` has the DC/OS versions that need an upgrade script.
-  case generate(witnesses: [NodeName], upgradesFrom: [DCOSVersion])
+  case generate(referenceNodes: [NodeName], upgradesFrom: [DCOSVersion])
   case resync(awaitsQuorum: Bool)
   case upgradeMasters(from: [DCOSVersion])
   case health(excluded: Set<NodeName>)

@@ -14,45 +14,45 @@ package enum StepCatalog {
     // The timeout covers five attempts. In each, logging in, reading a host key and writing a user
     // key take at most 90 s.
     StepRow(
-      .adopt, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      .adopt, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
       limit: { _ in .seconds(480) }),
 
     StepRow(
-      .network, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(1),
+      .network, .eachHypervisor, stage: .machines, retry: .hypervisor, typicalDuration: .seconds(1),
       limit: { _ in .seconds(60) }),
     StepRow(
-      .pool, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(1),
+      .pool, .eachHypervisor, stage: .machines, retry: .hypervisor, typicalDuration: .seconds(1),
       limit: { _ in .seconds(60) }),
     StepRow(
       .baseImage, .eachHypervisor, stage: .machines, lane: .transfers, retry: .hypervisor,
-      usualTime: .seconds(5),
+      typicalDuration: .seconds(5),
       limit: \.transfer,
       requires: [.step(.pool)]),
 
     StepRow(
-      .drain, .each(.agents), stage: .machines, retry: .never, usualTime: .seconds(15),
+      .drain, .each(.agents), stage: .machines, retry: .never, typicalDuration: .seconds(15),
       limit: \.join,
       losses: [.markGone, .interrupt], requires: [.rejoinGates],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
-      .quorumGuard, .each(.masters), stage: .machines, retry: .never, usualTime: .seconds(1),
+      .quorumGuard, .each(.masters), stage: .machines, retry: .never, typicalDuration: .seconds(1),
       limit: \.boot, changes: false,
       requires: [.some(.drain, of: .agents, "all drains"), .rejoinGates],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
-      .saveSurvivor, .once, stage: .machines, retry: .node, usualTime: .seconds(50),
+      .saveSurvivor, .once, stage: .machines, retry: .node, typicalDuration: .seconds(50),
       limit: { $0.transfer + $0.install },
       requires: [.some(.reachable, of: .masters, "reachable of the surviving masters")]),
     StepRow(
       .remove, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
-      usualTime: .seconds(1),
+      typicalDuration: .seconds(1),
       limit: { _ in .seconds(60) }, losses: [.erase, .detach, .powerOff, .interrupt],
       requires: [
         .step(.pool), .step(.quorumGuard), .step(.saveSurvivor),
         .some(.drain, of: .agents, "its drain (for a master: all drains)"), .rejoinGates,
       ]),
     StepRow(
-      .reimage, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(30),
+      .reimage, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(30),
       limit: { $0.quorum + $0.boot + $0.join + $0.transfer + LimitSpec.powerOff },
       losses: powerOff.union([.erase]),
       requires: [
@@ -60,15 +60,15 @@ package enum StepCatalog {
         .rejoinGates,
       ], after: [.all(.reachable, of: .masters)]),
     StepRow(
-      .resumeAgent, .each(.agents), stage: .machines, retry: .node, usualTime: .seconds(15),
+      .resumeAgent, .each(.agents), stage: .machines, retry: .node, typicalDuration: .seconds(15),
       limit: { $0.boot + $0.join }),
     StepRow(
-      .layerBuilder, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
-      usualTime: .seconds(130), limit: { $0.boot + $0.prerequisites },
+      .layerBuilder, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .layer,
+      typicalDuration: .seconds(130), limit: { $0.boot + $0.prerequisites },
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
     StepRow(
-      .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
-      usualTime: .seconds(100),
+      .preparedLayer, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .layer,
+      typicalDuration: .seconds(100),
       limit: { $0.boot * 2 + $0.prerequisites + $0.install },
       requires: [
         .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.layerBuilder),
@@ -76,32 +76,33 @@ package enum StepCatalog {
       ],
       after: [.some(.preparedLayer, of: .nodes, "the same layer on the previous hypervisor")]),
     StepRow(
-      .stop, .each(.nodes), stage: .machines, retry: .hypervisor, usualTime: .seconds(10),
+      .stop, .each(.nodes), stage: .machines, retry: .hypervisor, typicalDuration: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
       requires: [.some(.stop, of: .nodes, "stop of the agents, then followers, then leader")]),
     StepRow(
-      .createSnapshot, .once, stage: .machines, retry: .never, usualTime: .seconds(5),
+      .createSnapshot, .once, stage: .machines, retry: .never, typicalDuration: .seconds(5),
       limit: \.transfer,
       requires: [.all(.stop, of: .nodes)]),
     StepRow(
-      .revertSnapshot, .once, stage: .machines, retry: .never, usualTime: .seconds(5),
+      .revertSnapshot, .once, stage: .machines, retry: .never, typicalDuration: .seconds(5),
       limit: \.transfer,
       losses: [.erase, .detach], requires: [.step(.pool), .all(.stop, of: .nodes)]),
     StepRow(
-      .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
+      .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, typicalDuration: .seconds(5),
       limit: \.transfer,
       losses: [.erase]),
     StepRow(
-      .deleteDisks, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
+      .deleteDisks, .eachHypervisor, stage: .machines, retry: .hypervisor,
+      typicalDuration: .seconds(5),
       limit: \.transfer,
       losses: [.erase, .markGone]),
     StepRow(
-      .destroy, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
+      .destroy, .eachHypervisor, stage: .machines, retry: .hypervisor, typicalDuration: .seconds(5),
       limit: \.transfer,
       losses: powerOff.union([.erase])),
     StepRow(
-      .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
-      retry: .hypervisor, usualTime: .seconds(1), limit: \.boot, losses: powerOff,
+      .machine, .each(.nodes), stage: .machines, lane: .machines, usesPreparationSlot: true,
+      retry: .hypervisor, typicalDuration: .seconds(1), limit: \.boot, losses: powerOff,
       requires: [
         .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop),
         .step(.reimage),
@@ -111,42 +112,45 @@ package enum StepCatalog {
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
     StepRow(
       .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
-      usualTime: .seconds(1), limit: \.boot,
+      typicalDuration: .seconds(1), limit: \.boot,
       requires: [
         .step(.network), .step(.pool), .step(.baseImage), .step(.stop), .step(.revertSnapshot),
       ]),
     StepRow(
-      .reachable, .each(.nodes), stage: .machines, prepares: true, retry: .never,
-      usualTime: .seconds(50), limit: \.boot,
+      .reachable, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .never,
+      typicalDuration: .seconds(50), limit: \.boot,
       changes: false, requires: [.step(.machine), .step(.start)]),
     StepRow(
-      .authorizedKeys, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      .authorizedKeys, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
       limit: \.boot, requires: [.step(.reachable)]),
     StepRow(
-      .resolvers, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      .resolvers, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
       limit: \.boot, requires: [.step(.reachable)]),
     StepRow(
-      .disks, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(10),
+      .disks, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(10),
       limit: \.prerequisites,
       losses: [.interrupt], requires: [.step(.reachable)]),
     StepRow(
-      .autostart, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(1),
+      .autostart, .eachHypervisor, stage: .machines, retry: .hypervisor,
+      typicalDuration: .seconds(1),
       limit: \.boot,
       after: [.all(.reachable, of: .nodes)]),
     StepRow(
       .recordMigration, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
-      usualTime: .seconds(1), limit: { _ in .seconds(60) }),
+      typicalDuration: .seconds(1), limit: { _ in .seconds(60) }),
     StepRow(
-      .stepClock, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      .stepClock, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
       limit: \.timeSync,
       requires: [.step(.reachable)],
       after: [.some(.stepClock, of: .bootstrap, "step-clock of the bootstrap node")]),
     StepRow(
-      .reactivate, .each(.agents), stage: .machines, retry: .hypervisor, usualTime: .seconds(10),
+      .reactivate, .each(.agents), stage: .machines, retry: .hypervisor,
+      typicalDuration: .seconds(10),
       limit: { $0.quorum + $0.join }, requires: [.step(.reachable), .step(.disks)],
       after: [.all(.reachable, of: .masters), .all(.resumeServices, of: .masters)]),
     StepRow(
-      .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, usualTime: .seconds(15),
+      .preScripts, .each(.nodes), stage: .prerequisites, retry: .node,
+      typicalDuration: .seconds(15),
       limit: \.scripts,
       losses: [.interrupt],
       requires: [
@@ -155,32 +159,33 @@ package enum StepCatalog {
         .some(.preScripts, of: .masters, "pre-scripts of the previous master (where DC/OS runs)"),
       ]),
     StepRow(
-      .time, .each(.nodes), stage: .prerequisites, retry: .node, usualTime: .seconds(15),
+      .time, .each(.nodes), stage: .prerequisites, retry: .node, typicalDuration: .seconds(15),
       limit: \.timeSync,
       requires: [.step(.reachable), .step(.resolvers), .step(.preScripts)],
       after: [.some(.time, of: .bootstrap, "time of the bootstrap node (if it is the time server)")]
     ),
     StepRow(
-      .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
-      usualTime: .seconds(80),
+      .prerequisites, .each(.nodes), stage: .prerequisites, usesPreparationSlot: true, retry: .node,
+      typicalDuration: .seconds(80),
       limit: \.prerequisites, losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.resolvers), .step(.disks), .step(.preScripts),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
       ]),
     StepRow(
-      .ipDetect, .each(.members), stage: .prerequisites, retry: .node, usualTime: .seconds(1),
+      .ipDetect, .each(.members), stage: .prerequisites, retry: .node, typicalDuration: .seconds(1),
       limit: \.preflight,
       changes: false, requires: [.step(.reachable)]),
 
     StepRow(
-      .reachPeers, .each(.members), stage: .prerequisites, retry: .node, usualTime: .seconds(1),
+      .reachPeers, .each(.members), stage: .prerequisites, retry: .node,
+      typicalDuration: .seconds(1),
       limit: \.preflight,
       changes: false, requires: [.step(.reachable), .step(.prerequisites)],
       after: [.some(.reachable, of: .nodes, "reachable of the nodes that it probes")]),
 
     StepRow(
-      .upgradeGate, .once, stage: .bootstrap, retry: .never, usualTime: .seconds(5),
+      .upgradeGate, .once, stage: .bootstrap, retry: .never, typicalDuration: .seconds(5),
       limit: \.preflight, changes: false,
       // The gate must wait for these steps, or it would occupy the concurrency slot that they need
       // to make the cluster healthy.
@@ -190,18 +195,18 @@ package enum StepCatalog {
         .all(.resolvers, of: .nodes),
       ]),
     StepRow(
-      .backup, .once, stage: .bootstrap, retry: .node, usualTime: .seconds(50),
+      .backup, .once, stage: .bootstrap, retry: .node, typicalDuration: .seconds(50),
       limit: { $0.transfer + $0.quorum },
       requires: [.step(.upgradeGate)]),
     StepRow(
       .uploadInstaller, .each(.bootstrap), stage: .bootstrap, lane: .transfers, retry: .node,
-      usualTime: .seconds(5), limit: \.transfer,
+      typicalDuration: .seconds(5), limit: \.transfer,
       // A data disk or a script may mount the installer's directory. Waiting for the backup ensures
       // that a refused upgrade keeps the old installer.
       requires: [.step(.reachable), .step(.disks), .step(.preScripts), .step(.backup)]),
     StepRow(
-      .generate, .each(.bootstrap), stage: .bootstrap, prepares: true,
-      retry: .node, usualTime: .seconds(150), limit: { $0.generate + $0.transfer },
+      .generate, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true,
+      retry: .node, typicalDuration: .seconds(150), limit: { $0.generate + $0.transfer },
       // This step must follow the backup, because later runs take the generated files as evidence
       // that the backup exists.
       requires: [
@@ -212,16 +217,16 @@ package enum StepCatalog {
       ],
       output: .upgradeScripts),
     StepRow(
-      .serve, .each(.bootstrap), stage: .bootstrap, prepares: true, retry: .node,
-      usualTime: .seconds(5), limit: \.generate,
+      .serve, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true, retry: .node,
+      typicalDuration: .seconds(5), limit: \.generate,
       requires: [.step(.reachable), .step(.prerequisites), .step(.generate)],
       output: .installerChecksum),
     StepRow(
-      .verifyServed, .once, stage: .bootstrap, retry: .node, usualTime: .seconds(1),
+      .verifyServed, .once, stage: .bootstrap, retry: .node, typicalDuration: .seconds(1),
       limit: \.preflight, changes: false,
       output: .installerChecksum),
     StepRow(
-      .fetch, .each(.members), stage: .bootstrap, retry: .node, usualTime: .seconds(1),
+      .fetch, .each(.members), stage: .bootstrap, retry: .node, typicalDuration: .seconds(1),
       limit: \.preflight, changes: false,
       requires: [
         .step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap),
@@ -229,7 +234,7 @@ package enum StepCatalog {
       ]),
 
     StepRow(
-      .preflight, .each(.members), stage: .preflight, retry: .node, usualTime: .seconds(5),
+      .preflight, .each(.members), stage: .preflight, retry: .node, typicalDuration: .seconds(5),
       limit: \.preflight,
       changes: false,
       requires: [
@@ -240,21 +245,22 @@ package enum StepCatalog {
     // staged packages.
     StepRow(
       .stagePackages, .each(.members), stage: .preflight, lane: .installs, retry: .never,
-      usualTime: .seconds(70), limit: { $0.install + $0.answer + .seconds(60) },
+      typicalDuration: .seconds(70), limit: { $0.install + $0.answer + .seconds(60) },
       requires: [.step(.preflight)],
       after: [.some(.stagePackages, of: .masters, "stage-packages of the masters (for agents)")]),
     StepRow(
-      .fetchPackages, .each(.members), stage: .preflight, retry: .install, usualTime: .seconds(50),
+      .fetchPackages, .each(.members), stage: .preflight, retry: .install,
+      typicalDuration: .seconds(50),
       limit: \.transfer,
       requires: [.step(.prerequisites), .step(.ipDetect), .all(.serve, of: .bootstrap)],
       input: .upgradeScripts),
 
     StepRow(
-      .fenceMaster, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(1),
+      .fenceMaster, .each(.masters), stage: .masters, retry: .node, typicalDuration: .seconds(1),
       limit: \.install, requires: [.step(.saveSurvivor), .step(.preflight)]),
     StepRow(
       .installMaster, .each(.masters), stage: .masters, lane: .installs, retry: .install,
-      usualTime: .seconds(80),
+      typicalDuration: .seconds(80),
       limit: \.install,
 
       // The masters need not wait for the agents' preflight, because a problem that all nodes share
@@ -263,7 +269,7 @@ package enum StepCatalog {
       input: .installerChecksum),
 
     StepRow(
-      .upgradeMasters, .once, stage: .masters, retry: .install, usualTime: .seconds(220),
+      .upgradeMasters, .once, stage: .masters, retry: .install, typicalDuration: .seconds(220),
       limit: { $0.install + $0.quorum },
       losses: [.interrupt, .erase],
       requires: [
@@ -272,31 +278,35 @@ package enum StepCatalog {
 
     StepRow(
       .stageBackup, .each(.masters), stage: .masters, lane: .transfers, retry: .node,
-      usualTime: .seconds(10),
+      typicalDuration: .seconds(10),
       limit: \.transfer,
       requires: [.step(.saveSurvivor), .all(.fenceMaster, of: .masters), .step(.installMaster)]),
     StepRow(
-      .replaceData, .each(.masters), stage: .masters, retry: .install, usualTime: .seconds(10),
+      .replaceData, .each(.masters), stage: .masters, retry: .install,
+      typicalDuration: .seconds(10),
       limit: \.install,
       losses: [.erase, .interrupt],
       requires: [.all(.stageBackup, of: .masters), .step(.reachable)]),
     StepRow(
-      .resumeServices, .each(.masters), stage: .masters, retry: .install, usualTime: .seconds(1),
+      .resumeServices, .each(.masters), stage: .masters, retry: .install,
+      typicalDuration: .seconds(1),
       limit: \.install,
       losses: [.erase, .interrupt], requires: [.all(.replaceData, of: .masters)]),
     StepRow(
-      .repairEpoch, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(10),
+      .repairEpoch, .each(.masters), stage: .masters, retry: .node, typicalDuration: .seconds(10),
       limit: \.quorum, losses: [.interrupt], requires: [.step(.stepClock)]),
     StepRow(
-      .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(10),
+      .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node,
+      typicalDuration: .seconds(10),
       limit: \.quorum,
       losses: [.detach, .interrupt], requires: [.step(.stepClock)]),
     StepRow(
-      .copyReplicatedLog, .once, stage: .masters, retry: .node, usualTime: .seconds(10),
+      .copyReplicatedLog, .once, stage: .masters, retry: .node, typicalDuration: .seconds(10),
       limit: \.transfer,
       losses: [.detach, .interrupt]),
     StepRow(
-      .quorum, .once, stage: .quorum, retry: .hypervisor, usualTime: .seconds(80), limit: \.quorum,
+      .quorum, .once, stage: .quorum, retry: .hypervisor, typicalDuration: .seconds(80),
+      limit: \.quorum,
       changes: false,
       requires: [
         .all(.installMaster, of: .masters), .step(.upgradeMasters),
@@ -305,19 +315,19 @@ package enum StepCatalog {
         .all(.reachable, of: .masters), .all(.reachable, of: .bootstrap),
       ]),
     StepRow(
-      .restoreEtcdKeys, .once, stage: .quorum, retry: .install, usualTime: .seconds(5),
+      .restoreEtcdKeys, .once, stage: .quorum, retry: .install, typicalDuration: .seconds(5),
       limit: \.install,
       requires: [.all(.resumeServices, of: .masters)], after: [.step(.quorum)]),
     StepRow(
-      .restoreUsers, .once, stage: .quorum, retry: .install, usualTime: .seconds(10),
+      .restoreUsers, .once, stage: .quorum, retry: .install, typicalDuration: .seconds(10),
       limit: \.install, losses: [.erase],
       requires: [.all(.stageBackup, of: .masters), .step(.quorum)]),
     StepRow(
-      .restoreMesos, .once, stage: .quorum, retry: .install, usualTime: .seconds(5),
+      .restoreMesos, .once, stage: .quorum, retry: .install, typicalDuration: .seconds(5),
       limit: \.install,
       requires: [.step(.quorum)]),
     StepRow(
-      .restartClients, .each(.members), stage: .agents, retry: .node, usualTime: .seconds(5),
+      .restartClients, .each(.members), stage: .agents, retry: .node, typicalDuration: .seconds(5),
       limit: \.install,
       losses: [.interrupt],
       requires: [
@@ -325,23 +335,23 @@ package enum StepCatalog {
         .step(.reachable),
       ], after: [.step(.restoreEtcdKeys), .step(.restoreUsers)]),
     StepRow(
-      .finishRebuild, .each(.masters), stage: .agents, retry: .node, usualTime: .seconds(1),
+      .finishRebuild, .each(.masters), stage: .agents, retry: .node, typicalDuration: .seconds(1),
       limit: \.install,
       requires: [.step(.quorum), .step(.restoreEtcdKeys), .step(.restartClients)],
       after: [.all(.restartClients, of: .agents)]),
     StepRow(
-      .resetAgent, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(5),
+      .resetAgent, .each(.agents), stage: .agents, retry: .node, typicalDuration: .seconds(5),
       limit: \.join, losses: [.detach]),
     StepRow(
       .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
-      usualTime: .seconds(50),
+      typicalDuration: .seconds(50),
       limit: { $0.install + $0.join }, losses: [.interrupt, .erase],
       requires: [
         .step(.fetchPackages), .step(.quorum),
         .some(.upgradeAgent, of: .agents, "the agents of the previous batch"),
       ], input: .upgradeScripts),
     StepRow(
-      .markGone, .each(.agents), stage: .agents, retry: .never, usualTime: .seconds(2),
+      .markGone, .each(.agents), stage: .agents, retry: .never, typicalDuration: .seconds(2),
       limit: \.join, losses: [.markGone],
       requires: [
         .step(.remove), .some(.reachable, of: .agents, "reachable of its new VM"),
@@ -350,7 +360,7 @@ package enum StepCatalog {
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .installAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
-      usualTime: .seconds(80),
+      typicalDuration: .seconds(80),
       limit: \.install,
       requires: [
         .step(.preflight), .step(.stagePackages), .step(.quorum), .all(.upgradeAgent, of: .agents),
@@ -360,16 +370,17 @@ package enum StepCatalog {
         .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
       ], input: .installerChecksum),
     StepRow(
-      .recoverAgent, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(15),
+      .recoverAgent, .each(.agents), stage: .agents, retry: .node, typicalDuration: .seconds(15),
       limit: { $0.quorum + $0.join * 2 },
       requires: [.step(.reachable), .step(.disks), .step(.installAgent)],
       after: [.all(.reachable, of: .masters)]),
     StepRow(
-      .join, .each(.agents), stage: .agents, retry: .never, usualTime: .seconds(15), limit: \.join,
+      .join, .each(.agents), stage: .agents, retry: .never, typicalDuration: .seconds(15),
+      limit: \.join,
       changes: false,
       requires: [.step(.installAgent), .step(.recoverAgent)]),
     StepRow(
-      .postScripts, .each(.nodes), stage: .agents, retry: .node, usualTime: .seconds(15),
+      .postScripts, .each(.nodes), stage: .agents, retry: .node, typicalDuration: .seconds(15),
       limit: \.scripts,
       losses: [.interrupt],
       requires: [
@@ -382,7 +393,7 @@ package enum StepCatalog {
         .some(.join, of: .agents, "all joins (except on agents)"),
       ]),
     StepRow(
-      .attributes, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(15),
+      .attributes, .each(.agents), stage: .agents, retry: .node, typicalDuration: .seconds(15),
       limit: { $0.quorum * 2 + $0.install + $0.join * 4 }, losses: [.detach, .interrupt],
       requires: [
         .step(.reachable), .step(.disks), .step(.reactivate), .step(.preScripts),
@@ -392,32 +403,32 @@ package enum StepCatalog {
         .some(.attributes, of: .agents, "attributes of the previous agent"),
       ]),
     StepRow(
-      .rejoin, .each(.members), stage: .agents, retry: .never, usualTime: .seconds(10),
+      .rejoin, .each(.members), stage: .agents, retry: .never, typicalDuration: .seconds(10),
       limit: { $0.quorum + $0.join },
       changes: false,
       requires: [.step(.reachable), .step(.disks), .step(.reactivate), .step(.quorum)]),
     StepRow(
-      .restart, .each(.nodes), stage: .agents, retry: .hypervisor, usualTime: .seconds(80),
+      .restart, .each(.nodes), stage: .agents, retry: .hypervisor, typicalDuration: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
         .everything(but: [.layerBuilder, .preparedLayer, .retire, .health, .trial, .eraseDisks]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
-      .retire, .each(.departed), stage: .agents, retry: .never, usualTime: .seconds(15),
+      .retire, .each(.departed), stage: .agents, retry: .never, typicalDuration: .seconds(15),
       limit: { $0.quorum + LimitSpec.powerOff + $0.join * 2 },
       losses: powerOff,
       requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial, .eraseDisks])]),
 
     StepRow(
-      .health, .once, stage: .health, retry: .never, usualTime: .seconds(15), limit: \.health,
+      .health, .once, stage: .health, retry: .never, typicalDuration: .seconds(15), limit: \.health,
       changes: false,
       requires: [.everything(but: [.layerBuilder, .preparedLayer, .trial, .eraseDisks])]),
     StepRow(
-      .trial, .once, stage: .health, retry: .hypervisor, usualTime: .seconds(6),
+      .trial, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(6),
       limit: { LimitSpec.trialLimit + $0.health }, changes: false, requires: [.step(.health)]),
     StepRow(
-      .eraseDisks, .once, stage: .health, retry: .hypervisor, usualTime: .seconds(1),
+      .eraseDisks, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(1),
       limit: { $0.boot + $0.transfer }, losses: [.erase],
       requires: [.everything(but: [.layerBuilder, .preparedLayer])]),
   ]

@@ -44,7 +44,7 @@ final class StepFactory: Sendable {
       after: ids(row.after, node, place) + after, limit: row.limit(spec.limits))
     if let node, !row.losses.isEmpty { step.losses = assessor.losses(of: kind, on: node) }
     step.arguments = arguments(of: kind)
-    step.mayExceedPreparations =
+    step.mayExceedPreparationLimit =
       spec.parallel.preparations == nil && (kind == .generate || kind == .serve)
     return step
   }
@@ -99,6 +99,6 @@ final class StepFactory: Sendable {
     // Only agents that are being upgraded count. Otherwise every `install-agent` step would list
     // all other agents as dependencies.
     guard kind != .upgradeAgent else { return upgradingAgents }
-    return NodeRole.allCases.filter(group.contain).flatMap(spec.nodes)
+    return NodeRole.allCases.filter(group.includes).flatMap(spec.nodes)
   }
 }

@@ -15,21 +15,21 @@ package enum StepOutcome: Hashable, Sendable {
 extension StepOutcome {
   /// This separator precedes each warning in an outcome's text, which is how journals and events
   /// store warnings.
-  private static let warningMark = "; warning: "
+  private static let warningSeparator = "; warning: "
 
   /// Returns the outcome of a step that changed nothing but produced warnings.
   package static func unchanged(_ text: String, warnings: [String]) -> StepOutcome {
-    .unchanged(([text] + warnings).joined(separator: warningMark))
+    .unchanged(([text] + warnings).joined(separator: warningSeparator))
   }
 
   package static func changed(_ text: String, warnings: [String]) -> StepOutcome {
-    .changed(([text] + warnings).joined(separator: warningMark))
+    .changed(([text] + warnings).joined(separator: warningSeparator))
   }
 
   package var warnings: [String] {
     switch self {
     case .changed(let text), .unchanged(let text):
-      text.split(separator: Self.warningMark).dropFirst().map(String.init)
+      text.split(separator: Self.warningSeparator).dropFirst().map(String.init)
     case .failed, .skipped, .stopped: []
     }
   }

@@ -10,10 +10,10 @@ package struct StepRow: Sendable {
   /// If true, the step is part of preparing its node, and counts against `parallel.preparations`.
   ///
   /// A node runs at most one such step at a time.
-  package let prepares: Bool
+  package let usesPreparationSlot: Bool
   package let retry: RetryPolicy
   /// The step takes this long in `dcosforge rehearse`, which models VMs under KVM.
-  package let usualTime: Duration
+  package let typicalDuration: Duration
   /// This computes the step's timeout, which covers all of its attempts.
   package let limit: @Sendable (LimitSpec) -> Duration
   /// This is false for a step that only checks or waits.
@@ -33,7 +33,7 @@ package struct StepRow: Sendable {
 
   init(
     _ kind: StepKind, _ extent: Extent, stage: Stage, lane: Lane = .steps,
-    prepares: Bool = false, retry: RetryPolicy, usualTime: Duration,
+    usesPreparationSlot: Bool = false, retry: RetryPolicy, typicalDuration: Duration,
     limit: @escaping @Sendable (LimitSpec) -> Duration, changes: Bool = true,
     losses: Set<Loss.Kind> = [], requires: [Wait] = [], after: [Wait] = [], input: StepValue? = nil,
     output: StepValue? = nil
@@ -42,9 +42,9 @@ package struct StepRow: Sendable {
     self.extent = extent
     self.stage = stage
     self.lane = lane
-    self.prepares = prepares
+    self.usesPreparationSlot = usesPreparationSlot
     self.retry = retry
-    self.usualTime = usualTime
+    self.typicalDuration = typicalDuration
     self.limit = limit
     self.changes = changes
     self.losses = losses
@@ -76,7 +76,7 @@ package struct StepRow: Sendable {
     case departed
 
     /// Returns whether a node of the cluster file with this role belongs to the group.
-    package func contain(_ role: NodeRole) -> Bool {
+    package func includes(_ role: NodeRole) -> Bool {
       switch self {
       case .bootstrap: role == .bootstrap
       case .masters: role == .master

@@ -24,7 +24,7 @@ final class ClusterInventory: Sendable {
   /// This maps each hypervisor to the volumes that belong to prepared layers.
   let layers: [String: Set<String>]
   /// On these hypervisors, the cluster's pool contains none of the VMs' disks.
-  let emptyPools: Set<String>
+  let hypervisorsWithEmptyPool: Set<String>
   let keptDisks: [KeptDisk]
   /// The snapshots of the cluster's domains are keyed by domain UUID.
   let snapshots: [String: [SnapshotRecord]]
@@ -48,7 +48,7 @@ final class ClusterInventory: Sendable {
     volumes = hypervisors.compactMapValues { $0.poolContents.map { Set($0.volumes) } }
     placement = Placement(blueprint, observed, domains)
     layers = volumes.mapValues { $0.filter(PreparedLayer.owns) }
-    emptyPools = Set(
+    hypervisorsWithEmptyPool = Set(
       hypervisors.filter { _, found in
         let pool = found.pools.first { $0.uuid == blueprint.identity.poolUUID }
         let contents = pool.flatMap(found.knownContents)
@@ -67,8 +67,9 @@ final class ClusterInventory: Sendable {
     ownership = ClusterOwnership(
       blueprint.spec, keys: blueprint.wanted.keys, domains: found, keptDisks: keptDisks)
     hasInstalledMember = owned.contains { _, metadata in
-      metadata.role != .bootstrap && metadata.hasAnswered && !metadata.awaitsProof
-        && !metadata.isCondemned
+      metadata.role != .bootstrap && metadata.hasCompletedFirstBoot
+        && !metadata.awaitsQuorumVerification
+        && !metadata.isPendingReplacement
         && !metadata.pending.contains(.installation)
     }
   }
@@ -99,7 +100,7 @@ final class ClusterInventory: Sendable {
     return zip(blueprint.identity.disks(of: vm).map(\.id), kinds).compactMap { volume, data in
       guard let disk = data.map({ vm.record.dataDisk($0.serial) }) ?? vm.record.systemDisk,
         let path = diskUsage[volume.hypervisor]?.path(of: volume), path != volume.name,
-        !disk.path.isSamePath(as: path), !vm.metadata.preparesLayer
+        !disk.path.isSamePath(as: path), !vm.metadata.isLayerBuilder
       else { return nil }
       let depth = disk.chain.firstIndex { $0.isSamePath(as: path) } ?? 1
       return DivergedDisk(volume: volume, data: data, files: Array(disk.chain.prefix(depth)))
@@ -126,9 +127,11 @@ final class ClusterInventory: Sendable {
     else { return true }
     // No agent is installed before the cluster's first quorum is verified.
     let awaitsFirstQuorum = spec.nodes(.master).allSatisfy { master in
-      vm(of: master.name).map { $0.metadata.awaitsProof && $0.metadata.generation == 1 } ?? false
+      vm(of: master.name).map {
+        $0.metadata.awaitsQuorumVerification && $0.metadata.generation == 1
+      } ?? false
     }
-    return metadata.hasAnswered && !awaitsFirstQuorum
+    return metadata.hasCompletedFirstBoot && !awaitsFirstQuorum
   }
 
   /// Returns one erased disk for each agent that can never return once the given kept disks are

@@ -115,9 +115,9 @@ package struct ClusterOwnership: Sendable {
   /// authorized.
   package var inaccessibleNodes: [NodeName: ForgeError] {
     var errors: [NodeName: ForgeError] = [:]
-    for (record, metadata) in vms where record.whyUnusable == nil {
+    for (record, metadata) in vms where record.disposableDiskReason == nil {
       guard let host = keys.hosts[metadata.node], !metadata.pending.contains(.verification),
-        !metadata.isCondemned || metadata.generation >= host.generation,
+        !metadata.isPendingReplacement || metadata.generation >= host.generation,
         !hasHostKey(of: metadata) || keys.missing[metadata.node] != nil
       else { continue }
       errors[metadata.node] = error(for: metadata)

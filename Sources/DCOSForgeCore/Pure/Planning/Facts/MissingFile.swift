@@ -50,7 +50,7 @@ extension WantedCluster {
   }
 
   package mutating func setMissing(_ file: InputFile, _ reason: MissingFile) {
-    set(file, to: reason.sum.map { LocalArtifact(content: .bytes([]), sum: $0) } ?? .unneeded)
+    set(file, to: reason.sum.map { LocalArtifact(content: .bytes([]), sum: $0) } ?? .placeholder)
     missing[file] = reason
   }
 
@@ -107,7 +107,7 @@ extension [String: ObservedHypervisor] {
   /// exactly one matches.
   func baseImage(prefix: String?) -> SHA256Sum? {
     let volumes = values.flatMap { $0.poolContents?.volumes ?? [] }
-    let sums = Set(volumes.compactMap(Blueprint.baseSum)).filter {
+    let sums = Set(volumes.compactMap(Blueprint.baseImageChecksum)).filter {
       $0.description.hasPrefix(prefix ?? "")
     }
     return sums.count == 1 ? sums.first : nil

@@ -6,7 +6,7 @@ import ForgeNodeProtocol
 struct NodeState {
   var node: NodeSpec
   var transition: MachineTransition
-  var inside: ObservedCluster.Node
+  var observation: ObservedCluster.Node
   var layerBuild: LayerBuild?
   let vm: VM?
   /// This is true if the node could not be inspected, and its VM's metadata is trusted to show that
@@ -28,7 +28,7 @@ struct NodeState {
   /// This is true if a reimage that keeps the node's data disks is planned or unfinished.
   var keepsDataDisks = false
   /// This is true if the node responds although no hypervisor runs its VM.
-  let isStray: Bool
+  let respondsWithoutVM: Bool
   let agent: AgentStateReport?
   let systemVolumes: Result<SystemVolumes, ForgeError>?
   private let isImported: Bool
@@ -40,17 +40,17 @@ struct NodeState {
     self.node = node
     vm = inventory.vm(of: name)
     transition = inventory.transition(node)
-    inside = observed.nodes[name] ?? .notRunning
+    observation = observed.nodes[name] ?? .notRunning
     storage = inventory.storage(of: node)
-    isStray = observed.strays.contains(name)
+    respondsWithoutVM = observed.nodesRespondingWithoutVM.contains(name)
     isImported = blueprint.spec.imported != nil
     agent = observed.agents[name]
     systemVolumes = observed.systemVolumes[name]
     if case .replace = transition { return }
-    applyOutcome(inventory)
+    applyStorageOutcome(inventory)
     if request.rebooting.contains(name), transition == .keep {
       transition = .start(.running, [])
-      inside = .notRunning
+      observation = .notRunning
     }
     guard let vm, !keepsDataDisks else { return }
     let isSelected = request.reimaging.contains(name)
@@ -58,13 +58,13 @@ struct NodeState {
     // A reimage that left a broken installation is started again, because replacing the VM would
     // mark the agent gone.
     if isSelected
-      || vm.metadata.isReimaging && brokenRefusal != nil
+      || vm.metadata.isReimaging && brokenNodeRefusal != nil
         && storage.missing.allSatisfy({ $0.data == nil })
     {
       outcome = .intact
       replacementError = nil
       transition = .remake(vm.record, "new system disk")
-      inside = .notRunning
+      observation = .notRunning
     }
     guard case .restart = transition, blueprint.appliesResizes else { return }
     // A node whose installation is unfinished is resized right away, because the installation may
@@ -73,10 +73,10 @@ struct NodeState {
       node.role == .bootstrap
       ? facts?.served != nil && facts?.generated == blueprint.generation.inputs
       : facts?.dcos.isFinished ?? !vm.metadata.pending.contains(.installation)
-    if !needsRollingRestart { inside = .notRunning }
+    if !needsRollingRestart { observation = .notRunning }
   }
 
-  private mutating func applyOutcome(_ inventory: ClusterInventory) {
+  private mutating func applyStorageOutcome(_ inventory: ClusterInventory) {
     switch transition {
     case .create, .start: outcome = storage.outcome
     case .keep, .restart, .remake, .replace, .changed, .foreign: return
@@ -113,10 +113,10 @@ struct NodeState {
   }
 
   /// This is true if a master that is being reinstalled keeps the cluster's data on its data disks.
-  var keepsStores: Bool { keepsDataDisks && storage.keepsStores }
+  var keepsMasterData: Bool { keepsDataDisks && storage.keepsMasterData }
 
   /// This is true if the node is a VM that has no disk from an earlier installation.
-  var isBlank: Bool {
+  var hasOnlyNewDisks: Bool {
     node.existing == nil && !reusesSystemDisk && !keepsDataDisks
       && retainedMetadata?.keptSerials.isEmpty != false
   }
@@ -124,17 +124,17 @@ struct NodeState {
   var awaitsRejoin: Bool { vm?.metadata.pending.contains(.rejoin) == true }
 
   var facts: FactsReport? {
-    if case .facts(let facts) = inside { facts } else { nil }
+    if case .facts(let facts) = observation { facts } else { nil }
   }
 
   /// This explains why the node's facts are unknown, so that a run has to inspect it first.
   ///
   /// It is nil if the node reported its facts.
-  var unknown: String? {
-    switch inside {
+  var missingFactsReason: String? {
+    switch observation {
     case .facts: nil
     case .unreachable(let error): "unreachable: \(error.summary)"
-    case .notRunning where transition.makes && !reusesSystemDisk: "new VM"
+    case .notRunning where transition.createsVM && !reusesSystemDisk: "new VM"
     case .notRunning where vm?.record.state == .running && !transition.appliedChanges.isEmpty:
       "VM will restart"
     case .notRunning: vm?.record.state == .running ? "VM is not inspected" : "VM is not running"
@@ -145,10 +145,10 @@ struct NodeState {
   ///
   /// It is nil for the bootstrap node, and for a node that is installed, assumed to be installed,
   /// or broken.
-  var install: String? {
+  var installReason: String? {
     guard node.role != .bootstrap, !isAssumedInstalled else { return nil }
     switch facts?.dcos {
-    case nil: return unknown
+    case nil: return missingFactsReason
     case .absent: return "DC/OS is not installed"
     case .installing: return "installation in progress"
     case .installed, .broken: return nil
@@ -157,14 +157,16 @@ struct NodeState {
 
   /// This is the metadata that belongs to the system disk which the node will keep running on, or
   /// nil if the node gets a new disk.
-  var retainedMetadata: VMMetadata? { restoredMetadata ?? (transition.makes ? nil : vm?.metadata) }
+  var retainedMetadata: VMMetadata? {
+    restoredMetadata ?? (transition.createsVM ? nil : vm?.metadata)
+  }
 
   /// This is true for an imported node that already works, whose packages, Docker and system
   /// settings are therefore left unchanged.
-  var keepsSystem: Bool {
+  var keepsSystemSetup: Bool {
     guard isImported, let facts else { return false }
     guard node.role == .bootstrap else { return facts.dcos.isFinished }
-    return facts.prerequisites.contains { $0.item == "docker:service" && !$0.isToDo }
+    return facts.prerequisites.contains { $0.item == "docker:service" && !$0.needsFix }
   }
 
   /// This is the VM whose system disk the plan replaces while keeping its data disks, if any.
@@ -180,7 +182,7 @@ struct NodeState {
 
   /// This is the refusal and the kind of problem if only a reimage can repair the node, and nil
   /// otherwise.
-  var brokenRefusal: (ForgeError, Problem.Kind)? {
+  var brokenNodeRefusal: (ForgeError, Problem.Kind)? {
     func refused(
       _ summary: String, _ observed: String
     ) -> (ForgeError, Problem.Kind) {
@@ -218,8 +220,9 @@ extension [NodeState] {
     func assuming(_ nodeState: NodeState) -> NodeState {
       var nodeState = nodeState
       nodeState.isAssumedInstalled = nodeState.reusesSystemDisk
-      guard nodeState.facts == nil, let metadata = nodeState.vm?.metadata, metadata.hasAnswered,
-        !metadata.awaitsProof, !metadata.pending.contains(.installation)
+      guard nodeState.facts == nil, let metadata = nodeState.vm?.metadata,
+        metadata.hasCompletedFirstBoot,
+        !metadata.awaitsQuorumVerification, !metadata.pending.contains(.installation)
       else { return nodeState }
       nodeState.isAssumedInstalled =
         switch nodeState.transition {
@@ -233,14 +236,14 @@ extension [NodeState] {
     let members = map { $0.node.role == .bootstrap ? $0 : assuming($0) }
     // If any node needs to be installed, the bootstrap node gets no such assumption, because the
     // installation must know what it serves.
-    return members.contains { $0.install != nil } ? members : map(assuming)
+    return members.contains { $0.installReason != nil } ? members : map(assuming)
   }
 
   /// These are the `reachable` steps of the masters that this run starts.
   ///
   /// A step that queries the masters must wait for them, or it would deadlock when only one step
   /// may run at a time.
-  var comingMasters: [StepID] {
+  var startingMasterSteps: [StepID] {
     filter { nodeState in
       guard nodeState.node.role == .master else { return false }
       return if case .start = nodeState.transition { true } else { nodeState.reusesSystemDisk }

@@ -61,7 +61,7 @@ struct NodeStorage {
     }
   }
 
-  private var outcomeWithoutDataDisks: Outcome { lacksStores ? .replacement : .newDataDisks }
+  private var outcomeWithoutDataDisks: Outcome { hasLostMasterData ? .replacement : .newDataDisks }
 
   var missing: [Disk] { ([system] + data).filter { $0.presence == .missing } }
 
@@ -71,7 +71,7 @@ struct NodeStorage {
   }
 
   /// These disks are either missing themselves, or lack a backing file.
-  var dependingOnMissingFiles: [VolumeID] { missing.map(\.id) + missingBacking.map(\.of) }
+  var disksWithMissingFiles: [VolumeID] { missing.map(\.id) + missingBacking.map(\.of) }
 
   /// These data disks may contain files, and so must not be formatted.
   var kept: [DataDisk] {
@@ -88,19 +88,22 @@ struct NodeStorage {
 
   /// These disks contain a master's ZooKeeper data, which is taken as representative of all its
   /// databases.
-  private var storeDisks: [Disk] {
+  private var zooKeeperDisks: [Disk] {
     ["snapshot", "transactions"].map { disk(holding: "/var/lib/dcos/exhibitor/zookeeper/" + $0) }
   }
 
   /// This is true if a master has lost its ZooKeeper data.
   ///
   /// Such a master cannot simply be started, because an empty ZooKeeper must not vote.
-  var lacksStores: Bool { role == .master && storeDisks.contains { $0.presence == .missing } }
+  var hasLostMasterData: Bool {
+    role == .master && zooKeeperDisks.contains { $0.presence == .missing }
+  }
 
   /// This is true if a member of the ensemble has its ZooKeeper data on surviving data disks,
   /// regardless of what happens to its system disk.
-  var keepsStores: Bool {
-    storeDisks.allSatisfy { $0.data.map(kept.contains) == true } && metadata?.awaitsProof != true
+  var keepsMasterData: Bool {
+    zooKeeperDisks.allSatisfy { $0.data.map(kept.contains) == true }
+      && metadata?.awaitsQuorumVerification != true
   }
 
   var lacksCheckpoint: Bool { role.isAgent && lacks("/var/lib/mesos/slave/meta") && !hasCheckpoint }
@@ -114,7 +117,7 @@ struct NodeStorage {
   func lacks(_ path: String) -> Bool { disk(holding: path).presence == .missing }
 
   private func disk(holding path: String) -> Disk {
-    data.filter { $0.data?.holds(path) == true }.max { $0.purpose < $1.purpose } ?? system
+    data.filter { $0.data?.containsPath(path) == true }.max { $0.purpose < $1.purpose } ?? system
   }
 }
 
@@ -129,7 +132,7 @@ extension ClusterInventory {
     }
     .compactMap(\.metadata).first
     let mayBeHidden =
-      emptyPools.contains(host)
+      hypervisorsWithEmptyPool.contains(host)
       || hypervisors.keys.contains { pool(on: $0) != nil && volumes[$0] == nil }
     let isKept = !listed.isEmpty && blueprint.keptVolumes(of: node, among: listed) != nil
     // If the node gets a new system disk, data disks that the old metadata does not list are new
@@ -157,9 +160,11 @@ extension ClusterInventory {
     let host = record.hypervisor
     let name = record.diskName ?? ""
     func disk(_ id: VolumeID, _ data: DataDisk?, isExpected: Bool) -> NodeStorage.Disk {
-      let found = emptyPools.contains(host) && !record.state.isOn ? .unlisted : presence(of: id)
+      let found =
+        hypervisorsWithEmptyPool.contains(host) && !record.state.isOn ? .unlisted : presence(of: id)
       return .init(
-        id: id, data: data, presence: isExpected && metadata.hasAnswered ? found : .present)
+        id: id, data: data,
+        presence: isExpected && metadata.hasCompletedFirstBoot ? found : .present)
     }
     // The domain's own disk path is authoritative, so a disk that was moved out of the pool does
     // not count as missing.
@@ -179,7 +184,8 @@ extension ClusterInventory {
     return NodeStorage(
       role: metadata.role, domain: record.state.isOn ? .on : .off, system: system, data: data,
       metadata: metadata,
-      missingBacking: record.state.isOn && metadata.hasAnswered ? missingBacking(of: vm) : [])
+      missingBacking: record.state.isOn && metadata.hasCompletedFirstBoot
+        ? missingBacking(of: vm) : [])
   }
 
   /// Returns the VM's backing files that are missing.
@@ -191,7 +197,7 @@ extension ClusterInventory {
     return attachedDisks(of: vm).flatMap { id, disk in
       disk.backing.filter { path in
         pools.contains { pool in
-          pool.holds(path)
+          pool.containsPath(path)
             && presence(of: VolumeID(path.fileName, in: pool.name, on: host)) == .missing
         }
       }.map { ($0, id) }
@@ -217,7 +223,7 @@ extension ClusterInventory {
 
 extension PoolRecord {
   /// Returns whether a file is directly in the pool's directory.
-  func holds(_ file: String) -> Bool {
+  func containsPath(_ file: String) -> Bool {
     path.map { file.isSamePath(as: "\($0)/\(file.fileName)") } ?? false
   }
 }

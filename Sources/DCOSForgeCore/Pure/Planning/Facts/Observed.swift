@@ -25,7 +25,7 @@ package struct ObservedCluster: Sendable {
   /// This has the observations of the nodes in the cluster file.
   package var nodes: [NodeName: Node]
   /// These nodes are outside the run's selection, so they were not queried over SSH.
-  package var unasked: Set<NodeName>
+  package var uninspected: Set<NodeName>
   /// The masters should be taken down in this order.
   ///
   /// The list is empty unless the request takes some down.
@@ -45,7 +45,7 @@ package struct ObservedCluster: Sendable {
   /// them.
   ///
   /// They are read only for a rebuild.
-  package var doomedVolumes: Set<PersistentVolume> = []
+  package var volumesLostByRebuild: Set<PersistentVolume> = []
   /// This is the `genconf/` on the bootstrap node.
   ///
   /// It is read only if the recorded inputs differ from the local configuration.
@@ -61,7 +61,7 @@ package struct ObservedCluster: Sendable {
   /// The planner fills this in when it translates the nodes' recorded inputs.
   var generatedNodes: Set<NodeName> = []
   /// These nodes respond although no hypervisor has their VM.
-  package var strays: Set<NodeName> = []
+  package var nodesRespondingWithoutVM: Set<NodeName> = []
   /// These are the authorized keys from the seed images of unreachable VMs that dcosforge 0.1.0 or
   /// earlier created.
   ///
@@ -77,11 +77,11 @@ package struct ObservedCluster: Sendable {
 
   package init(
     hypervisors: [String: ObservedHypervisor], nodes: [NodeName: Node] = [:],
-    unasked: Set<NodeName> = []
+    uninspected: Set<NodeName> = []
   ) {
     self.hypervisors = hypervisors
     self.nodes = nodes
-    self.unasked = unasked
+    self.uninspected = uninspected
   }
 
   package var domains: [DomainRecord] {

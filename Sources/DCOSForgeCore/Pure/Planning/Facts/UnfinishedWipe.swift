@@ -34,7 +34,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
     return spec.nodes.map(\.name).compactMap { node in
       let generation = keys.hosts[node]?.generation ?? 1
       let metadata = vms[node]?.metadata
-      if let metadata, metadata.isCondemned, metadata.generation < generation {
+      if let metadata, metadata.isPendingReplacement, metadata.generation < generation {
         let hostKey = metadata.parts[.hostKey].flatMap(HostKey.publicKey)
         return UnfinishedWipe(node: node, progress: .oldVMExists, hostKey: hostKey)
       }

@@ -23,7 +23,7 @@ package struct WantedCluster: Hashable, Sendable {
   /// These input files are missing, so the corresponding properties contain only placeholders.
   package var missing: [InputFile: MissingFile] = [:]
   /// These are the problems with the kernel and initrd files on the workstation.
-  package var bootFaults: [ForgeError] = []
+  package var bootFileErrors: [ForgeError] = []
   /// If the installer file is missing, this is what the bootstrap node recorded about the installer
   /// that it last ran.
   var recordedInstaller: String?
@@ -44,7 +44,7 @@ package struct WantedCluster: Hashable, Sendable {
   /// Creates a value without input files, for runs that neither create VMs nor generate DC/OS.
   package init(spec: ClusterSpec, keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:])) {
     self.init(
-      spec: spec, keys: keys, image: .unneeded, installer: .unneeded,
+      spec: spec, keys: keys, image: .placeholder, installer: .placeholder,
       genconf: GenconfFiles(config: [], parameters: [], ipDetect: ""))
   }
 
@@ -87,7 +87,7 @@ package struct LocalArtifact: Hashable, Sendable {
   }
 
   /// This placeholder stands in for a file that no step of the run uploads.
-  package static let unneeded = LocalArtifact(bytes: [])
+  package static let placeholder = LocalArtifact(bytes: [])
 
   package init(bytes: [UInt8]) {
     self.init(content: .bytes(bytes), sum: SHA256Sum(hashing: bytes))

@@ -23,7 +23,7 @@ package struct AvailabilityGuards {
   /// This is true if the plan must be computed again after ``ObservedCluster/masterHealth`` has
   /// been read.
   package var needsMasterHealth: Bool {
-    !(agents.isEmpty && rejoining(after: .quorum).isEmpty && resizedMaster == nil)
+    !(agents.isEmpty && wipedNodes(after: .quorum).isEmpty && resizedMaster == nil)
   }
 
   /// This is true if the masters' health must include DC/OS's own checks, which only the guard for
@@ -88,7 +88,7 @@ package struct AvailabilityGuards {
   }
 
   /// Returns the wiped nodes whose removal or reimage waits for a gate of the given kind.
-  private func rejoining(after gate: StepKind) -> [NodeName] {
+  private func wipedNodes(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
       [.remove, .reimage].contains($0.id.kind) && $0.requires.contains { $0.kind == gate }
@@ -101,7 +101,7 @@ package struct AvailabilityGuards {
   /// fail.
   var rejoinRefusal: ForgeError? {
     if let bootstrap = spec.bootstrap?.name, let seen = plan.unseen[bootstrap],
-      case let nodes = rejoining(after: .serve), !nodes.isEmpty
+      case let nodes = wipedNodes(after: .serve), !nodes.isEmpty
     {
       return refusal(
         "cannot be reinstalled while the bootstrap node is unreachable", nodes,
@@ -114,7 +114,7 @@ package struct AvailabilityGuards {
     }
     let untouched = spec.nodes(.master).filter { !masterSteps.map(\.node).contains($0.name) }
     let problems = untouched.compactMap { health.problem(on: $0, in: [.exhibitor]) }
-    let nodes = rejoining(after: .quorum)
+    let nodes = wipedNodes(after: .quorum)
     guard !problems.isEmpty, !nodes.isEmpty else { return nil }
     return refusal(
       "cannot be reinstalled until all masters are serving", nodes, problems.joined(separator: "\n")

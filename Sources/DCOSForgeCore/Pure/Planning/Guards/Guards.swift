@@ -7,7 +7,7 @@ package import ForgeModel
 enum Guard: CaseIterable {
   case selection, keys, hypervisors, lastCopy, recoveredInstaller, masterQuorum, agentQuorum, rejoin
 
-  var yieldsToForce: Bool {
+  var isSkippedByForce: Bool {
     switch self {
     case .selection, .hypervisors: false
     case .keys, .lastCopy, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin: true
@@ -31,7 +31,7 @@ struct Guards {
   private func refusal(by kind: Guard) -> ForgeError? {
     let blueprint = inventory.blueprint
     let availability = AvailabilityGuards(plan, blueprint, observed)
-    if request.force, kind.yieldsToForce { return nil }
+    if request.force, kind.isSkippedByForce { return nil }
     return switch kind {
     case .selection: request.selectionRefusal(spec, replacing: inventory.replacement.nodes)
     case .hypervisors: hypervisorRefusal
@@ -40,7 +40,8 @@ struct Guards {
     case .keys: (commitsWipe ? inventory.ownership.obstacle : missingKey)?.asRefusal
     case .lastCopy: lastCopyRefusal
     case .recoveredInstaller:
-      commitsWipe ? blueprint.unprovedRefusal(wiping: inventory.replacement.nodes, observed) : nil
+      commitsWipe
+        ? blueprint.unverifiedInstallerRefusal(wiping: inventory.replacement.nodes, observed) : nil
     case .masterQuorum: masterRefusal ?? availability.resizeRefusal
     case .agentQuorum: availability.agentRefusal
     case .rejoin: availability.rejoinRefusal
@@ -52,7 +53,7 @@ struct Guards {
   }
   private var unlocated: Set<NodeName> { Set(observed.unlocatedNodes(of: spec).map(\.name)) }
 
-  private func isEverything(_ nodes: [NodeName]) -> Bool {
+  private func includesAllVMs(_ nodes: [NodeName]) -> Bool {
     Set(nodes).isSuperset(of: spec.nodes.filter { $0.existing == nil }.map(\.name))
   }
 
@@ -67,7 +68,7 @@ struct Guards {
       $0.key.node.flatMap(inventory.vm)
     }
     let reviews = stopping.map { MissingDiskReview($0, inventory) }
-    let known = reviews.filter { !erased.isSuperset(of: $0.storage.dependingOnMissingFiles) }
+    let known = reviews.filter { !erased.isSuperset(of: $0.storage.disksWithMissingFiles) }
       .compactMap(\.lastCopyError).first
     guard known == nil, plan.refusals.isEmpty else { return known }
     return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
@@ -80,7 +81,7 @@ struct Guards {
     let missing = inventory.blueprint.wanted.keys.missing
     return switch request.action {
     case .power(.restart, let nodes),
-      .power(.stop, let nodes) where !isEverything(nodes) && !masters(among: nodes).isEmpty:
+      .power(.stop, let nodes) where !includesAllVMs(nodes) && !masters(among: nodes).isEmpty:
       nodes.compactMap { missing[$0] }.first
     case .snapshot(.create, _), .snapshot(.restore, _): missing.min { $0.key < $1.key }?.value
     default: nil
@@ -101,7 +102,7 @@ struct Guards {
     case .power(_, let nodes) where unlocated.isSuperset(of: nodes): return plan.skipped
     case .power(.restart, _): break
     case .power(.stop, let nodes)
-    where !isEverything(nodes) && !running.isDisjoint(with: masters(among: nodes)): break
+    where !includesAllVMs(nodes) && !running.isDisjoint(with: masters(among: nodes)): break
     default: return nil
     }
     // Two runs that reach disjoint sets of hosts could each take a master down. Requiring a
@@ -145,10 +146,10 @@ struct Guards {
       return quorum.refusal(restarting: first, of: spec)
     }
     // No quorum is needed if every master and agent is being stopped or is already off.
-    let isWhole = spec.members.allSatisfy {
+    let stopsAllMembers = spec.members.allSatisfy {
       selected.contains($0.name) || $0.existing == nil && !on.contains($0.name)
     }
-    return isWhole || isEverything(nodes) && going.count == order.count
+    return stopsAllMembers || includesAllVMs(nodes) && going.count == order.count
       ? nil : quorum.refusal(stopping: going, of: spec)
   }
 

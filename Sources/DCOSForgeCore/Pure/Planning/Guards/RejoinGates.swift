@@ -11,7 +11,7 @@ struct RejoinGates {
   func applied(to steps: [PlannedStep]) -> [PlannedStep] {
     let masters = nodeStates.masters
     let hasEnsemble = masters.contains {
-      $0.node.existing != nil || $0.retainedMetadata?.awaitsProof == false
+      $0.node.existing != nil || $0.retainedMetadata?.awaitsQuorumVerification == false
     }
     guard hasEnsemble, blueprint.request.extent.lastStage >= .quorum else { return steps }
     let forced =

@@ -8,13 +8,13 @@ struct InstallPlanner {
   let nodeStates: [NodeState]
   let upgrade: UpgradeDecision
   let defersUpgrade: Bool
-  let isUnproved: Bool
+  let needsQuorumVerification: Bool
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
   /// Up to this many agents on blank VMs are installed without a canary, because waiting for one
   /// would take longer than reimaging them all.
-  private static let fewAgents = 5
+  private static let maxAgentsWithoutCanary = 5
 
   var packagesForLayers: LayerPlanner.Packages {
     // An upgrade generates the packages only after its gate, which waits for every new VM, so
@@ -36,14 +36,14 @@ struct InstallPlanner {
     guard !nodeState.isAssumedInstalled else { return [] }
     let node = nodeState.node
     var steps: [PlannedStep] = []
-    let isPrepared = nodeState.keepsSystem
+    let isPrepared = nodeState.keepsSystemSetup
     if !isPrepared, let reason = prerequisiteReason(nodeState) {
       // ip-detect runs first, so that an existing machine with an unexpected address is left
       // unchanged.
       let addressCheck = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
       steps.append(step(.prerequisites, node.name, reason: reason, requires: addressCheck))
     }
-    let servesTime = blueprint.timeSettings(node).servesTo != nil
+    let servesTime = blueprint.timeSettings(node).clientNetwork != nil
     if !isPrepared || servesTime, let reason = timeReason(nodeState) {
       let server = blueprint.timeSettings(node).servers.isEmpty ? nil : spec.bootstrap?.name
       steps.append(
@@ -51,7 +51,7 @@ struct InstallPlanner {
           .time, node.name, reason: reason,
           after: server == node.name ? [] : [StepID(.time, server)]))
     }
-    if let reason = nodeState.install {
+    if let reason = nodeState.installReason {
       steps.append(step(.ipDetect, node.name, reason: reason))
       if spansHosts {
         steps.append(
@@ -64,16 +64,16 @@ struct InstallPlanner {
   }
 
   private func prerequisiteReason(_ nodeState: NodeState) -> String? {
-    guard let facts = nodeState.facts else { return nodeState.unknown }
-    let missing = facts.prerequisites.filter(\.isToDo)
+    guard let facts = nodeState.facts else { return nodeState.missingFactsReason }
+    let missing = facts.prerequisites.filter(\.needsFix)
     return missing.isEmpty ? nil : "to fix: " + missing.map(\.item).joined(separator: ", ")
   }
 
   private func timeReason(_ nodeState: NodeState) -> String? {
-    guard let facts = nodeState.facts else { return nodeState.unknown }
+    guard let facts = nodeState.facts else { return nodeState.missingFactsReason }
     guard facts.isTimeSet else { return "time configuration does not match time.servers" }
     guard let clock = facts.clock else { return "clock status could not be read" }
-    let serves = blueprint.timeSettings(nodeState.node).servesTo != nil
+    let serves = blueprint.timeSettings(nodeState.node).clientNetwork != nil
     let servesOwnClock = serves && clock.source == ClockRecord.local
     return clock.isGood || servesOwnClock
       ? nil : "the clock is not synchronized (\(clock.source))"
@@ -88,44 +88,46 @@ struct InstallPlanner {
     var steps: [PlannedStep] = []
     if !current || !upgrade.nodes.isEmpty {
       let reason =
-        nodeState.unknown ?? (current ? "needed by the nodes to upgrade" : nil)
+        nodeState.missingFactsReason ?? (current ? "needed by the nodes to upgrade" : nil)
         ?? (nodeState.facts?.generated == nil
           ? "DC/OS has not been generated"
           : "configuration or installer changed since the last run")
-      let asked = witnesses.map { StepID(.reachable, $0) }
+      let asked = referenceNodes.map { StepID(.reachable, $0) }
       // On an existing machine, the prerequisites step checks the free space before the upload.
       let spaceCheck = nodeState.node.existing == nil ? [] : [StepID(.prerequisites, node)]
       steps.append(step(.uploadInstaller, node, reason: reason, requires: spaceCheck))
       steps.append(
         step(.generate, node, reason: reason, after: asked)
-          .with(.generate(witnesses: witnesses, upgradesFrom: upgrade.releases.sorted())))
+          .with(.generate(referenceNodes: referenceNodes, upgradesFrom: upgrade.releases.sorted())))
     }
     if !current || nodeState.facts?.served == nil || !upgrade.nodes.isEmpty {
       let reason =
         nodeState.facts?.served == nil
         ? "install files are not being served" : "nodes fetch the newly generated files"
-      steps.append(step(.serve, node, reason: nodeState.unknown ?? reason))
+      steps.append(step(.serve, node, reason: nodeState.missingFactsReason ?? reason))
     }
     return steps
   }
 
   var installSteps: [PlannedStep] {
-    let due = nodeStates.filter { $0.install != nil }
+    let due = nodeStates.filter { $0.installReason != nil }
     let masters = due.filter { $0.node.role == .master }
     let agents =
       due.filter { $0.node.role == .agent } + due.filter { $0.node.role == .publicAgent }
     // Every node is checked before DC/OS is installed on it.
     var steps = due.flatMap { nodeState in
       [StepKind.fetch, .preflight].map {
-        step($0, nodeState.node.name, reason: nodeState.install ?? "")
+        step($0, nodeState.node.name, reason: nodeState.installReason ?? "")
       }
     }
     steps += stagingSteps(due)
     if !due.isEmpty, spec.bootstrap == nil {
       steps.append(step(.verifyServed, reason: "new nodes install from \(spec.bootstrapURL)"))
     }
-    steps += masters.map { step(.installMaster, $0.node.name, reason: $0.install ?? "") }
-    guard !due.isEmpty || isUnproved || !upgrade.nodes.isEmpty || !nodeStates.comingMasters.isEmpty
+    steps += masters.map { step(.installMaster, $0.node.name, reason: $0.installReason ?? "") }
+    guard
+      !due.isEmpty || needsQuorumVerification || !upgrade.nodes.isEmpty
+        || !nodeStates.startingMasterSteps.isEmpty
     else {
       return steps
     }
@@ -146,7 +148,7 @@ struct InstallPlanner {
     let masters = due.masters.map { StepID(.stagePackages, $0.node.name) }
     return due.filter { $0.facts?.dcos != .installing }.map {
       step(
-        .stagePackages, $0.node.name, reason: $0.install ?? "",
+        .stagePackages, $0.node.name, reason: $0.installReason ?? "",
         after: $0.node.role.isAgent ? masters : [])
     }
   }
@@ -156,7 +158,8 @@ struct InstallPlanner {
   /// If a failure would affect more than a few blank VMs, the first agent is a canary, and the
   /// others start only after the Mesos leader lists it.
   private func agentSteps(_ agents: [NodeState]) -> [PlannedStep] {
-    let needsCanary = agents.count > Self.fewAgents || !agents.allSatisfy(\.isBlank)
+    let needsCanary =
+      agents.count > Self.maxAgentsWithoutCanary || !agents.allSatisfy(\.hasOnlyNewDisks)
     let canary = needsCanary && agents.count > 1 ? agents[0].node.name : nil
     let privateJoins = agents.filter { $0.node.role == .agent }.map { StepID(.join, $0.node.name) }
     return agents.flatMap { nodeState -> [PlannedStep] in
@@ -164,7 +167,7 @@ struct InstallPlanner {
       let isCanary = node.name == canary
       return [
         step(
-          .installAgent, node.name, reason: nodeState.install ?? "",
+          .installAgent, node.name, reason: nodeState.installReason ?? "",
           requires: isCanary ? [] : canary.map { [StepID(.join, $0)] } ?? [],
           after: node.role == .publicAgent ? privateJoins : []),
         step(
@@ -178,10 +181,10 @@ struct InstallPlanner {
   /// A recovered installer is verified against these few nodes, which may already run DC/OS.
   ///
   /// The list is empty for any other installer.
-  private var witnesses: [NodeName] {
+  private var referenceNodes: [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }
     let staying = nodeStates.filter {
-      $0.node.role != .bootstrap && (!$0.transition.makes || $0.reusesSystemDisk)
+      $0.node.role != .bootstrap && (!$0.transition.createsVM || $0.reusesSystemDisk)
     }
     let known = staying.filter { $0.facts?.dcos.isFinished == true }
     let candidates = known.isEmpty ? staying.filter { $0.facts == nil } : known

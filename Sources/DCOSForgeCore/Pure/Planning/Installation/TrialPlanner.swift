@@ -7,7 +7,7 @@ struct TrialPlanner {
   let spec: ClusterSpec
   let owned: [VM]
   let nodeStates: [NodeState]
-  let unasked: Set<NodeName>
+  let uninspected: Set<NodeName>
   let hasLostMajority: Bool
   let step: StepFactory
 
@@ -15,29 +15,29 @@ struct TrialPlanner {
   /// left untested.
   var steps: [PlannedStep] {
     let checks: [HealthComponent] = [.taskLaunch, .marathon]
-    guard request.command.may(.trial), !mayAwaitRestore,
+    guard request.command.canRunStep(.trial), !mayHavePendingRestore,
       !checks.contains(where: { spec.ignoredChecks.contains($0.rawValue) })
     else { return [] }
     let agents = nodeStates.filter { nodeState in
       let pending = nodeState.vm?.metadata.pending ?? []
       return nodeState.node.role.isAgent
-        && (nodeState.install != nil || !pending.isDisjoint(with: [.installation, .trial]))
+        && (nodeState.installReason != nil || !pending.isDisjoint(with: [.installation, .trial]))
     }
     guard !agents.isEmpty else { return [] }
     var trial = step(.trial, reason: "verify that a task runs on each new agent")
     trial.limit += LimitSpec.trialLimit * ((agents.count - 1) / LimitSpec.trialBatch)
-    return [trial.with(.trial(agents: agents.map(\.node.name), excluded: unasked))]
+    return [trial.with(.trial(agents: agents.map(\.node.name), excluded: uninspected))]
   }
 
   /// This is true if the cluster's data may still have to be restored.
   ///
   /// The trial is then skipped, because a new resource offer can make Marathon destroy persistent
   /// volumes that it does not know.
-  private var mayAwaitRestore: Bool {
-    let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.install != nil }
-    let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.install == nil }
+  private var mayHavePendingRestore: Bool {
+    let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.installReason != nil }
+    let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.installReason == nil }
     let hasOtherReimage = owned.contains {
-      $0.metadata.isReimaging && unasked.contains($0.metadata.node)
+      $0.metadata.isReimaging && uninspected.contains($0.metadata.node)
     }
     return hasLostMajority || (mastersAreNew && agentsStay) || hasOtherReimage
   }

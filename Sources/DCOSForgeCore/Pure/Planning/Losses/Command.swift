@@ -53,5 +53,5 @@ package enum Command: String, CaseIterable, Sendable {
     }
   }
 
-  func may(_ kind: StepKind) -> Bool { kinds.contains(kind) }
+  func canRunStep(_ kind: StepKind) -> Bool { kinds.contains(kind) }
 }

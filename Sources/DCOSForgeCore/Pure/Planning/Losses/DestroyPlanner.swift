@@ -33,7 +33,7 @@ struct DestroyPlanner {
     on name: String, _ found: ObservedHypervisor, _ keepingImage: Bool
   ) -> [Loss] {
     let networks = found.networks.filter { $0.uuid == blueprint.identity.networkUUID }
-    let pool = blueprint.identity.poolInventory(found, keepingImage: keepingImage)
+    let pool = blueprint.identity.poolLossDescription(found, keepingImage: keepingImage)
     let objects =
       (pool.map { [("pool", $0)] } ?? []) + networks.map { ("network", "network \($0.name)") }
     return objects.map { object, detail in
@@ -133,18 +133,18 @@ extension ClusterIdentity {
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)
-      + all.filter { isOursByName($0) && !(keepingImage && Self.isImage($0, among: all)) }
+      + all.filter { isManagedVolumeName($0) && !(keepingImage && Self.isImage($0, among: all)) }
   }
 
   /// Returns whether `destroy --keep-image` keeps the volume, which it does for a base image and
   /// for a sealed prepared layer over one.
   package static func isImage(_ volume: String, among volumes: [String]) -> Bool {
-    Blueprint.isBase(volume) || PreparedLayer.isSealed(volume, among: volumes)
+    Blueprint.isBaseImage(volume) || PreparedLayer.isSealed(volume, among: volumes)
   }
 
   /// Describes what `destroy` deletes from the cluster's pool, or returns nil if it deletes
   /// nothing.
-  package func poolInventory(_ found: ObservedHypervisor, keepingImage: Bool) -> String? {
+  package func poolLossDescription(_ found: ObservedHypervisor, keepingImage: Bool) -> String? {
     guard found.pools.contains(where: { $0.uuid == poolUUID }) else { return nil }
     guard found.poolContents != nil else {
       return "this cluster's volumes in pool \(poolName) (inactive)"

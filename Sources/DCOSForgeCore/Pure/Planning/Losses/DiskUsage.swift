@@ -108,7 +108,8 @@ package struct DiskUsage: Sendable {
         next: [remedy(toFree: path, from: overlay, own: uuid)], disposition: .final)
     }
     let writer = uses[path.fileName]?.first { use in
-      use.domain.uuid != uuid && use.domain.state.hasMemory && use.path.isSamePath(as: path)
+      use.domain.uuid != uuid && use.domain.state.hasLiveMemoryState
+        && use.path.isSamePath(as: path)
     }
     guard let writer, identity.owner(of: path.fileName) != nil else { return nil }
     return ForgeError(

@@ -19,7 +19,7 @@ package struct KeptDisk: Hashable, Sendable {
   /// This is true if `wipe --undo` would return the node to this disk.
   ///
   /// Only the `disks` command determines it.
-  package var canReturn = false
+  package var isUndoTarget = false
   /// This names the hypervisor on which the VM uses another file of the same name, as happens after
   /// a migration.
   package var supersededOn: String?
@@ -37,7 +37,8 @@ package struct KeptDisk: Hashable, Sendable {
 
   fileprivate var wasReplacedAsBroken: Bool {
     guard let metadata else { return false }
-    return metadata.isCondemned && metadata.pending.isDisjoint(with: [.wiping, .missingDisk])
+    return metadata.isPendingReplacement
+      && metadata.pending.isDisjoint(with: [.wiping, .missingDisk])
   }
 
   package var erasure: Loss { Loss(.erase, .disk(id), of: node, detail) }

@@ -12,7 +12,7 @@ package struct Loss: Hashable, Sendable {
     case interrupt
 
     /// This is true if the run itself does not undo the loss.
-    package var isLasting: Bool { ![.powerOff, .interrupt].contains(self) }
+    package var isPermanent: Bool { ![.powerOff, .interrupt].contains(self) }
   }
 
   package enum Object: Hashable, Sendable {
@@ -87,7 +87,7 @@ package struct Loss: Hashable, Sendable {
   /// This is true if a workload loses access to its data.
   ///
   /// No run causes such a loss without confirmation.
-  package var concernsData: Bool {
+  package var losesData: Bool {
     let detachesData = key.kind == .detach && key.object == .data
     return key.kind == .erase || key.kind == .markGone || detachesData
   }
@@ -127,7 +127,7 @@ package struct Consent: Sendable {
     unseen(among: losses).allSatisfy { loss in
       switch scope {
       case .nothingElse: false
-      case .allButData: !loss.concernsData
+      case .allButData: !loss.losesData
       case .allButErasures: loss.key.kind != .erase
       }
     }

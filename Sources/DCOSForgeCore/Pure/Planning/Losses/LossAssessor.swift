@@ -18,7 +18,7 @@ struct LossAssessor {
     func interruption(_ detail: String) -> [Loss] {
       [Loss(.interrupt, .services, of: node, detail)]
     }
-    func whereInUse(_ detail: String) -> [Loss] {
+    func interruptionIfInUse(_ detail: String) -> [Loss] {
       guard case .facts(let facts)? = observed.nodes[node] else { return [] }
       return facts.dcos.isFinished || spec.node(node)?.existing != nil ? interruption(detail) : []
     }
@@ -30,20 +30,22 @@ struct LossAssessor {
     case .machine:
       guard let vm else {
         return spec.node(node).flatMap {
-          KeptDiskReview(inventory: inventory).emptyReturn(of: $0, observed.agentList)
+          KeptDiskReview(inventory: inventory).missingSystemDiskLoss(of: $0, observed.agentList)
         }.map { [$0] } ?? []
       }
       switch spec.node(node).map(inventory.transition) {
       case .restart?: return powerOff(vm)
-      case .create? where vm.record.state.hasMemory: return powerOff(vm)
+      case .create? where vm.record.state.hasLiveMemoryState: return powerOff(vm)
       default: return []
       }
     case .disks:
       guard let metadata = vm?.metadata, metadata.role.isAgent else { return [] }
       let isReimaged = metadata.isReimaging || request.reimaging.contains(node)
-      return whereInUse("the Mesos agent" + (isReimaged ? "" : "; tasks keep running"))
-    case .prerequisites: return whereInUse("Docker and its containers, if its settings change")
-    case .preScripts, .postScripts: return whereInUse("whatever the operator's scripts restart")
+      return interruptionIfInUse("the Mesos agent" + (isReimaged ? "" : "; tasks keep running"))
+    case .prerequisites:
+      return interruptionIfInUse("Docker and its containers, if its settings change")
+    case .preScripts, .postScripts:
+      return interruptionIfInUse("whatever the operator's scripts restart")
     case .upgradeAgent:
       return interruption("DC/OS's services, for the upgrade")
         + (request.drains ? [tasks(on: node)] : [])
@@ -80,7 +82,7 @@ struct LossAssessor {
         ? inventory.divergedDisks(of: vm).flatMap { erasure(of: $0, on: node) } + disks : [])
       + (erases ? volumes.losses(on: vm) : []) + snapshots
       + vm.record.extraDevices.map { Loss(.detach, .device($0), of: node, $0) }
-      + (vm.record.state.hasMemory ? powerOff(vm) : [])
+      + (vm.record.state.hasLiveMemoryState ? powerOff(vm) : [])
   }
 
   /// Returns the losses from erasing kept disks, including the persistent volumes on them.
@@ -112,7 +114,7 @@ struct LossAssessor {
     var losses: [Loss] = []
     // An interrupted reimage may already have erased the system disk, or left a blank one in its
     // place.
-    if vm.metadata.hasAnswered,
+    if vm.metadata.hasCompletedFirstBoot,
       inventory.presence(of: system.id) != .missing || vm.record.state.isOn
     {
       losses = [Loss(.erase, .disk(system.id), of: name, "\(system.detail): \(detail)")]

@@ -6,10 +6,10 @@ package import ForgeModel
 /// The planner and the check during a run share it, so that both apply the same rule.
 package struct NetworkUsage: Sendable {
   private let identity: ClusterIdentity
-  private var byNode: [NodeName: [DomainRecord]] = [:]
+  private var domainsByNode: [NodeName: [DomainRecord]] = [:]
   /// This index contains only the domains that are attached to the cluster's network.
-  private var byMAC: [String: [DomainRecord]] = [:]
-  private var byAddress: [IPv4Address: [DomainRecord]] = [:]
+  private var domainsByMAC: [String: [DomainRecord]] = [:]
+  private var domainsByAddress: [IPv4Address: [DomainRecord]] = [:]
 
   package init(_ identity: ClusterIdentity, domains: [DomainRecord]) {
     self.identity = identity
@@ -18,12 +18,12 @@ package struct NetworkUsage: Sendable {
       first, _ in first
     }
     for domain in domains {
-      if let metadata = domain.metadata { byNode[metadata.node, default: []].append(domain) }
+      if let metadata = domain.metadata { domainsByNode[metadata.node, default: []].append(domain) }
       let network = bridges[domain.hypervisor, default: spec.network.name]
       for interface in domain.interfaces where interface.sources.contains(network) {
-        byMAC[interface.mac, default: []].append(domain)
+        domainsByMAC[interface.mac, default: []].append(domain)
         if let metadata = domain.metadata {
-          byAddress[metadata.address, default: []].append(domain)
+          domainsByAddress[metadata.address, default: []].append(domain)
         }
       }
     }
@@ -33,8 +33,8 @@ package struct NetworkUsage: Sendable {
   ///
   /// No command could tell which of those VMs is the node.
   package func duplicateRefusal(_ node: NodeName) -> ForgeError? {
-    guard let marked = byNode[node], marked.count > 1 else { return nil }
-    let own = identity.owned(among: marked).map(\.record)
+    guard let claimingDomains = domainsByNode[node], claimingDomains.count > 1 else { return nil }
+    let own = identity.owned(among: claimingDomains).map(\.record)
     guard own.count > 1 else { return nil }
     return ForgeError(
       .refused, "has more than one VM", on: node.description,
@@ -64,18 +64,22 @@ package struct NetworkUsage: Sendable {
     running node: NodeName, at address: IPv4Address, mac: String, isNew: Bool = false
   ) -> ForgeError? {
     if let refusal = duplicateRefusal(node) { return refusal }
-    let twin = (byMAC[mac, default: []] + byAddress[address, default: []]).first { domain in
-      // virt-clone copies the ownership metadata but changes the MAC address.
-      let isIdleClone = domain.metadata?.cluster == identity.spec.name && !domain.state.isOn
-      return (domain.state.isOn || isNew) && !isIdleClone
-        && identity.owned(among: [domain]).first?.metadata.node != node
+    let conflictingDomain =
+      (domainsByMAC[mac, default: []] + domainsByAddress[address, default: []]).first { domain in
+        // virt-clone copies the ownership metadata but changes the MAC address.
+        let isIdleClone = domain.metadata?.cluster == identity.spec.name && !domain.state.isOn
+        return (domain.state.isOn || isNew) && !isIdleClone
+          && identity.owned(among: [domain]).first?.metadata.node != node
+      }
+    guard let conflictingDomain else { return nil }
+    let cluster = conflictingDomain.metadata.flatMap {
+      $0.cluster == identity.spec.name ? nil : $0.cluster
     }
-    guard let twin else { return nil }
-    let cluster = twin.metadata.flatMap { $0.cluster == identity.spec.name ? nil : $0.cluster }
-    let claim = twin.interfaces.contains { $0.mac == mac } ? "MAC \(mac)" : "address \(address)"
+    let claim =
+      conflictingDomain.interfaces.contains { $0.mac == mac } ? "MAC \(mac)" : "address \(address)"
     return ForgeError(
       .refused, "\(claim) is in use by another domain on the network", on: node.description,
-      observed: "\(twin.location) is \(twin.state.rawValue)"
+      observed: "\(conflictingDomain.location) is \(conflictingDomain.state.rawValue)"
         + (cluster.map { ", in cluster \($0)" } ?? ""),
       next: cluster.map {
         [

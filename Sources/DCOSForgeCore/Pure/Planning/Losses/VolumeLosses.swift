@@ -15,10 +15,12 @@ struct VolumeLosses {
     let metadata = vm.metadata
     let listed = observed.listedAgents?.agents(at: metadata.address).first
     guard var volumes = observed.agents[metadata.node]?.volumes ?? listed?.volumes else {
-      return unknown(metadata)
+      return unknownVolumesLoss(metadata)
     }
     if systemDiskOnly {
-      let isOnDataDisk = metadata.dataDisks.contains { $0.holds("/var/lib/mesos/slave/volumes") }
+      let isOnDataDisk = metadata.dataDisks.contains {
+        $0.containsPath("/var/lib/mesos/slave/volumes")
+      }
       volumes = volumes.filter { $0.isInWorkDirectory && !isOnDataDisk }
     }
     return losses(of: volumes, on: metadata.node)
@@ -33,11 +35,11 @@ struct VolumeLosses {
     guard role.isAgent, disk.supersededOn == nil, !inventory.replacement.isCommitted else {
       return []
     }
-    guard let metadata = disk.metadata else { return [unknown(on: disk.node)] }
+    guard let metadata = disk.metadata else { return [unknownVolumesLoss(on: disk.node)] }
     // The agent ID may still belong to a VM that runs without this disk.
     let isInUse = inventory.vm(of: disk.node)?.metadata.agentID == metadata.agentID
     let listed = observed.listedAgents?.readable.first { $0.id == metadata.agentID && !isInUse }
-    return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknown(metadata)
+    return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknownVolumesLoss(metadata)
   }
 
   /// Returns a loss for each persistent volume whose directory was found on the node's system disk.
@@ -70,12 +72,12 @@ struct VolumeLosses {
     return loss
   }
 
-  private func unknown(_ metadata: VMMetadata) -> [Loss] {
+  private func unknownVolumesLoss(_ metadata: VMMetadata) -> [Loss] {
     metadata.mayHaveVolumes && !inventory.replacement.isCommitted
-      ? [unknown(on: metadata.node)] : []
+      ? [unknownVolumesLoss(on: metadata.node)] : []
   }
 
-  private func unknown(on node: NodeName) -> Loss {
+  private func unknownVolumesLoss(on node: NodeName) -> Loss {
     let reason =
       observed.listedAgents == nil
       ? "Mesos cannot be asked which" : "Mesos no longer lists the agent, so they cannot be named"

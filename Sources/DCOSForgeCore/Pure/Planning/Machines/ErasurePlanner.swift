@@ -8,7 +8,7 @@ struct ErasurePlanner {
   private let inventory: ClusterInventory
   private let step: StepFactory
   /// The pools of these hypervisors have no room for the old and the new disks at the same time.
-  private let fullHosts: Set<String>
+  private let hostsWithoutSpace: Set<String>
 
   init(inventory: ClusterInventory, step: StepFactory) {
     self.inventory = inventory
@@ -22,7 +22,7 @@ struct ErasurePlanner {
       let size = min(node.size.disk.bytes, 4 * installer + (1 << 30))
       needed[inventory.placement[node.name], default: 0] += size
     }
-    fullHosts = Set(
+    hostsWithoutSpace = Set(
       needed.filter { host, bytes in
         bytes > inventory.hypervisors[host]?.poolContents?.available.bytes ?? .max
       }.keys)
@@ -30,15 +30,15 @@ struct ErasurePlanner {
 
   /// Returns true if the node's old disks must be erased before its new VM is created, because the
   /// pool has no room for both.
-  func comesFirst(for node: NodeName) -> Bool {
-    inventory.request.erasesDisks(of: node) && fullHosts.contains(inventory.placement[node])
+  func erasesDisksFirst(for node: NodeName) -> Bool {
+    inventory.request.erasesDisks(of: node) && hostsWithoutSpace.contains(inventory.placement[node])
   }
 
   /// Returns the losses of the node's erased disks and of the persistent volumes on them.
   func losses(of nodeState: NodeState) -> [Loss] {
     guard inventory.request.erasesDisks(of: nodeState.node.name) else { return [] }
     let own = replacedVM(nodeState).map { step.assessor.removal(of: $0, erases: true) } ?? []
-    return own.filter(\.isOfDisks) + step.assessor.erasure(of: keptDisks(of: nodeState))
+    return own.filter(\.erasesDiskData) + step.assessor.erasure(of: keptDisks(of: nodeState))
   }
 
   /// Returns the Mesos agents that can never register again once the node's disks are erased.
@@ -64,16 +64,16 @@ struct ErasurePlanner {
   func steps(
     _ nodeStates: [NodeState], after others: [PlannedStep], guarding masters: [NodeName] = []
   ) -> [PlannedStep] {
-    let losses = nodeStates.filter { !comesFirst(for: $0.node.name) }.flatMap(losses)
+    let losses = nodeStates.filter { !erasesDisksFirst(for: $0.node.name) }.flatMap(losses)
     guard !losses.isEmpty else { return [] }
     var erase = step(
       .eraseDisks, reason: "until then, the wipe can be undone", requires: others.map(\.id))
     erase.losses = losses
-    return [erase.with(.eraseDisks(guarding: masters.filter { !comesFirst(for: $0) }))]
+    return [erase.with(.eraseDisks(guarding: masters.filter { !erasesDisksFirst(for: $0) }))]
   }
 
   func warnings(_ nodeStates: [NodeState]) -> [String] {
-    let nodes = nodeStates.filter { comesFirst(for: $0.node.name) && !losses(of: $0).isEmpty }
+    let nodes = nodeStates.filter { erasesDisksFirst(for: $0.node.name) && !losses(of: $0).isEmpty }
     guard !nodes.isEmpty else { return [] }
     return [
       "pool \(inventory.blueprint.identity.poolName) has no room for both the old and the new "
@@ -99,7 +99,7 @@ struct ErasurePlanner {
 
 extension Loss {
   /// This is true if the loss erases a disk or data that is stored on a disk.
-  package var isOfDisks: Bool {
+  package var erasesDiskData: Bool {
     switch key.object {
     case .disk, .volume, .data: key.kind == .erase
     default: false

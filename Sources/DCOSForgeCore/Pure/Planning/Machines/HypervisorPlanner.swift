@@ -10,12 +10,12 @@ struct HypervisorPlanner {
 
   /// Returns the network, pool, autostart and base image steps for the hypervisors of these nodes.
   func sharedSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
-    let places = Dictionary(grouping: nodeStates.filter { $0.node.existing == nil }) {
+    let nodesByHypervisor = Dictionary(grouping: nodeStates.filter { $0.node.existing == nil }) {
       inventory.placement[$0.node.name]
     }
     return inventory.spec.hypervisors.map(\.name).flatMap { name in
       // A hypervisor that has no VM of the cluster needs no steps.
-      places[name].map { sharedSteps($0, on: name) } ?? []
+      nodesByHypervisor[name].map { sharedSteps($0, on: name) } ?? []
     }
   }
 
@@ -44,7 +44,7 @@ struct HypervisorPlanner {
     var steps = infrastructureSteps(on: name)
     if let isOn = inventory.spec.hypervisors.first(where: { $0.name == name })?.autostart {
       let count = nodeStates.count { nodeState in
-        let isEnabled = !nodeState.transition.makes && nodeState.vm?.record.autostarts == true
+        let isEnabled = !nodeState.transition.createsVM && nodeState.vm?.record.autostarts == true
         return isEnabled != isOn
       }
       if count > 0 {
@@ -55,18 +55,19 @@ struct HypervisorPlanner {
     }
     // If the image file is missing, existing VMs can still start on the base image that their pool
     // already has.
-    let usesPool =
-      blueprint.wanted.missing[.image] != nil && !nodeStates.contains(where: \.transition.makes)
-      && inventory.volumes[name]?.contains(where: Blueprint.isBase) != false
-    if !usesPool, nodeStates.contains(where: \.transition.needsImage),
+    let usesImageInPool =
+      blueprint.wanted.missing[.image] != nil && !nodeStates.contains(where: \.transition.createsVM)
+      && inventory.volumes[name]?.contains(where: Blueprint.isBaseImage) != false
+    if !usesImageInPool, nodeStates.contains(where: \.transition.needsImage),
       inventory.volumes[name]?.contains(blueprint.baseVolume.name) != true
     {
-      let isSeen =
+      let isPoolListed =
         inventory.pool(on: name) == nil || inventory.hypervisors[name]?.poolContents != nil
       steps.append(
         step(
           .baseImage, on: name,
-          reason: isSeen ? "the image is not in the pool" : "the image may not be in the pool"))
+          reason: isPoolListed ? "the image is not in the pool" : "the image may not be in the pool"
+        ))
     }
     return steps
   }
@@ -85,19 +86,19 @@ struct HypervisorPlanner {
     // retired.
     let departed = Set(inventory.departed.map(\.metadata.node))
     let hosts = found.hosts.filter {
-      inventory.request.command.may(.retire) || !departed.contains($0.name)
+      inventory.request.command.canRunStep(.retire) || !departed.contains($0.name)
     }
     return Set(hosts) == Set(wanted.hosts)
       ? nil : "static host entries differ from the cluster file"
   }
 
   func migrationSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
-    guard inventory.request.command.may(.recordMigration) else { return [] }
+    guard inventory.request.command.canRunStep(.recordMigration) else { return [] }
     return nodeStates.compactMap { nodeState in
       let name = nodeState.node.name
       guard let kept = inventory.keptDisksByNode[name], let vm = nodeState.vm,
-        vm.metadata.hasAnswered,
-        !nodeState.transition.makes
+        vm.metadata.hasCompletedFirstBoot,
+        !nodeState.transition.createsVM
       else { return nil }
       let hosts = kept.filter {
         $0.supersededOn != nil && $0.id.name == vm.record.diskName && !$0.isMarkedSuperseded
@@ -137,8 +138,8 @@ extension Placement {
   ) {
     let spec = blueprint.spec
     let closed = Set(spec.hypervisors.filter(\.isClosed).map(\.name))
-    var standing: [NodeName: String] = [:]
-    var remade: [NodeSpec] = []
+    var fixedHypervisors: [NodeName: String] = [:]
+    var recreatedNodes: [NodeSpec] = []
     let kept = Dictionary(grouping: observed.keptDisks, by: \.node)
     for node in spec.nodes {
       let candidates = domains[node.name, default: []]
@@ -147,28 +148,30 @@ extension Placement {
         let disks = kept[node.name, default: []].filter {
           $0.generation == blueprint.generation(node)
         }
-        standing[node.name] =
+        fixedHypervisors[node.name] =
           (disks.first { !$0.id.name.contains(".data-") } ?? disks.first)?.id.hypervisor
         continue
       }
-      standing[node.name] = own.hypervisor
+      fixedHypervisors[node.name] = own.hypervisor
       let transition = blueprint.transition(node, among: candidates)
-      let keepsDisks = own.metadata?.isReimaging == true && own.metadata?.isCondemned == false
-      if transition.makes, transition != .create, !keepsDisks { remade.append(node) }
+      let keepsDisks =
+        own.metadata?.isReimaging == true && own.metadata?.isPendingReplacement == false
+      if transition.createsVM, transition != .create, !keepsDisks { recreatedNodes.append(node) }
     }
     let masters = spec.nodes(.master)
-    let spreads = spec.hypervisors.count - closed.count > 2 && masters.count > 1
-    for node in remade {
-      guard let host = standing[node.name] else { continue }
+    let spreadsMasters = spec.hypervisors.count - closed.count > 2 && masters.count > 1
+    for node in recreatedNodes {
+      guard let host = fixedHypervisors[node.name] else { continue }
       let isCrowded =
-        spreads && node.role == .master
-        && masters.count { standing[$0.name] == host } * 2 > masters.count
+        spreadsMasters && node.role == .master
+        && masters.count { fixedHypervisors[$0.name] == host } * 2 > masters.count
       let isPinnedElsewhere = node.hypervisor != nil && node.hypervisor != host
       if closed.contains(host) || isPinnedElsewhere || isCrowded {
-        standing[node.name] = nil
+        fixedHypervisors[node.name] = nil
       }
     }
     self.init(
-      spec, standing: standing, room: Self.room(for: spec, on: observed.hosts, observed.domains))
+      spec, fixedHypervisors: fixedHypervisors,
+      room: Self.room(for: spec, on: observed.hosts, observed.domains))
   }
 }

@@ -29,7 +29,7 @@ struct LayerPlanner {
   /// Packages are staged in a layer only if the installer has at least this many bytes.
   ///
   /// A smaller installer is faster to unpack on each node. DC/OS's own installers have about 1 GB.
-  private static let largeInstaller: Int64 = 64 << 20
+  private static let minimumInstallerSizeForStaging: Int64 = 64 << 20
 
   /// Returns the node states with `layerBuild` set on each node that waits for a prepared layer.
   ///
@@ -44,26 +44,28 @@ struct LayerPlanner {
   ///
   /// No layer is built while another node has a builder VM left over from an interrupted run,
   /// because that VM may still be using the layer's disk.
-  func assigning(to nodeStates: [NodeState], eligible: (NodeState) -> Bool) -> [NodeState] {
+  func assigningLayerBuilds(to nodeStates: [NodeState], eligible: (NodeState) -> Bool)
+    -> [NodeState]
+  {
     let spec = inventory.spec
     let wiping = inventory.replacement.nodes
     let slots = spec.parallel(on: inventory.hypervisors.mapValues(\.host)).preparations
     guard blueprint.usesLayers, slots != nil || !wiping.isEmpty || serve != nil else {
       return nodeStates
     }
-    let unfinished = inventory.owned.filter(\.metadata.preparesLayer).map(\.metadata.node)
+    let unfinished = inventory.owned.filter(\.metadata.isLayerBuilder).map(\.metadata.node)
     let groups = Dictionary(grouping: nodeStates.indices.filter { eligible(nodeStates[$0]) }) {
       Group(nodeStates[$0].node, on: inventory.placement)
     }
     var nodeStates = nodeStates
     var lastBuilders: [PreparedLayer: NodeName] = [:]
-    for (group, places) in groups.sorted(by: { $0.value[0] < $1.value[0] }) {
-      let nodes = places.map { nodeStates[$0].node }
-      let isStaged = stages && !group.isBootstrap
+    for (group, indices) in groups.sorted(by: { $0.value[0] < $1.value[0] }) {
+      let nodes = indices.map { nodeStates[$0].node }
+      let isStaged = shouldStagePackages && !group.isBootstrap
       let usable = isStaged ? [blueprint.layer(nodes[0], staged: true)] : blueprint.layers(nodes[0])
       let volumes = inventory.layers[group.hypervisor, default: []]
       guard !usable.contains(where: { $0.isSealed(among: volumes) }) else { continue }
-      let isShared = slots.map { places.count >= 2 * $0 } ?? false
+      let isShared = slots.map { indices.count >= 2 * $0 } ?? false
       let serve = isStaged ? serve : nil
       let candidates = nodes.filter { node in
         (isShared || (serve == nil ? wiping.contains(node.name) : node.role.isAgent))
@@ -74,25 +76,25 @@ struct LayerPlanner {
       // Some nodes prepare themselves without the layer, to use the slots that would be idle while
       // the builder waits for the packages and unpacks them.
       let idle = serve == nil ? 0 : (slots ?? 1) - 1
-      let others = places.filter { nodeStates[$0].node.name != builder }
+      let others = indices.filter { nodeStates[$0].node.name != builder }
       let independent = Set(isShared ? others.prefix(idle) : others[...])
-      for place in places where !independent.contains(place) {
-        nodeStates[place].layerBuild = LayerBuild(
+      for index in indices where !independent.contains(index) {
+        nodeStates[index].layerBuild = LayerBuild(
           builder: builder, isStaged: isStaged, serve: serve, previous: previous)
       }
     }
     return nodeStates
   }
 
-  private var stages: Bool {
+  private var shouldStagePackages: Bool {
     let wanted = blueprint.wanted
     return wanted.spec.dcos.stagesPackages && packages != .unavailable
       && (wanted.missing[.installer] != nil
-        || wanted.installer.content.count >= Self.largeInstaller)
+        || wanted.installer.content.count >= Self.minimumInstallerSizeForStaging)
   }
 
   private var serve: StepID? {
-    if stages, case .servedBy(let step) = packages { step } else { nil }
+    if shouldStagePackages, case .servedBy(let step) = packages { step } else { nil }
   }
 
   /// Nodes with equal values of this key share a prepared layer.

@@ -37,7 +37,7 @@ struct MachinePlanner {
         ).with(machineArguments(nodeState)))
       // A master that starts from a layer may exceed the preparation limit, because it only has to
       // boot and the quorum needs every master.
-      steps[steps.count - 1].mayExceedPreparations =
+      steps[steps.count - 1].mayExceedPreparationLimit =
         blueprint.spec.parallel.preparations == nil && node.role == .master
         && (build != nil || !layerNote(node).isEmpty)
       if nodeState.replacesDisks {
@@ -58,9 +58,13 @@ struct MachinePlanner {
       }
     }
     let isUnconfirmed =
-      nodeState.vm.map { !$0.metadata.hasAnswered || $0.metadata.pending.contains(.verification) }
+      nodeState.vm.map {
+        !$0.metadata.hasCompletedFirstBoot || $0.metadata.pending.contains(.verification)
+      }
       ?? false
-    if let reason = nodeState.unknown ?? (isUnconfirmed ? "first boot not confirmed" : nil) {
+    if let reason = nodeState.missingFactsReason
+      ?? (isUnconfirmed ? "first boot not confirmed" : nil)
+    {
       steps.append(
         step(.reachable, node.name, reason: reason).with(
           .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)))
@@ -107,7 +111,7 @@ struct MachinePlanner {
     if nodeState.replacesDisks { metadata.pending.insert(.newDisks) }
     metadata.keptSerials = nodeState.storage.kept.map(\.serial)
     metadata.agentID = nodeState.storage.metadata?.agentID
-    if nodeState.keepsStores { metadata.awaitsProof = false }
+    if nodeState.keepsMasterData { metadata.awaitsQuorumVerification = false }
     return .newSystemDisk(metadata)
   }
 
@@ -140,8 +144,9 @@ struct MachinePlanner {
   /// Returns the node states with `layerBuild` set on each node that builds or waits for a prepared
   /// layer.
   func withLayers(_ nodeStates: [NodeState], _ packages: LayerPlanner.Packages) -> [NodeState] {
-    LayerPlanner(inventory: inventory, packages: packages).assigning(to: nodeStates) {
-      $0.transition.makes && !$0.reusesSystemDisk && $0.node.fitsLayer && !$0.keepsDataDisks
+    LayerPlanner(inventory: inventory, packages: packages).assigningLayerBuilds(to: nodeStates) {
+      $0.transition.createsVM && !$0.reusesSystemDisk && $0.node.canUsePreparedLayer
+        && !$0.keepsDataDisks
         && masterListChecks(before: $0).isEmpty
     }
   }

@@ -41,14 +41,14 @@ package struct Placement: Hashable, Sendable {
     func rank(for node: NodeSpec) -> (Int, Int, Double) {
       let taken = memory + node.size.memory.bytes
       let limit = spec.allowsOvercommit ? spec.capacity?.bytes ?? .max : room
-      let alike =
+      let sameRoleCount =
         switch node.role {
         case .master: masters
         case .publicAgent: publicAgents
         case .agent, .bootstrap: 0
         }
       let share = Double(taken) / Double(max(1, room)) / Double(spec.weight)
-      return (taken <= limit ? 0 : 1, alike, share)
+      return (taken <= limit ? 0 : 1, sameRoleCount, share)
     }
   }
 
@@ -60,7 +60,7 @@ package struct Placement: Hashable, Sendable {
     var room = hosts.mapValues(\.memory)
     for domain in domains where domain.state == .running && domain.metadata?.cluster != spec.name {
       let memory =
-        domain.unmarkedMemory ?? domain.metadata?.parts[.memory].flatMap { ByteCount($0) }
+        domain.unmanagedDomainMemory ?? domain.metadata?.parts[.memory].flatMap { ByteCount($0) }
       guard let memory, let left = room[domain.hypervisor] else { continue }
       room[domain.hypervisor] = ByteCount(bytes: left.bytes - memory.bytes)
     }
@@ -71,12 +71,13 @@ package struct Placement: Hashable, Sendable {
   ///
   /// The VMs in the first dictionary stay on the hypervisors that it names. `room` gives the memory
   /// that other domains leave on each host.
-  package init(_ spec: ClusterSpec, standing: [NodeName: String], room: [String: ByteCount]) {
+  package init(_ spec: ClusterSpec, fixedHypervisors: [NodeName: String], room: [String: ByteCount])
+  {
     hosts = spec.hypervisors.map {
       Host(spec: $0, room: min(room[$0.name]?.bytes ?? 0, $0.capacity?.bytes ?? .max))
     }
     for node in spec.nodes {
-      if let hypervisor = standing[node.name] { put(node, on: hypervisor) }
+      if let hypervisor = fixedHypervisors[node.name] { put(node, on: hypervisor) }
     }
     let others = spec.nodes.filter { hypervisors[$0.name] == nil && $0.existing == nil }
     // The most constrained nodes are placed first: pinned nodes, then masters, then the rest.
@@ -141,8 +142,10 @@ package struct Placement: Hashable, Sendable {
   package func survival(of spec: ClusterSpec) -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let masters = spec.nodes(.master).count
-    let vital = spec.hypervisors.map(\.name).filter { self.masters(on: $0) * 2 >= masters }
-    let isRoomy = hosts.allSatisfy { lost in
+    let quorumCriticalHosts = spec.hypervisors.map(\.name).filter {
+      self.masters(on: $0) * 2 >= masters
+    }
+    let agentsFitElsewhere = hosts.allSatisfy { lost in
       let left = hosts.filter { $0.spec.name != lost.spec.name && !$0.spec.isClosed }
       let unplacedMemory = left.reduce(lost.agentMemory) { remaining, host in
         let spareMemory = max(0, host.room - host.memory)
@@ -151,8 +154,9 @@ package struct Placement: Hashable, Sendable {
       return unplacedMemory == 0
     }
     return "If one host fails: "
-      + (vital.isEmpty
-        ? "the quorum holds" : "the quorum is lost if it is \(vital.joined(separator: " or "))")
-      + "; its agents \(isRoomy ? "fit" : "do not fit") on the other hosts."
+      + (quorumCriticalHosts.isEmpty
+        ? "the quorum holds"
+        : "the quorum is lost if it is \(quorumCriticalHosts.joined(separator: " or "))")
+      + "; its agents \(agentsFitElsewhere ? "fit" : "do not fit") on the other hosts."
   }
 }

@@ -15,10 +15,10 @@ package struct PreparedLayer: Hashable, Sendable {
   package var seal: VolumeDefinition
 
   private static let prefix = "prepared-"
-  private static let endings = [".qcow2", ".sealed"]
+  private static let suffixes = [".qcow2", ".sealed"]
 
   init(key: String, capacity: ByteCount, over base: VolumeDefinition) {
-    let names = Self.endings.map { Self.prefix + key + $0 }
+    let names = Self.suffixes.map { Self.prefix + key + $0 }
     disk = VolumeDefinition(
       name: names[0], capacity: capacity, format: .qcow2, backing: base.name)
     seal = VolumeDefinition(name: names[1], capacity: ByteCount(bytes: 0), format: .raw)
@@ -34,13 +34,13 @@ package struct PreparedLayer: Hashable, Sendable {
   package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
-    domain.metadata.preparesLayer = true
+    domain.metadata.isLayerBuilder = true
     return domain
   }
 
   /// Returns the names of the disk and the seal of the layer that `volume` belongs to.
   package static func volumes(of volume: String) -> [String] {
-    endings.map { String(volume.prefix { $0 != "." }) + $0 }
+    suffixes.map { String(volume.prefix { $0 != "." }) + $0 }
   }
 
   /// Returns true if `volume` belongs to a layer whose disk and seal are both among the pool's
@@ -52,7 +52,7 @@ package struct PreparedLayer: Hashable, Sendable {
   /// Returns true if a volume of the cluster's pool is named like part of a prepared layer, even of
   /// one that was built for an earlier cluster file.
   package static func owns(_ volume: String) -> Bool {
-    endings.contains { ending in
+    suffixes.contains { ending in
       guard volume.hasPrefix(prefix), volume.hasSuffix(ending) else { return false }
       let key = volume.dropFirst(prefix.count).dropLast(ending.count)
       return key.utf8.count == 16 && key.allSatisfy(\.isHexDigit)
@@ -106,7 +106,7 @@ extension Blueprint {
     -> VolumeDefinition
   {
     var disk = diskVolume(node)
-    guard usesLayers, node.fitsLayer, volumes.contains(where: PreparedLayer.owns) else {
+    guard usesLayers, node.canUsePreparedLayer, volumes.contains(where: PreparedLayer.owns) else {
       return disk
     }
     if let layer = layers(node).first(where: { $0.isSealed(among: volumes) }) {
@@ -119,7 +119,7 @@ extension Blueprint {
 extension NodeSpec {
   /// A node with data disks cannot use a prepared layer, because Docker would start before the data
   /// disks are mounted.
-  var fitsLayer: Bool { size.dataDisks.isEmpty }
+  var canUsePreparedLayer: Bool { size.dataDisks.isEmpty }
 }
 
 /// This is a sealed prepared layer that backs no disk in its pool.

@@ -17,19 +17,20 @@ struct ReimagePlanner {
     guard let vm = nodeState.reimagedVM else { return isAgent ? [recovery] : [] }
     let isForced = request.reimaging.contains(name) && request.force
     let listed = try? nodeState.systemVolumes?.get()
-    let hasCopy = vm.metadata.pending.contains(.recovery)
-    let saves = !vm.metadata.isCheckpointFinal && (listed != nil || !hasCopy && !isForced)
+    let hasSavedCheckpoint = vm.metadata.pending.contains(.recovery)
+    let savesCheckpoint =
+      !vm.metadata.isCheckpointFinal && (listed != nil || !hasSavedCheckpoint && !isForced)
     let mounts = vm.metadata.dataDisks.map(\.mount).joined(separator: ", ")
     var reimage = step(
       .reimage, name,
       reason: "erase the system disk" + (mounts.isEmpty ? "" : "; keep \(mounts)"))
     if request.reimaging.count > 1 { reimage.reason += "; one agent at a time" }
     reimage.losses = assessor.losses(reimaging: vm, volumes: listed?.ids ?? [])
-    if !saves, !hasCopy {
+    if !savesCheckpoint, !hasSavedCheckpoint {
       let detail = "any reservations and persistent volumes on its system disk, which is unreadable"
       reimage.losses.append(Loss(.erase, .data, of: name, detail))
     }
-    reimage.arguments = .reimage(savesCheckpoint: saves, isForced: isForced)
+    reimage.arguments = .reimage(savesCheckpoint: savesCheckpoint, isForced: isForced)
     guard !isAgent else { return [reimage, recovery] }
     // The bootstrap node and the masters are the nodes that an agent's reimage waits for, so their
     // own reimage must not wait for them.

@@ -6,7 +6,7 @@ import ForgeNodeProtocol
 struct RemovalPlanner {
   let inventory: ClusterInventory
   let nodes: [NodeName: ObservedCluster.Node]
-  let comingMasters: [StepID]
+  let startingMasterSteps: [StepID]
   let rebuildsMasters: Bool
   let erasure: ErasurePlanner
   let step: StepFactory
@@ -15,21 +15,22 @@ struct RemovalPlanner {
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node
-    var steps = node.role.isAgent && drains(node) && hasMaster ? mesosSteps(nodeState) : []
+    var steps =
+      node.role.isAgent && drains(node) && mayHaveRunningMaster ? mesosSteps(nodeState) : []
     if needsQuorumGuard(nodeState) {
       steps.append(
         step(
           .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
-          requires: drains(before: node), after: comingMasters))
+          requires: drains(before: node), after: startingMasterSteps))
     }
-    let erased = erasure.comesFirst(for: node.name) ? erasure.losses(of: nodeState) : []
+    let erased = erasure.erasesDisksFirst(for: node.name) ? erasure.losses(of: nodeState) : []
     guard nodeState.isReplaced || !erased.isEmpty else { return steps }
     var remove = step(
       .remove, node.name, reason: removeReason(nodeState, erases: !erased.isEmpty),
       requires: drains(before: node))
     if nodeState.isReplaced, let vm = nodeState.vm {
       remove.losses = step.assessor.removal(of: vm, erases: request.erasesDisks(of: node.name))
-        .filter { !$0.isOfDisks }
+        .filter { !$0.erasesDiskData }
     }
     remove.losses += erased
     if !erased.isEmpty {
@@ -40,7 +41,7 @@ struct RemovalPlanner {
 
   func needsQuorumGuard(_ nodeState: NodeState) -> Bool {
     nodeState.isReplaced && nodeState.node.role == .master && drains(nodeState.node)
-      && nodeState.vm?.record.state == .running && !staying.isEmpty
+      && nodeState.vm?.record.state == .running && !remainingMasters.isEmpty
       && (!rebuildsMasters || request.command == .wipe)
   }
 
@@ -50,8 +51,8 @@ struct RemovalPlanner {
   private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
-    var drain = step(.drain, name, reason: "drain tasks before removal", after: comingMasters)
-    if erasure.comesFirst(for: name), !former.isEmpty {
+    var drain = step(.drain, name, reason: "drain tasks before removal", after: startingMasterSteps)
+    if erasure.erasesDisksFirst(for: name), !former.isEmpty {
       drain.arguments = .drain(thenMarkingGone: former)
       drain.losses.append(.markGone(name))
       return [drain]
@@ -67,7 +68,7 @@ struct RemovalPlanner {
     let markGone = step(
       .markGone, name, reason: "its apps give up their persistent volumes",
       requires: isUrgent ? [] : [StepID(.reachable, name), StepID(.preflight, name)],
-      after: comingMasters)
+      after: startingMasterSteps)
     return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
   }
 
@@ -102,9 +103,9 @@ struct RemovalPlanner {
   }
 
   /// These masters may belong to a ZooKeeper ensemble, and the plan does not recreate them.
-  private var staying: [NodeSpec] {
+  private var remainingMasters: [NodeSpec] {
     spec.nodes(.master).filter { master in
-      guard !inventory.transition(master).makes else { return false }
+      guard !inventory.transition(master).createsVM else { return false }
       return if case .facts(let facts)? = nodes[master.name] {
         facts.dcos.isFinished
       } else {
@@ -116,7 +117,7 @@ struct RemovalPlanner {
   /// This is true if a Mesos master may be running, so that an agent can be drained.
   ///
   /// An unreachable master counts as running.
-  private var hasMaster: Bool {
+  private var mayHaveRunningMaster: Bool {
     guard !rebuildsMasters else { return false }
     return spec.nodes(.master).contains { master in
       switch nodes[master.name] {
@@ -128,12 +129,12 @@ struct RemovalPlanner {
   }
 
   var retirementWarnings: [String] {
-    guard request.command.may(.retire) else {
+    guard request.command.canRunStep(.retire) else {
       return inventory.departed.map {
         "\($0.metadata.node) is not in the cluster file; only `dcosforge up` retires it"
       }
     }
-    let count = spec.dcos.version.limitsAgentRemoval ? departureSteps(after: []).count : 0
+    let count = spec.dcos.version.limitsAgentRemoval ? retirementSteps(after: []).count : 0
     guard count > 1 else { return [] }
     // Mesos drops the first agent after 20 pings of 15 seconds, which is 5 minutes.
     return [
@@ -146,8 +147,10 @@ struct RemovalPlanner {
   /// file.
   ///
   /// They run after all steps in `everything`.
-  func departureSteps(after everything: [StepID]) -> [PlannedStep] {
-    guard request.extent.unasked(of: spec).isEmpty, request.command.may(.retire) else { return [] }
+  func retirementSteps(after everything: [StepID]) -> [PlannedStep] {
+    guard request.extent.uninspected(of: spec).isEmpty, request.command.canRunStep(.retire) else {
+      return []
+    }
     var steps = inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
       step(
         .retire, metadata.node, reason: "removed from the cluster file; its disks are kept",

@@ -20,7 +20,7 @@ struct UndoPlanner {
     for node in request.undoing.compactMap(spec.node) {
       let vm = inventory.vm(of: node.name)
       let former: VMMetadata?
-      if let vm, vm.metadata.isCondemned, hasSystemDisk(vm) || vm.record.state.isOn {
+      if let vm, vm.metadata.isPendingReplacement, hasSystemDisk(vm) || vm.record.state.isOn {
         former = vm.metadata
         generations[node.name] = vm.metadata.generation
       } else if let vm, vm.metadata.isReimageUndoable, hasSystemDisk(vm) {
@@ -29,7 +29,7 @@ struct UndoPlanner {
       } else if let disk = formerSystemDisk(of: node.name) {
         former = disk.metadata
         generations[node.name] = disk.generation
-        steps += vm.map { removalSteps(of: $0, returningTo: disk).map(namingTheNewVM) } ?? []
+        steps += vm.map { removalSteps(of: $0, returningTo: disk).map(labelingLossesAsNewVM) } ?? []
       } else {
         refusals.append(nothingToUndo(node.name))
         continue
@@ -83,7 +83,7 @@ struct UndoPlanner {
   /// Rewords the step's losses to say that they concern the new VM.
   ///
   /// Otherwise the confirmation prompt would read like the one for the wipe itself.
-  private func namingTheNewVM(_ step: PlannedStep) -> PlannedStep {
+  private func labelingLossesAsNewVM(_ step: PlannedStep) -> PlannedStep {
     var step = step
     for (index, loss) in step.losses.enumerated() {
       step.losses[index].detail =
@@ -97,7 +97,8 @@ struct UndoPlanner {
   }
 
   private func guardSteps(for vm: VM) -> [PlannedStep] {
-    guard vm.metadata.role == .master, vm.record.state == .running, !vm.metadata.awaitsProof,
+    guard vm.metadata.role == .master, vm.record.state == .running,
+      !vm.metadata.awaitsQuorumVerification,
       !request.force, !spec.nodes(.master).allSatisfy({ request.undoing.contains($0.name) })
     else { return [] }
     return [step(.quorumGuard, vm.metadata.node, reason: "the other masters must keep the quorum")]
@@ -108,7 +109,7 @@ struct UndoPlanner {
   private var mastersRefusal: ForgeError? {
     let masters = spec.nodes(.master).map(\.name)
     let replaced = masters.filter { master in
-      inventory.vm(of: master)?.metadata.isCondemned == false
+      inventory.vm(of: master)?.metadata.isPendingReplacement == false
         && formerSystemDisk(of: master)?.isLeftByWipe == true
     }
     let others = replaced.filter { !request.undoing.contains($0) }

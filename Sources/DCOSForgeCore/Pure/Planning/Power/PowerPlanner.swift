@@ -101,8 +101,8 @@ struct PowerPlanner {
     var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
     if request.command != .stop { plan.warnings += settings.keyWarnings(on: selected) }
     plan.placement = inventory.placement
-    plan.unasked = unselectedAgents(selected)
-    plan = plan.skippingUnlocated(observed, of: spec)
+    plan.uninspected = unselectedAgents(selected)
+    plan = plan.skippingUnlocatedNodes(observed, of: spec)
     plan.skipped = observed.unlocatedError(of: blueprint)
     return plan
   }
@@ -119,7 +119,7 @@ struct PowerPlanner {
     let stopsSaved = request.command == .snapshot || mode == .forced
     let on = Set(
       nodeStates.compactMap(\.vm).filter {
-        stopsSaved ? $0.record.state.hasMemory : $0.record.state.isOn
+        stopsSaved ? $0.record.state.hasLiveMemoryState : $0.record.state.isOn
       }.map(\.metadata.node))
     let masters = restarts.orderedMasters
     let groups = [
@@ -143,7 +143,7 @@ struct PowerPlanner {
     }
     let why: String
     if let vm = nodeState.vm {
-      if !vm.record.state.isOn, nodeState.isStray {
+      if !vm.record.state.isOn, nodeState.respondsWithoutVM {
         return observed.hostError(
           "answers although its VM is off: it may have migrated", on: ["\(node.name)"])
       }
@@ -153,7 +153,7 @@ struct PowerPlanner {
       let isWiped =
         vm.metadata.generation < blueprint.generation(node)
         || vm.metadata.pending.contains(.reimage)
-      guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
+      guard let reason = isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason else {
         let starts = request.command == .restart || nodeState.transition != .keep
         // If the VM is on, the `lastCopy` guard checks for missing disks instead.
         return (vm.record.state.isOn ? nil : MissingDiskReview(nodeState, inventory).error)
@@ -168,7 +168,7 @@ struct PowerPlanner {
     return ForgeError(
       .refused, "has no VM that can be started", on: node.name.description, observed: why,
       next: [.run("up", to: "create it")]
-        + (nodeState.vm?.metadata.isCondemned == true ? [.undoWipe("\(node.name)")] : []))
+        + (nodeState.vm?.metadata.isPendingReplacement == true ? [.undoWipe("\(node.name)")] : []))
   }
 
   private var starts: StartPlanner { StartPlanner(blueprint: blueprint, step: step) }

@@ -18,7 +18,8 @@ struct RestartPlanner {
   func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
     return nodeStates.filter {
-      $0.awaitsRejoin && !$0.needsRollingRestart && $0.node.role != .bootstrap && $0.install == nil
+      $0.awaitsRejoin && !$0.needsRollingRestart && $0.node.role != .bootstrap
+        && $0.installReason == nil
     }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
   }
 
@@ -37,12 +38,12 @@ struct RestartPlanner {
             separator: "; "),
         requires: others + previous.map { StepID(.restart, $0.name) })
     }
-    let single = (spec.nodes(.bootstrap) + orderedMasters).filter { rolling[$0.name] != nil }
+    let oneAtATime = (spec.nodes(.bootstrap) + orderedMasters).filter { rolling[$0.name] != nil }
     let all = spec.nodes.filter { $0.role.isAgent && rolling[$0.name] != nil }
     let failed = Set(rolling.filter(\.value.awaitsRejoin).keys)
     let agents = all.filter { failed.contains($0.name) } + all.filter { !failed.contains($0.name) }
-    return single.indices.map { restart(single[$0], after: single[..<$0].suffix(1)) }
-      + spec.batched(agents).map { restart($0, after: $1.isEmpty ? single.suffix(1) : $1) }
+    return oneAtATime.indices.map { restart(oneAtATime[$0], after: oneAtATime[..<$0].suffix(1)) }
+      + spec.batched(agents).map { restart($0, after: $1.isEmpty ? oneAtATime.suffix(1) : $1) }
   }
 
   /// The leader is last in this list if the leader is known.
@@ -79,10 +80,13 @@ struct RestartPlanner {
       agents.filter { agent in agent.transition.appliedChanges.contains { isMeant(agent, $0) } }
         .map(\.node.name.description).joined(separator: ", ")
     }
-    let renamed = names { $1.reduction != nil || $1.part == .vcpus }
+    let agentsWithNewID = names { $1.reduction != nil || $1.part == .vcpus }
     let unchecked = names { $1.reduction != nil && $0.agent == nil }
     return [
-      (renamed, "may register under a new agent ID; reservations and persistent volumes stay"),
+      (
+        agentsWithNewID,
+        "may register under a new agent ID; reservations and persistent volumes stay"
+      ),
       (unchecked, "reservations could not be read; Mesos will not start if they no longer fit"),
     ].filter { !$0.0.isEmpty }.map { "\($0.0): \($0.1)" }
   }

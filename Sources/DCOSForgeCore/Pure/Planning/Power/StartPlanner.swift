@@ -11,12 +11,13 @@ struct StartPlanner {
   /// any pending work on it.
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
-    let isUnreachable = nodeState.inside != .notRunning
+    let isUnreachable = nodeState.observation != .notRunning
     var reachable = step(
-      .reachable, name, reason: isUnreachable ? nodeState.unknown ?? "" : "already installed")
+      .reachable, name,
+      reason: isUnreachable ? nodeState.missingFactsReason ?? "" : "already installed")
     // This step takes no preparation slot. Otherwise the first master would occupy a slot while it
     // waits for a quorum with masters that cannot boot.
-    reachable.prepares = false
+    reachable.usesPreparationSlot = false
     reachable.arguments = .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)
     guard case .start = nodeState.transition else { return [reachable] + stepsAfterBoot(nodeState) }
     return [step(.start, name, reason: reason(nodeState)), reachable]
@@ -34,7 +35,7 @@ struct StartPlanner {
     let link = record?.isLinkDown == true ? "network link is down" : nil
     let bridge = record?.isDetached == true ? "VM is detached from its bridge" : nil
     var restart: String?
-    if blueprint.appliesResizes, let vm = nodeState.vm, vm.record.state.hasMemory {
+    if blueprint.appliesResizes, let vm = nodeState.vm, vm.record.state.hasLiveMemoryState {
       let changes = MachineChange.changes(from: vm.metadata, to: blueprint.metadata(nodeState.node))
         .filter { $0.need == .restart }
       if !changes.isEmpty {
@@ -61,18 +62,18 @@ struct StartPlanner {
         + (mayBeDrained && nodeState.isAssumedInstalled
           ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
     }
-    if transition.makes, nodeState.keepsDataDisks {
+    if transition.createsVM, nodeState.keepsDataDisks {
       let more = node.role.isAgent ? ", and restore the checkpoint" : ""
       return [step(.disks, node.name, reason: "mount the kept disks" + more)]
     }
-    guard !transition.makes else {
+    guard !transition.createsVM else {
       let disks = DataDisk.text(node.size.dataDisks)
       return disks.map { [step(.disks, node.name, reason: "format and mount \($0)")] } ?? []
     }
     var steps: [PlannedStep] = []
     let pending = nodeState.vm?.metadata.pending ?? []
     let isResized =
-      nodeState.facts == nil && transition.appliedChanges.contains(where: \.concernsDisks)
+      nodeState.facts == nil && transition.appliedChanges.contains(where: \.needsFileSystemChange)
     if pending.contains(.disks) || isResized {
       steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
     }
@@ -112,7 +113,7 @@ extension Blueprint {
     // booting.
     let transient = ["docker:service", "module", "sysctl:", "port:"]
     let missing = facts.prerequisites.filter { item in
-      item.isToDo && !transient.contains { item.item.hasPrefix($0) }
+      item.needsFix && !transient.contains { item.item.hasPrefix($0) }
     }
     let due = ScriptSpec.Phase.allCases.flatMap { scripts($0, on: node) }
       .filter { !facts.scripts.contains($0.digest) }

@@ -15,10 +15,10 @@ struct LostMajority: Sendable {
   /// This is true if the lost disks reappeared when the rebuild had done nothing but stop services.
   var isAbandoned = false
   /// If the data may not really be lost, the operator must try this remedy before a rebuild.
-  var doubt: Remedy?
+  var remedyBeforeRebuild: Remedy?
   /// This is true if a lost master still has its VM or another disk, so its missing disk may be
   /// only temporarily unavailable.
-  var mayBeAway = false
+  var disksMayReturn = false
 
   var summary: String {
     if isCommitted || lost.isEmpty { return "a rebuild of the masters was interrupted" }
@@ -39,7 +39,7 @@ struct MasterCensus {
   let nodes: [NodeName: ObservedCluster.Node]
   private var request: Request { inventory.request }
 
-  private enum Holding {
+  private enum DataState {
     case data, nothing
     /// The master does not respond, and has never passed the quorum gate.
     case unknown
@@ -47,33 +47,35 @@ struct MasterCensus {
     case unjoined
   }
 
-  private func holding(_ master: NodeState, isCommitted: Bool) -> Holding {
+  private func dataState(_ master: NodeState, isCommitted: Bool) -> DataState {
     let name = master.node.name
-    if master.keepsStores { return .data }
+    if master.keepsMasterData { return .data }
     switch master.transition {
     case .create:
-      let mayExist = master.isStray || inventory.emptyPools.contains(inventory.placement[name])
+      let mayExist =
+        master.respondsWithoutVM
+        || inventory.hypervisorsWithEmptyPool.contains(inventory.placement[name])
       let mayHaveHiddenData = mayExist && !inventory.replacement.nodes.contains(name)
       return master.reusesSystemDisk || mayHaveHiddenData ? .data : .nothing
     case .remake, .replace: return .nothing
     default: if master.storage.outcome == .replacement { return .nothing }
     }
-    let isProved = master.vm?.metadata.awaitsProof != true
-    guard let facts = master.facts else { return isProved || isCommitted ? .data : .unknown }
+    let hasJoinedQuorum = master.vm?.metadata.awaitsQuorumVerification != true
+    guard let facts = master.facts else { return hasJoinedQuorum || isCommitted ? .data : .unknown }
     if facts.dcos == .absent || facts.dcos == .installing { return .nothing }
     if let state = facts.rebuild { return state == .target && !isCommitted ? .nothing : .data }
-    if isProved || (facts.master?.electing ?? 0) > 0 { return .data }
+    if hasJoinedQuorum || (facts.master?.electing ?? 0) > 0 { return .data }
     return facts.dcos.isFinished ? .unjoined : .nothing
   }
 
   var lostMajority: LostMajority? {
     let states = masters.compactMap(\.facts?.rebuild)
-    let holdings = masters.map { holding($0, isCommitted: states.contains(.committed)) }
-    let lost = zip(masters, holdings).filter { $1 != .data }.map(\.0)
-    let survivors = zip(masters, holdings).filter { $1 == .data }.map(\.0)
+    let dataStates = masters.map { dataState($0, isCommitted: states.contains(.committed)) }
+    let lost = zip(masters, dataStates).filter { $1 != .data }.map(\.0)
+    let survivors = zip(masters, dataStates).filter { $1 == .data }.map(\.0)
     let hasQuorum = survivors.count > masters.count / 2
     if states.isEmpty {
-      guard !hasQuorum, holdings.contains(.nothing) || holdings.contains(.unknown),
+      guard !hasQuorum, dataStates.contains(.nothing) || dataStates.contains(.unknown),
         survivors.isEmpty ? wereLostByAccident(lost) : hadQuorum(survivors, with: lost)
       else { return nil }
     }
@@ -87,31 +89,32 @@ struct MasterCensus {
     guard states.isEmpty, inventory.replacement.nodes.isDisjoint(with: loss.lost) else {
       return loss
     }
-    loss.mayBeAway =
+    loss.disksMayReturn =
       !request.replacesMissingDisks
       && lost.contains {
         $0.storage.outcome == .replacement || $0.outcome == .newSystemDisk && $0.vm != nil
       }
     guard inventory.replacement.nodes.isEmpty else { return loss }
-    let silent = zip(masters, holdings).count {
-      $1 == .unknown && $0.vm?.metadata.hasAnswered == true
+    let unresponsiveCount = zip(masters, dataStates).count {
+      $1 == .unknown && $0.vm?.metadata.hasCompletedFirstBoot == true
     }
     let vmMetadata = inventory.owned.map(\.metadata) + inventory.keptDisks.compactMap(\.metadata)
     if let wiped = lost.first(where: hasDataToReturnTo), lost.contains(where: { !$0.isReplaced }) {
-      loss.doubt = .undoWipe(
+      loss.remedyBeforeRebuild = .undoWipe(
         "\(wiped.node.name)", to: "undo the unfinished wipe of a master that still has the data")
     } else if let other = vmMetadata.first(where: {
-      $0.role == .master && !$0.awaitsProof && inventory.spec.node($0.node) == nil
+      $0.role == .master && !$0.awaitsQuorumVerification && inventory.spec.node($0.node) == nil
     }) {
-      loss.doubt = .revert("put the master \(other.node) back into the cluster file")
-    } else if survivors.count + silent > masters.count / 2 {
-      loss.doubt = .run("diagnose", to: "reach the silent masters, which may have the data")
+      loss.remedyBeforeRebuild = .revert("put the master \(other.node) back into the cluster file")
+    } else if survivors.count + unresponsiveCount > masters.count / 2 {
+      loss.remedyBeforeRebuild = .run(
+        "diagnose", to: "reach the silent masters, which may have the data")
     }
     return loss
   }
 
   private func hasDataToReturnTo(_ master: NodeState) -> Bool {
-    master.isReplaced && !master.storage.lacksStores
+    master.isReplaced && !master.storage.hasLostMasterData
       && master.vm?.metadata.pending.contains(.uninstalled) == false
   }
 
@@ -121,9 +124,9 @@ struct MasterCensus {
   /// because agents are installed only after the quorum is verified.
   private func hadQuorum(_ survivors: [NodeState], with lost: [NodeState]) -> Bool {
     let hasKeptDisk = survivors.contains {
-      $0.reusesSystemDisk || $0.vm?.metadata.awaitsProof == false
+      $0.reusesSystemDisk || $0.vm?.metadata.awaitsQuorumVerification == false
     }
-    return inventory.hasInstalledMember || survivors.contains(where: \.keepsStores)
+    return inventory.hasInstalledMember || survivors.contains(where: \.keepsMasterData)
       || hasKeptDisk && lost.contains { $0.vm == nil }
       || nodes.values.contains { node in
         guard case .facts(let facts) = node, case .installed(let role) = facts.dcos else {
@@ -141,7 +144,7 @@ struct MasterCensus {
       let node = master.node
       guard node.existing == nil, !request.erasesDisks(of: node.name) else { return false }
       if let metadata = master.vm?.metadata {
-        return !metadata.awaitsProof && !metadata.pending.contains(.wiping)
+        return !metadata.awaitsQuorumVerification && !metadata.pending.contains(.wiping)
           && !master.storage.missing.isEmpty
       }
       if master.outcome != .empty || inventory.replacement.nodes.contains(node.name) { return true }

@@ -17,12 +17,12 @@ struct ProblemFinder {
   func problems(addresses: [NodeName: [IPv4Address]]) -> [Problem] {
     guard inventory.hasObjects else { return [] }
     return inventory.spec.hypervisors.map(\.name).flatMap(sharedProblems) + recovery.problems
-      + merging(nodeStates.flatMap { nodeProblems($0, addresses) })
+      + mergingDetachedVMs(nodeStates.flatMap { nodeProblems($0, addresses) })
   }
 
   /// Merges the problems of VMs that are detached from the bridge into one network problem, because
   /// the VMs lose their bridge together.
-  private func merging(_ problems: [Problem]) -> [Problem] {
+  private func mergingDetachedVMs(_ problems: [Problem]) -> [Problem] {
     let detached = problems.filter { $0.kind == .network }.compactMap(\.node)
     guard !detached.isEmpty else { return problems }
     let seen = "detached from the bridge: \(detached.nodeSet)"
@@ -32,7 +32,8 @@ struct ProblemFinder {
   private func sharedProblems(on name: String) -> [Problem] {
     var problems = HostChecks(inventory: inventory).sharedRefusals(on: name).map {
       Problem(
-        inventory.emptyPools.contains(name) || $0.category == .hypervisor ? .pool : .foreignObject,
+        inventory.hypervisorsWithEmptyPool.contains(name) || $0.category == .hypervisor
+          ? .pool : .foreignObject,
         seen: "\($0.subject): \($0.summary), \($0.observed)", .byHand,
         next: $0.next)
     }
@@ -52,7 +53,8 @@ struct ProblemFinder {
   ) -> [Problem] {
     let node = nodeState.node
     if let error = MissingDiskReview(nodeState, inventory).error,
-      nodeState.outcome != .intact || nodeState.storage.domain == .on && !nodeState.transition.makes
+      nodeState.outcome != .intact
+        || nodeState.storage.domain == .on && !nodeState.transition.createsVM
     {
       let refusal =
         nodeState.storage.domain == .on
@@ -68,7 +70,7 @@ struct ProblemFinder {
           next: refusal?.next ?? [.repair])
       ]
     }
-    if let (error, kind) = nodeState.brokenRefusal {
+    if let (error, kind) = nodeState.brokenNodeRefusal {
       let seen = "\(error.summary): \(error.observed)"
       return [
         node.existing == nil
@@ -76,12 +78,14 @@ struct ProblemFinder {
           : Problem(kind, on: node.name, seen: seen, .byHand, next: error.next)
       ]
     }
-    let boots = if case .start = nodeState.transition { true } else { nodeState.reusesSystemDisk }
-    if let error = absence.strayRefusal(nodeState) {
+    let willBoot =
+      if case .start = nodeState.transition { true } else { nodeState.reusesSystemDisk }
+    if let error = absence.runningElsewhereRefusal(nodeState) {
       let seen = "\(error.summary): \(error.observed)"
       return [Problem(.machineMissing, on: node.name, seen: seen, .byHand, next: error.next)]
     }
-    if let error = boots ? MachineRefusals(inventory: inventory).machineRefusal(nodeState) : nil {
+    if let error = willBoot ? MachineRefusals(inventory: inventory).machineRefusal(nodeState) : nil
+    {
       let kind: Problem.Kind = nodeState.reusesSystemDisk ? .machineMissing : .machineStopped
       let seen = "\(error.summary): \(error.observed)"
       return [Problem(kind, on: node.name, seen: seen, .byHand, next: error.next)]
@@ -138,7 +142,7 @@ struct ProblemFinder {
       if nodeState.facts != nil, let reason = settings.keysReason(nodeState) {
         return [Problem(.machineChanged, on: node.name, seen: reason, .make)]
       }
-      guard case .unreachable = nodeState.inside, let known = addresses[node.name],
+      guard case .unreachable = nodeState.observation, let known = addresses[node.name],
         !known.isEmpty, !known.contains(node.address)
       else { return [] }
       let seen = known.map(\.description).joined(separator: ", ")

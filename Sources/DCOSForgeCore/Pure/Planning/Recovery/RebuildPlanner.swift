@@ -18,7 +18,9 @@ struct RebuildPlanner {
   ///
   /// Both `repair` and a wipe of a lost master rebuild the masters.
   var rebuild: LostMajority? {
-    guard let loss = lostMajority, loss.unlisted.isEmpty, loss.doubt == nil, !loss.mayBeAway else {
+    guard let loss = lostMajority, loss.unlisted.isEmpty, loss.remedyBeforeRebuild == nil,
+      !loss.disksMayReturn
+    else {
       return nil
     }
     return request.command == .repair || loss.lost.contains(where: request.erasesDisks)
@@ -31,17 +33,17 @@ struct RebuildPlanner {
       loss.survivors.isEmpty
       ? "create new masters for a restore, and keep the agents"
       : "rebuild the masters from the surviving data"
-    var rebuild = loss.mayBeAway ? Remedy.replaceMissingDisks : .repair
-    rebuild.purpose = (loss.mayBeAway ? "if their disks are lost for good, " : "") + purpose
+    var rebuild = loss.disksMayReturn ? Remedy.replaceMissingDisks : .repair
+    rebuild.purpose = (loss.disksMayReturn ? "if their disks are lost for good, " : "") + purpose
     return ForgeError(
       .refused, loss.summary, on: spec.name, observed: loss.details,
-      next: loss.doubt.map { [$0] } ?? [
-        loss.mayBeAway
+      next: loss.remedyBeforeRebuild.map { [$0] } ?? [
+        loss.disksMayReturn
           ? .restoreVolume
           : .revert("if you added masters or removed a hypervisor by mistake, revert that"),
         rebuild,
       ],
-      advice: loss.isCommitted || loss.mayBeAway
+      advice: loss.isCommitted || loss.disksMayReturn
         ? "" : "if their disks still exist, bring those back instead",
       code: loss.survivors.isEmpty ? .mastersLost : .majorityLost)
   }
@@ -50,7 +52,7 @@ struct RebuildPlanner {
     guard let loss = lostMajority else { return [] }
     let seen = ([loss.summary, loss.details] + warnings).joined(separator: "\n")
     let kind: Problem.Kind = loss.survivors.isEmpty ? .mastersLost : .majorityLost
-    if loss.mayBeAway, let refusal {
+    if loss.disksMayReturn, let refusal {
       return [Problem(kind, seen: seen, .byHand, next: refusal.next)]
     }
     return rebuild == nil ? [] : [Problem(kind, seen: seen, .rebuild)]
@@ -142,7 +144,7 @@ struct RebuildPlanner {
     var clients = masters
     if stores.contains(.etcd) {
       steps.append(step(.restoreEtcdKeys, reason: "a snapshot lacks the keys of the v2 API"))
-      clients += all.filter { $0.node.role.isAgent && $0.install == nil }.map(\.node.name)
+      clients += all.filter { $0.node.role.isAgent && $0.installReason == nil }.map(\.node.name)
     }
     return steps
       + clients.map { node in

@@ -7,7 +7,8 @@ extension Blueprint {
   package func emptyPoolRefusal(_ contents: PoolContents, _ domains: [DomainRecord]) -> ForgeError?
   {
     let expected = identity.owned(among: domains).filter { record, metadata in
-      metadata.hasAnswered && !metadata.preparesLayer && !metadata.pending.contains(.wiping)
+      metadata.hasCompletedFirstBoot && !metadata.isLayerBuilder
+        && !metadata.pending.contains(.wiping)
         && record.diskPath == record.diskName.map { "\(contents.path)/\($0)" }
         && record.diskPath != nil
     }
@@ -62,7 +63,7 @@ struct AbsenceRefusals {
     let node = nodeState.node
     let generation = blueprint.generation(nodeState.node)
     guard let metadata = nodeState.vm?.metadata, metadata.generation < generation,
-      !metadata.isCondemned
+      !metadata.isPendingReplacement
     else {
       return nil
     }
@@ -79,7 +80,7 @@ struct AbsenceRefusals {
   /// knows.
   ///
   /// This happens when the node was wiped from another state directory.
-  func laterDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
+  func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let generation = blueprint.generation(nodeState.node)
     guard nodeState.vm == nil,
@@ -94,9 +95,9 @@ struct AbsenceRefusals {
 
   /// Returns a refusal if the node's address responds although no hypervisor in the cluster file
   /// runs its VM.
-  func strayRefusal(_ nodeState: NodeState) -> ForgeError? {
+  func runningElsewhereRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
-    guard nodeState.isStray else { return nil }
+    guard nodeState.respondsWithoutVM else { return nil }
     guard !inventory.owned.isEmpty else {
       return ForgeError(
         .refused, "is running on another hypervisor, or its address is in use",

@@ -34,7 +34,7 @@ struct ExistingMachineReview {
           ))
       }
       if facts.dcos == .absent, facts.generated == nil {
-        reasons += otherWork(on: machine, nodeState)
+        reasons += workloadConflicts(on: machine, nodeState)
       }
       return reasons.map {
         ForgeError(.refused, $0.summary, on: "\(name)", observed: $0.seen, next: [$0.next])
@@ -61,13 +61,14 @@ struct ExistingMachineReview {
 
   private typealias Reason = (summary: String, seen: String, next: Remedy)
 
-  private func otherWork(on machine: FactsReport.MachineRecord, _ nodeState: NodeState) -> [Reason]
+  private func workloadConflicts(on machine: FactsReport.MachineRecord, _ nodeState: NodeState)
+    -> [Reason]
   {
     let role = nodeState.node.role
     var reasons: [Reason] = []
     let containers = machine.containers.split(whereSeparator: \.isWhitespace)
       .filter { !$0.hasPrefix("dcosforge-") }
-    if !containers.isEmpty, !nodeState.keepsSystem {
+    if !containers.isEmpty, !nodeState.keepsSystemSetup {
       reasons.append(
         (
           "is running other containers", containers.joined(separator: ", "),

@@ -55,15 +55,16 @@ struct FileReview {
   ) -> (refusals: [ForgeError], warnings: [String]) {
     let wanted = blueprint.wanted
     let kinds = Set(steps.map(\.id.kind))
-    let new = planned.filter { $0.transition.makes && !$0.reusesSystemDisk }
+    let new = planned.filter { $0.transition.createsVM && !$0.reusesSystemDisk }
     let hasNewBootstrap = new.contains { $0.node.role == .bootstrap }
     // The steps of a stopped bootstrap node do not count, because they may find their work already
     // done.
     let bootstrap = planned.first { $0.node.role == .bootstrap }?.facts
-    let generates = hasNewBootstrap || kinds.contains(.generate) && bootstrap != nil
-    let loads = hasNewBootstrap || kinds.contains(.serve) && bootstrap.map(\.served) == .some(nil)
+    let runsGenerator = hasNewBootstrap || kinds.contains(.generate) && bootstrap != nil
+    let loadsNginxImage =
+      hasNewBootstrap || kinds.contains(.serve) && bootstrap.map(\.served) == .some(nil)
     let local = Set(spec.hypervisors.filter(\.isLocal).map(\.name))
-    let bootsHere = new.contains { local.contains(placement[$0.node.name]) }
+    let bootsLocally = new.contains { local.contains(placement[$0.node.name]) }
 
     var refusals: [ForgeError] = []
     var warnings: [String] = []
@@ -75,12 +76,13 @@ struct FileReview {
     add(wanted.image.damage, stops: kinds.contains(.baseImage) && createsDisks)
     // An undamaged recovered installer with an error is for another version, so the cluster cannot
     // have been installed from it.
-    let isOtherRecovery = wanted.installer.isRecovered && wanted.installer.damage == nil
+    let isIntactRecoveredInstaller = wanted.installer.isRecovered && wanted.installer.damage == nil
     add(
       wanted.installer.fault(for: spec),
-      stops: isOtherRecovery && kinds.contains(.health) || generates && !usesInstaller)
-    add(wanted.nginxArchive?.fault(for: spec), stops: loads)
-    for fault in wanted.bootFaults { add(fault, stops: bootsHere) }
+      stops: isIntactRecoveredInstaller && kinds.contains(.health)
+        || runsGenerator && !isInstallerInUse)
+    add(wanted.nginxArchive?.fault(for: spec), stops: loadsNginxImage)
+    for fault in wanted.bootFileErrors { add(fault, stops: bootsLocally) }
     if let mismatch = PublishedInstaller.mismatch(wanted.installer.sum, spec.dcos.version) {
       warnings.append(mismatch)
     }
@@ -89,11 +91,11 @@ struct FileReview {
 
   /// This is true if a node that the plan keeps was installed from the current installer with the
   /// current `dcos.version`.
-  private var usesInstaller: Bool {
+  private var isInstallerInUse: Bool {
     guard blueprint.wanted.installer.damage == nil else { return false }
     let installer = GenerationInputs(text: blueprint.generation.inputs)[GenerationInputs.installer]
     return nodeStates.contains { nodeState in
-      guard !nodeState.transition.makes, let facts = nodeState.facts else { return false }
+      guard !nodeState.transition.createsVM, let facts = nodeState.facts else { return false }
       let record = GenerationInputs(text: facts.installedFrom ?? "")
       return record.version == spec.dcos.version && record[GenerationInputs.installer] == installer
     }

@@ -66,17 +66,17 @@ struct HostChecks {
       case .keep, .changed, .foreign: return nil
       }
     }
-    let makes = own.contains(where: \.transition.makes)
-    var network = networkCheck(found, hypervisor, startsVMs: makes || !starting.isEmpty)
+    let createsVM = own.contains(where: \.transition.createsVM)
+    var network = networkCheck(found, hypervisor, startsVMs: createsVM || !starting.isEmpty)
     network.warnings += bridgeWarnings(found, on: name)
     network.refusals += InterfaceChecks(inventory: inventory).hostAddressRefusals(starting)
     return [
       network,
-      poolCheck(found, hypervisor, for: own.filter(\.transition.makes).map(\.node) + starting),
+      poolCheck(found, hypervisor, for: own.filter(\.transition.createsVM).map(\.node) + starting),
       memoryCheck(own.map(\.node), starting, hypervisor, found.host),
       processorCheck(own.map(\.node), starting, found.host),
-      diskCheck(own.filter { $0.transition.makes && !$0.reusesSystemDisk }.map(\.node), found),
-      accelerationCheck(hypervisor, found.host, makes: makes),
+      diskCheck(own.filter { $0.transition.createsVM && !$0.reusesSystemDisk }.map(\.node), found),
+      accelerationCheck(hypervisor, found.host, createsVM: createsVM),
     ]
   }
 
@@ -225,7 +225,7 @@ struct HostChecks {
           }
             ?? "\(found.host.name) has no such pool",
           next: pool?.isActive == true
-            ? [rename] : activation(of: name, pool, on: hypervisor) + [rename]))
+            ? [rename] : activationRemedies(of: name, pool, on: hypervisor) + [rename]))
     }
     return check
   }
@@ -261,7 +261,8 @@ struct HostChecks {
   ///
   /// The operator must supply the directory of an undefined pool, because dcosforge does not manage
   /// such pools or record their paths.
-  private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> [Remedy]
+  private func activationRemedies(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec)
+    -> [Remedy]
   {
     guard pool == nil else { return host.remedies(startingPool: name) }
     return [
@@ -303,14 +304,14 @@ struct HostChecks {
         + "\(path)/\(identity.poolName)")
     // Undefining the other pool is not the first advice if it is libvirt's default pool or belongs
     // to another cluster.
-    let isOfCluster =
+    let belongsToCluster =
       other.uuid == ClusterIdentity.uuid("pool", String(other.name.trimmingPrefix("dcosforge-")))
     let isInUse = ["default", "dcosforge-"].contains { other.name.hasPrefix($0) }
     let bothRemedies = isInUse ? [relocate, undefine] : [undefine, relocate]
     return ForgeError(
       .refused, "directory is already used by storage pool \(other.name)",
       on: "pool \(identity.poolName)", observed: path,
-      next: isOfCluster ? [relocate] : bothRemedies,
+      next: belongsToCluster ? [relocate] : bothRemedies,
       code: .poolPathInUse)
   }
 
@@ -400,7 +401,7 @@ struct HostChecks {
   }
 
   private func accelerationCheck(
-    _ hypervisor: HypervisorSpec, _ host: HostFacts, makes: Bool
+    _ hypervisor: HypervisorSpec, _ host: HostFacts, createsVM: Bool
   ) -> HostCheck {
     var check = HostCheck(.kvm, seen: "libvirt supports KVM and the CPU has vmx or svm")
     var remedies: [Remedy] = []
@@ -423,7 +424,7 @@ struct HostChecks {
     } else {
       return check
     }
-    guard makes else { return check }
+    guard createsVM else { return check }
     if remedies.isEmpty {
       check.warnings = [check.seen]
     } else {
@@ -478,6 +479,6 @@ extension ObservedHypervisor {
   func knownContents(of pool: PoolRecord) -> PoolContents? {
     guard poolContents == nil, pool.isKnownEmpty else { return poolContents }
     return PoolContents(
-      path: pool.path ?? "", available: ByteCount(bytes: 0), volumes: [], torn: [])
+      path: pool.path ?? "", available: ByteCount(bytes: 0), volumes: [], partialVolumes: [])
   }
 }

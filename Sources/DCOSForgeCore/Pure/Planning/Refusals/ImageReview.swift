@@ -18,7 +18,7 @@ struct ImageReview {
     guard [.up, .repair].contains(inventory.request.command), !blueprint.wanted.acceptsAnyImage
     else { return [] }
     let image = image
-    return nodeStates.filter { !$0.transition.makes }.compactMap(\.vm?.metadata).filter {
+    return nodeStates.filter { !$0.transition.createsVM }.compactMap(\.vm?.metadata).filter {
       $0.parts[.image] != image
     }
   }
@@ -31,7 +31,7 @@ struct ImageReview {
       || inventory.owned.contains { $0.metadata.parts[.image] == image }
       || nodeStates.contains { nodeState in
         // Only replacing a node begins the rollout of the image; adding a node does not.
-        nodeState.transition.makes && !nodeState.reusesSystemDisk
+        nodeState.transition.createsVM && !nodeState.reusesSystemDisk
           && (nodeState.vm != nil || blueprint.generation(nodeState.node) > 1
             || nodeState.keepsDataDisks)
       }

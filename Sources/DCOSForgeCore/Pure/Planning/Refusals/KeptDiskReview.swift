@@ -39,8 +39,8 @@ struct KeptDiskReview {
   func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
     var metadata = blueprint.metadata(node)
     // The disk has completed its first boot, and a master on it may already belong to the ensemble.
-    metadata.hasAnswered = true
-    metadata.awaitsProof = current?.awaitsProof ?? false
+    metadata.hasCompletedFirstBoot = true
+    metadata.awaitsQuorumVerification = current?.awaitsQuorumVerification ?? false
     let former = current ?? formerMetadata(of: node)
     metadata.parts[.hostKey] = former?.parts[.hostKey]
     metadata.parts[.userKey] = former?.parts[.userKey] ?? metadata.parts[.userKey]
@@ -52,10 +52,10 @@ struct KeptDiskReview {
     }
     // The pending installation is cleared here, because `wipe --undo` ends before the health check
     // that would clear it.
-    if let former, former.isCondemned, !former.pending.contains(.installation) {
+    if let former, former.isPendingReplacement, !former.pending.contains(.installation) {
       metadata.pending.remove(.installation)
     }
-    if let former { metadata.keepLiveParts(of: former) }
+    if let former { metadata.preserveLiveSettings(of: former) }
     if current == nil, disks(of: node).allSatisfy({ $0.metadata == nil }) {
       // The authorized keys and resolvers on the disk are unknown until their steps have run.
       metadata.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
@@ -68,7 +68,7 @@ struct KeptDiskReview {
 
   /// Returns the differences between the node's kept disks and the cluster file that only a reimage
   /// could apply.
-  private func lastingChanges(of node: NodeSpec) -> [MachineChange] {
+  private func changesRequiringReimage(of node: NodeSpec) -> [MachineChange] {
     guard var former = formerMetadata(of: node) else { return [] }
     // A data disk that was deleted and removed from the cluster file does not count as a
     // difference.
@@ -93,9 +93,9 @@ struct KeptDiskReview {
         && inventory.owned.contains { $0.metadata.parts[change.part] == change.wanted }
   }
 
-  func returnWarnings(_ nodeStates: [NodeState]) -> [String] {
+  func unappliedChangeWarnings(_ nodeStates: [NodeState]) -> [String] {
     nodeStates.filter(\.reusesSystemDisk).flatMap { nodeState in
-      lastingChanges(of: nodeState.node).filter(isTolerated).map {
+      changesRequiringReimage(of: nodeState.node).filter(isTolerated).map {
         "\(nodeState.node.name) returns as it was, without this change: \($0.description)"
       }
     }
@@ -111,7 +111,9 @@ struct KeptDiskReview {
     }
     // Duplicate copies need no check here, because the existing VM identifies the node's copy.
     if case .remake = nodeState.transition { return overlaid.first }
-    if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
+    if let refusal = duplicateDiskRefusal(node) ?? supersededRefusal(disks(of: node))
+      ?? overlaid.first
+    {
       return refusal
     }
     let isReinstalled =
@@ -125,7 +127,7 @@ struct KeptDiskReview {
     let lasting =
       isReinstalled
       ? formerMetadata(of: node)?.changes(preventingReimageTo: blueprint.metadata(node)) ?? []
-      : lastingChanges(of: node).filter { !isTolerated($0) }
+      : changesRequiringReimage(of: node).filter { !isTolerated($0) }
     var changes = lasting.filter { $0.need != .keys }.map(\.description)
     if disks(of: node).allSatisfy({ $0.metadata == nil }) {
       let wanted = node.size.dataDisks.map(blueprint.volumes(node).name)
@@ -186,7 +188,7 @@ struct KeptDiskReview {
   ///
   /// A migration that copies storage leaves the old files behind. Identical entries are accepted,
   /// because hypervisors that share a pool each list the same file.
-  private func copyRefusal(_ node: NodeSpec) -> ForgeError? {
+  private func duplicateDiskRefusal(_ node: NodeSpec) -> ForgeError? {
     let copies = Dictionary(grouping: disks(of: node), by: \.id.name).sorted { $0.key < $1.key }
       .map(\.value).first { copies in
         copies.dropFirst().contains { $0.volume != copies[0].volume || $0.volume.modified == nil }
@@ -208,7 +210,7 @@ struct KeptDiskReview {
 
   /// Returns a loss if a previously installed node would start with an empty system disk, although
   /// the request does not wipe it.
-  func emptyReturn(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
+  func missingSystemDiskLoss(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
     guard !inventory.replacement.nodes.contains(node.name),
       spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),
       let names = inventory.volumes[inventory.placement[node.name]]
@@ -219,7 +221,7 @@ struct KeptDiskReview {
     // Mesos still lists at this address.
     let isExplained =
       inventory.keptDisksByNode[node.name, default: []].contains {
-        $0.metadata?.isCondemned == true
+        $0.metadata?.isPendingReplacement == true
       }
       || inventory.keptDisks.contains {
         $0.node != node.name && $0.metadata?.address == node.address

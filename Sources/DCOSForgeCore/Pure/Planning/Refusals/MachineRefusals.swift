@@ -24,7 +24,7 @@ struct MachineRefusals {
   /// Without this check, the run would fail only at the first VM, after uploading the base image.
   private func seedRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     guard let workstation = blueprint.wanted.workstation,
-      nodeStates.contains(where: \.transition.makes)
+      nodeStates.contains(where: \.transition.createsVM)
     else { return [] }
     guard workstation.missingPrograms.contains(.xorriso) else {
       return [workstation.temporaryDirectoryFault].compactMap(\.self)
@@ -44,7 +44,8 @@ struct MachineRefusals {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
     let making = nodeStates.filter {
-      $0.node.role == .master && $0.transition.makes && !$0.reusesSystemDisk && !$0.keepsDataDisks
+      $0.node.role == .master && $0.transition.createsVM && !$0.reusesSystemDisk
+        && !$0.keepsDataDisks
     }
     return Set(making.map { inventory.placement[$0.node.name] }).sorted().compactMap { name in
       let count = inventory.placement.masters(on: name)
@@ -74,7 +75,7 @@ struct MachineRefusals {
     let reimages = ReimageRefusals(inventory: inventory)
     if let refusal = reimages.reimageRefusal(nodeState) { return refusal }
     if nodeState.outcome != .intact, let refusal = MissingDiskReview(nodeState, inventory).refusal {
-      return absence.strayRefusal(nodeState) ?? refusal
+      return absence.runningElsewhereRefusal(nodeState) ?? refusal
     }
     switch nodeState.transition {
     case .foreign(let record):
@@ -88,7 +89,7 @@ struct MachineRefusals {
           .edit("choose another cluster name"),
         ],
         code: .machineForeign)
-    case .changed(let changes) where waits(changes): return nil
+    case .changed(let changes) where canDefer(changes): return nil
     case .changed(let changes):
       if inventory.ownership.missingKeys == nil,
         let refusal = absence.unrecordedWipeRefusal(nodeState) ?? addressRefusal(nodeState.node)
@@ -109,7 +110,8 @@ struct MachineRefusals {
         .joined(separator: "\n"),
         next: reimages.offeringReimage(in: Self.remedies(need, nodeState.node.name), nodeState))
     case .remake:
-      return MissingDiskReview(nodeState, inventory).tornBootRefusal ?? creationRefusal(nodeState)
+      return MissingDiskReview(nodeState, inventory).interruptedDiskReplacementRefusal
+        ?? creationRefusal(nodeState)
     case .create, .replace: return creationRefusal(nodeState)
     case .restart where !inventory.blueprint.appliesResizes: return nil
     case .start, .restart:
@@ -126,11 +128,11 @@ struct MachineRefusals {
 
   private func creationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
-    let twin = inventory.networkUsage.refusal(
+    let networkConflict = inventory.networkUsage.refusal(
       running: node.name, at: node.address, mac: "\(node.mac)", isNew: nodeState.vm == nil)
     let refusals = [
-      addressRefusal(node), twin, absence.strayRefusal(nodeState),
-      absence.laterDiskRefusal(nodeState),
+      addressRefusal(node), networkConflict, absence.runningElsewhereRefusal(nodeState),
+      absence.laterGenerationRefusal(nodeState),
       nodeState.reusesSystemDisk ? nil : diskRefusal(node),
       KeptDiskReview(inventory: inventory).keptDiskRefusal(nodeState),
     ]
@@ -196,7 +198,7 @@ struct MachineRefusals {
   private static let recreate = Remedy.run(
     "destroy", to: "recreate the cluster", erasing: "all its disks")
 
-  private static func remedies(_ need: ChangeNeed, _ name: NodeName) -> [Remedy] {
+  private static func remedies(_ need: ChangeRequirement, _ name: NodeName) -> [Remedy] {
     switch need {
     case .live, .restart, .keys, .reimage: [.revert(), .wipe(name.description)]
     case .scratch: [.revert(), recreate]
@@ -207,7 +209,7 @@ struct MachineRefusals {
   ///
   /// The ensemble's members are fixed at installation, so a majority of the masters that remain in
   /// the file may not be a quorum.
-  var departureRefusals: [ForgeError] {
+  var removedNodeRefusals: [ForgeError] {
     // Wiping a master is refused while any master has left the cluster file, because the quorum
     // guard counts only the masters in the file, and no node has confirmed that list yet.
     let wipesMaster = inventory.replacement.nodes.contains { spec.node($0)?.role == .master }
@@ -231,7 +233,7 @@ struct MachineRefusals {
   /// kept disks but no VM.
   private var undefinedMasterRefusals: [ForgeError] {
     let members = inventory.keptDisks.filter {
-      $0.metadata?.role == .master && $0.metadata?.awaitsProof == false
+      $0.metadata?.role == .master && $0.metadata?.awaitsQuorumVerification == false
     }
     return Set(members.map(\.node)).filter { spec.node($0) == nil && inventory.vm(of: $0) == nil }
       .sorted()
@@ -249,13 +251,13 @@ struct MachineRefusals {
 
   /// Returns true if the changes can wait, because the request wipes or reimages nodes and a later
   /// restart or reimage can apply them all.
-  private func waits(_ changes: [MachineChange]) -> Bool {
+  private func canDefer(_ changes: [MachineChange]) -> Bool {
     !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
   }
 }
 
-extension ChangeNeed {
+extension ChangeRequirement {
   /// This noun phrase completes a message of the form "the change needs …".
   fileprivate var text: String {
     switch self {
@@ -271,7 +273,7 @@ extension ChangeNeed {
 extension VMMetadata {
   /// This refusal is set if an interrupted snapshot restore has not reverted this VM yet.
   var restoreRefusal: ForgeError? {
-    awaitedSnapshot.map { snapshot in
+    pendingSnapshotRestore.map { snapshot in
       ForgeError(
         .refused, "a snapshot restore was interrupted before it reached this node",
         on: "\(node)",

@@ -23,9 +23,11 @@ struct MissingDiskReview {
 
   /// This refusal is set if replacing the missing disks needs the operator's explicit consent, and
   /// the request lacks it.
-  var refusal: ForgeError? { needsOption && !inventory.request.replacesMissingDisks ? error : nil }
+  var refusal: ForgeError? {
+    needsExplicitReplacement && !inventory.request.replacesMissingDisks ? error : nil
+  }
 
-  private var needsOption: Bool {
+  private var needsExplicitReplacement: Bool {
     switch storage.outcome {
     case .intact, .lastCopy, .empty: false
     case .newDataDisks: true
@@ -45,27 +47,27 @@ struct MissingDiskReview {
   /// It is nil if the node has no missing disk to report.
   var error: ForgeError? {
     let kept = storage.kept.map(\.mount).joined(separator: ", ")
-    let cure: String
+    let repairDescription: String
     switch storage.outcome {
     case .intact, .empty: return nil
     case .lastCopy: return lastCopyError
-    case .newSystemDisk: cure = "reinstall the node over its surviving data disks"
-    case .newDataDisks: cure = "replace it with a blank one, and keep the other disks"
-    case .replacement: cure = "replace the VM, which keeps its old disks"
+    case .newSystemDisk: repairDescription = "reinstall the node over its surviving data disks"
+    case .newDataDisks: repairDescription = "replace it with a blank one, and keep the other disks"
+    case .replacement: repairDescription = "replace the VM, which keeps its old disks"
     }
     let mayBeNew = storage.domain == .undefined && storage.system.presence == .present
-    var remedy = needsOption ? Remedy.replaceMissingDisks : .repair
-    remedy.purpose = "if it is lost for good, \(cure)"
+    var remedy = needsExplicitReplacement ? Remedy.replaceMissingDisks : .repair
+    remedy.purpose = "if it is lost for good, \(repairDescription)"
     return ForgeError(
       .refused, "\(storage.missing[0].purpose) is missing", on: node.description,
-      observed: absences + (kept.isEmpty ? "" : "\nsurviving data disks: \(kept)"),
+      observed: missingVolumeList + (kept.isEmpty ? "" : "\nsurviving data disks: \(kept)"),
       next: [.restoreVolume]
         + (mayBeNew ? [.revert("if the disk is new, add it after the node has returned")] : []) + [
           remedy
         ])
   }
 
-  private var absences: String {
+  private var missingVolumeList: String {
     storage.missing.map { "no volume \($0.id.name) in pool \($0.id.pool)" }.joined(separator: "\n")
   }
 
@@ -78,8 +80,8 @@ struct MissingDiskReview {
   ///
   /// Releases up to 0.3.0 gave a new system disk the name of the missing one, and the operator may
   /// have put the original back since.
-  var tornBootRefusal: ForgeError? {
-    guard let vm = inventory.vm(of: node), !vm.metadata.hasAnswered,
+  var interruptedDiskReplacementRefusal: ForgeError? {
+    guard let vm = inventory.vm(of: node), !vm.metadata.hasCompletedFirstBoot,
       vm.metadata.pending.contains(.newDisks),
       vm.record.diskName?.contains(".system-") != true,
       !inventory.request.replacesMissingDisks
@@ -101,7 +103,7 @@ struct MissingDiskReview {
       let lost = storage.missingFiles.first
     else { return nil }
     let disk = inventory.attachedDisks(of: vm).first {
-      $0.id == storage.dependingOnMissingFiles.first
+      $0.id == storage.disksWithMissingFiles.first
     }?.disk
     // `blockcopy` writes a disk that needs no backing file. If only a backing file is missing,
     // `blockpull` merges it into the existing disk.
@@ -113,7 +115,8 @@ struct MissingDiskReview {
       .refused, "only the running VM still has its \(lost); a power-off destroys it",
       on: node.description,
       observed: storage.missing.isEmpty
-        ? storage.missingBacking.map { "no file \($0.path)" }.joined(separator: "\n") : absences,
+        ? storage.missingBacking.map { "no file \($0.path)" }.joined(separator: "\n")
+        : missingVolumeList,
       next: [
         .external(.restoreVolume, "if the file was renamed, rename it back"),
         .external(.restoreVolume, "copy the disk out of the VM", command: command ?? ""),
@@ -133,13 +136,13 @@ struct MissingDiskReview {
   /// libvirt lists no volumes of a pool that is undefined, or that is inactive because its
   /// directory is gone.
   func unlistedPoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
-    guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.metadata.hasAnswered,
+    guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.metadata.hasCompletedFirstBoot,
       let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
     else { return nil }
     let unlisted = inventory.attachedDisks(of: vm).first { id, disk in
       // The disk may have been moved into another pool, which can be listed.
       !erased.contains(id) && inventory.presence(of: id) == .unlisted
-        && !pools.contains { $0.isActive && $0.holds(disk.path) }
+        && !pools.contains { $0.isActive && $0.containsPath(disk.path) }
     }
     guard let (id, disk) = unlisted else { return nil }
     let isDefined = pools.contains { $0.name == id.pool }
@@ -155,7 +158,7 @@ struct MissingDiskReview {
     // directory exists, even without a definition.
     let isClusterPool = id.pool == inventory.blueprint.identity.poolName
     let undefinedPoolRemedies = isClusterPool ? [copy] : [define, copy]
-    let ways = isDefined ? host.remedies(startingPool: id.pool) : undefinedPoolRemedies
+    let poolRemedies = isDefined ? host.remedies(startingPool: id.pool) : undefinedPoolRemedies
     let restore = Remedy.external(.restoreVolume, "if its directory was moved, move it back first")
     let force = Remedy.run(
       "stop \(node) --force", to: "skip this check", erasing: "any deleted disk")
@@ -163,7 +166,7 @@ struct MissingDiskReview {
       .refused,
       "is \(isDefined ? "inactive" : "not defined"), so the disks of \(node) cannot be verified",
       on: "pool \(id.pool)", observed: "if they were deleted, a power-off destroys their last copy",
-      next: [restore] + ways + [force], disposition: .final)
+      next: [restore] + poolRemedies + [force], disposition: .final)
   }
 
   /// A plan that replaces the missing disks reports this loss.
@@ -183,7 +186,7 @@ struct MissingDiskReview {
       let warning =
         "\(node) has lost \(lost.joined(separator: ", ")): if most masters have, rebuild them "
         + "with `dcosforge wipe --force --rejoin` of all but one, then restore those stores"
-      return lost.isEmpty || storage.lacksStores ? [] : [warning]
+      return lost.isEmpty || storage.hasLostMasterData ? [] : [warning]
     }
     guard storage.lacksCheckpoint else { return [] }
     let id = storage.metadata?.agentID ?? "OLD-AGENT-ID"

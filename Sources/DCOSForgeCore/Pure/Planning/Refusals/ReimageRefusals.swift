@@ -25,11 +25,12 @@ struct ReimageRefusals {
         "an earlier wipe is unfinished", [.undoWipe(name), .run("up", to: "finish it")])
     }
     guard let vm = nodeState.vm,
-      vm.metadata.isReimaging || vm.metadata.hasAnswered && !vm.metadata.pending.contains(.disks)
+      vm.metadata.isReimaging
+        || vm.metadata.hasCompletedFirstBoot && !vm.metadata.pending.contains(.disks)
     else { return refused("its VM or its disks are not set up", [.run("up")]) }
     if let refusal = absence.unrecordedWipeRefusal(nodeState) { return refusal }
     let changes = vm.metadata.changes(preventingReimageTo: blueprint.metadata(node))
-    if !changes.isEmpty, !inventory.transition(node).makes {
+    if !changes.isEmpty, !inventory.transition(node).createsVM {
       let lacksKeys = changes.contains { $0.need == .keys }
       return refused(
         changes.map(\.description).joined(separator: "\n"),

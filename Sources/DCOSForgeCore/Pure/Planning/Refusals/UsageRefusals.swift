@@ -10,7 +10,7 @@ struct UsageRefusals {
     let written = vm.record.disks.filter { !$0.isReadOnly }.map(\.path)
     return inventory.networkUsage.refusal(starting: vm.record) ?? writeRefusal(written, by: vm)
       ?? staleCopyRefusal(vm)
-      ?? (changes.contains(where: \.concernsDisks) ? growthRefusal(vm) : nil)
+      ?? (changes.contains(where: \.needsFileSystemChange) ? growthRefusal(vm) : nil)
   }
 
   /// Returns a refusal if a newer copy of the stopped VM's disk exists.
@@ -79,7 +79,7 @@ struct UsageRefusals {
   /// Returns a refusal for each disk that the steps would erase although it is still in use or its
   /// pool is inactive.
   func erasureRefusals(_ steps: [PlannedStep], besides own: Set<String>? = nil) -> [ForgeError] {
-    let going = Set(steps.flatMap(\.erasedDisks).map(\.name))
+    let erasedNames = Set(steps.flatMap(\.erasedDisks).map(\.name))
     let copies = Set(inventory.keptDisks.filter { $0.supersededOn != nil }.map(\.id))
     return steps.flatMap(\.losses).compactMap { loss in
       guard let disk = loss.erasedDisk, let found = inventory.hypervisors[disk.hypervisor] else {
@@ -98,7 +98,7 @@ struct UsageRefusals {
         inventory.blueprint.identity.owner(of: disk.name) == nil
         ? [disk.hypervisor] : inventory.diskUsage.keys.sorted()
       return hosts.compactMap {
-        inventory.diskUsage[$0]?.refusal(erasing: disk, besides: own, with: going)
+        inventory.diskUsage[$0]?.refusal(erasing: disk, besides: own, with: erasedNames)
       }
       .first
     }

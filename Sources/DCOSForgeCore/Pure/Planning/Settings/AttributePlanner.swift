@@ -13,7 +13,7 @@ struct AttributePlanner {
   /// An agent with an unfinished attribute change comes first, so that a change that failed there
   /// does not reach other agents in the next run.
   var steps: [PlannedStep] {
-    guard request.command.may(.attributes) else { return [] }
+    guard request.command.canRunStep(.attributes) else { return [] }
     let agents = nodeStates.filter(\.node.role.isAgent)
     let ordered =
       agents.filter { $0.facts?.attributes?.pending != nil }
@@ -64,7 +64,7 @@ struct AttributePlanner {
   }
 
   var warnings: [String] {
-    guard request.command.may(.attributes) else { return [] }
+    guard request.command.canRunStep(.attributes) else { return [] }
     let drifted = nodeStates.compactMap { nodeState -> String? in
       guard let drift = attributeUpdate(nodeState)?.drift, !drift.isEmpty else { return nil }
       return "\(nodeState.node.name) (\(drift.brief))"

@@ -27,7 +27,7 @@ package struct AttributeUpdate: Sendable {
     func isHost(_ name: String) -> Bool { spec.hypervisors.contains { $0.name == name } }
     var wanted = AgentAttributes(node.attributes)
     var applied = record.applied.map { AgentAttributes($0) }
-    let had = AgentAttributes(record.configured).values["host"]
+    let configuredHosts = AgentAttributes(record.configured).values["host"]
     // An imported agent that dcosforge did not install does not get the automatic `host` attribute.
     let hasHost = spec.imported == nil || applied?.values["host"] == [host]
     if wanted.values["host"] == nil, hasHost, !host.isEmpty { wanted.values["host"] = [host] }
@@ -36,7 +36,8 @@ package struct AttributeUpdate: Sendable {
     if applied == nil, let metadata = vm?.metadata {
       applied = AgentAttributes(metadata.parts[.attributes] ?? "")
       if applied?.values["host"] == nil, !host.isEmpty {
-        applied?.values["host"] = had?.allSatisfy(isHost) == true ? had : [host]
+        applied?.values["host"] =
+          configuredHosts?.allSatisfy(isHost) == true ? configuredHosts : [host]
       }
     }
     // The pending names are included, so that a change that was interrupted and then reverted in
@@ -81,7 +82,7 @@ package struct AttributeUpdate: Sendable {
     let target = target(agent)
     if target == agent.attributes, target == configured { return nil }
     let keepsAll = agent.attributes.values.allSatisfy { $1.count == 1 && target.values[$0] == $1 }
-    return keepsAll && agent.isAdditive ? .extend : .replace
+    return keepsAll && agent.allowsAddedAttributes ? .extend : .replace
   }
 
   /// Returns one line for each changed attribute, such as `rack: r1 → r2`.

@@ -12,7 +12,7 @@ package struct KeyChange: Sendable {
   /// These keys are listed in the cluster file, but were removed from the node by hand.
   ///
   /// Up to release 0.1.0, that was the only way to revoke a key.
-  private var withdrawn: [AuthorizedKey] = []
+  private var removedByHand: [AuthorizedKey] = []
   private var foreign: [AuthorizedKey] = []
 
   /// Merges the listed keys with the keys that were found on the node.
@@ -40,7 +40,7 @@ package struct KeyChange: Sendable {
       if let key = keys.first, keys == applied[blob] || present.elementsEqual(keys, by: Self.isCopy)
       {
         edit.during += keys.map(\.line)
-        if present.isEmpty { withdrawn.append(key) }
+        if present.isEmpty { removedByHand.append(key) }
         continue
       }
       edit.remove.append(blob)
@@ -60,7 +60,7 @@ package struct KeyChange: Sendable {
   package var summary: String? { actions.isEmpty ? nil : actions.joined(separator: "; ") }
 
   package func warnings(namingForeignKeys: Bool) -> [String] {
-    withdrawn.map { key -> String in
+    removedByHand.map { key -> String in
       let cause = key.seedLine == nil ? "is not installed" : "was removed by hand"
       return "key \(key.label) \(cause); to restore it, run `dcosforge up` without it, then with it"
     }

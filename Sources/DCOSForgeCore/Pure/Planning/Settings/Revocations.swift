@@ -8,7 +8,7 @@ package struct Revocations: Hashable, Sendable {
   /// These keys stay revoked, or are revoked by this run.
   package fileprivate(set) var revoked: Set<String> = []
   /// These revoked keys are authorized again by this run.
-  package fileprivate(set) var lifted: Set<String> = []
+  package fileprivate(set) var reauthorized: Set<String> = []
   fileprivate(set) var warnings: [String] = []
   /// This is true if the cluster file lists a revoked key.
   ///
@@ -17,7 +17,7 @@ package struct Revocations: Hashable, Sendable {
 
   /// Returns true if the VM's keys must be left unchanged, because the cluster file is outdated and
   /// the VM has no revoked key.
-  func spares(_ metadata: VMMetadata) -> Bool {
+  func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
     isFileOutdated && revoked.isDisjoint(with: metadata.keyLabels.map(Self.fingerprint))
   }
 
@@ -29,7 +29,7 @@ package struct Revocations: Hashable, Sendable {
   /// Updates the set of revoked keys in a VM's metadata, after the key list has been applied to
   /// that VM.
   package func record(in metadata: inout VMMetadata) {
-    metadata.revokedKeys = metadata.revokedKeys.union(revoked).subtracting(lifted)
+    metadata.revokedKeys = metadata.revokedKeys.union(revoked).subtracting(reauthorized)
   }
 }
 
@@ -58,7 +58,7 @@ extension WantedCluster {
           own.isFileOutdated = true
           return false
         }
-        if own.lifted.insert(key).inserted {
+        if own.reauthorized.insert(key).inserted {
           own.warnings.append("key \(label) had been revoked, and will be authorized again")
         }
       }

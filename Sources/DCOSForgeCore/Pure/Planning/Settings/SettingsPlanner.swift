@@ -15,14 +15,14 @@ struct SettingsPlanner {
     // itself.
     guard !nodeState.needsRollingRestart || nodeState.facts != nil else { return [] }
     let isSeeded =
-      nodeState.transition.makes && !nodeState.reusesSystemDisk
-      && blueprint.request.command.may(.machine)
+      nodeState.transition.createsVM && !nodeState.reusesSystemDisk
+      && blueprint.request.command.canRunStep(.machine)
     let keys = isSeeded ? blueprint.unseededKeySummary : keysReason(nodeState)
     let reasons = [
       (StepKind.authorizedKeys, keys), (.resolvers, resolversReason(nodeState)),
     ]
     return reasons.compactMap { kind, reason in
-      guard let reason, blueprint.request.command.may(kind) else { return nil }
+      guard let reason, blueprint.request.command.canRunStep(kind) else { return nil }
       return step(kind, nodeState.node.name, reason: reason)
     }
   }
@@ -33,14 +33,14 @@ struct SettingsPlanner {
     nodeStates.flatMap { nodeState -> [PlannedStep] in
       let steps = steps(nodeState)
       var reachable = step(.reachable, nodeState.node.name, reason: "its keys are out of date")
-      reachable.prepares = false
+      reachable.usesPreparationSlot = false
       return steps.isEmpty ? [] : [reachable] + steps
     }
   }
 
   func keysReason(_ nodeState: NodeState) -> String? {
     guard var metadata = nodeState.retainedMetadata else { return nil }
-    if blueprint.wanted.revocations.spares(metadata) { return nil }
+    if blueprint.wanted.revocations.leavesKeysUnchanged(metadata) { return nil }
     let isDue = blueprint.isDue(.login, in: metadata)
     guard let found = nodeState.facts?.keys else {
       if let keys = seedKeys[metadata.parts[.login] ?? ""] {
@@ -66,14 +66,14 @@ struct SettingsPlanner {
       + blueprint.resolverList
   }
 
-  func warnings(_ nodeStates: [NodeState], unasked: Set<NodeName>) -> [String] {
+  func warnings(_ nodeStates: [NodeState], uninspected: Set<NodeName>) -> [String] {
     var nodes: [String: [String]] = [:]
     let changesKeys = nodeStates.contains { keysReason($0) != nil }
     for nodeState in nodeStates {
       var texts: [String] = []
       if nodeState.node.existing != nil, changesKeys {
         texts = ["ssh.authorized_keys does not apply to existing machines"]
-      } else if case .unreachable = nodeState.inside {
+      } else if case .unreachable = nodeState.observation {
         texts = [keysReason(nodeState), resolversReason(nodeState).map { "resolvers \($0)" }]
           .compactMap { $0.map { "pending until reachable: \($0)" } }
       } else if let found = nodeState.facts?.keys, let metadata = nodeState.retainedMetadata {
@@ -88,7 +88,7 @@ struct SettingsPlanner {
       for text in texts { nodes[text, default: []].append("\(nodeState.node.name)") }
     }
     for (_, metadata) in owned
-    where unasked.contains(metadata.node) && blueprint.isDue(.login, in: metadata) {
+    where uninspected.contains(metadata.node) && blueprint.isDue(.login, in: metadata) {
       let text =
         "pending until `dcosforge up` on all nodes: \(blueprint.keySummary(from: metadata))"
       nodes[text, default: []].append("\(metadata.node)")
@@ -127,8 +127,9 @@ extension Blueprint {
   /// Returns true if a setting that all VMs share differs from the VM's metadata, and can be
   /// applied without a restart.
   package func isDue(_ part: MachinePart, in metadata: VMMetadata) -> Bool {
-    if part == .login, self.wanted.revocations.spares(metadata) { return false }
-    if part == .login, !metadata.revokedKeys.isDisjoint(with: self.wanted.revocations.lifted) {
+    if part == .login, self.wanted.revocations.leavesKeysUnchanged(metadata) { return false }
+    if part == .login, !metadata.revokedKeys.isDisjoint(with: self.wanted.revocations.reauthorized)
+    {
       return true
     }
     let made = metadata.parts[part] ?? "nothing"
@@ -165,7 +166,9 @@ extension Blueprint {
     {
       return "to apply: network.resolvers"
     }
-    if isDue(.login, in: metadata) || wanted.revocations.spares(metadata) { return nil }
+    if isDue(.login, in: metadata) || wanted.revocations.leavesKeysUnchanged(metadata) {
+      return nil
+    }
     return facts.keys.flatMap { keyChange($0, metadata: metadata).summary }
   }
 }

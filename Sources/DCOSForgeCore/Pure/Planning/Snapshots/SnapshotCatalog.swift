@@ -36,7 +36,7 @@ package struct SnapshotCatalog {
     let records = hypervisors.values.flatMap(\.snapshots)
     let own = Set(machines.map(\.record.uuid))
     let made = Set(machines.map(\.metadata.node))
-    let unmade = spec.nodes.map(\.name).filter { !made.contains($0) }
+    let nodesWithoutVM = spec.nodes.map(\.name).filter { !made.contains($0) }
     let byName = Dictionary(grouping: records.filter { own.contains($0.domain) }, by: \.name)
     self.spec = spec
     self.machines = machines
@@ -45,7 +45,8 @@ package struct SnapshotCatalog {
       return Snapshot(
         name: parts[0].label, id: name, made: parts.map(\.made).max() ?? 0,
         nodes: machines.filter { held.contains($0.record.uuid) }.map(\.metadata.node),
-        missing: machines.filter { !held.contains($0.record.uuid) }.map(\.metadata.node) + unmade)
+        missing: machines.filter { !held.contains($0.record.uuid) }.map(\.metadata.node)
+          + nodesWithoutVM)
     }.sorted { ($0.made, $0.name) < ($1.made, $1.name) }
   }
 
@@ -59,7 +60,7 @@ package struct SnapshotCatalog {
     return snapshot
   }
 
-  func refuseToCreate(_ name: String) throws(ForgeError) {
+  func validateCreation(_ name: String) throws(ForgeError) {
     let existing = spec.existingNodes.map(\.name.description)
     guard existing.isEmpty else {
       throw ForgeError(
@@ -70,7 +71,7 @@ package struct SnapshotCatalog {
     }
     let whole = Set(
       machines.filter {
-        $0.metadata.hasAnswered && !$0.metadata.preparesLayer && !$0.metadata.isReimaging
+        $0.metadata.hasCompletedFirstBoot && !$0.metadata.isLayerBuilder && !$0.metadata.isReimaging
       }.map(
         \.metadata.node))
     if let node = spec.nodes.first(where: { !whole.contains($0.name) }) {
@@ -78,7 +79,7 @@ package struct SnapshotCatalog {
         .refused, "has no VM that has completed its first boot", on: "\(node.name)",
         next: [.run("up", to: "create it")])
     }
-    try refuseDuringRestore()
+    try requireNoPendingRestore()
     guard !snapshots.contains(where: { $0.name == name }) else {
       throw ForgeError(
         .refused, "snapshot already exists", on: name,
@@ -89,8 +90,10 @@ package struct SnapshotCatalog {
     }
   }
 
-  private func refuseDuringRestore() throws(ForgeError) {
-    guard let awaited = machines.lazy.compactMap(\.metadata.awaitedSnapshot).first else { return }
+  private func requireNoPendingRestore() throws(ForgeError) {
+    guard let awaited = machines.lazy.compactMap(\.metadata.pendingSnapshotRestore).first else {
+      return
+    }
     throw ForgeError(
       .refused, "a restore was interrupted", on: spec.name,
       observed: "some VMs are not yet restored to snapshot \(awaited)",
@@ -99,10 +102,12 @@ package struct SnapshotCatalog {
 
   /// Returns the named snapshot, or throws if it does not exist, lacks a node of the cluster file,
   /// or includes a node that is being wiped.
-  func restorable(_ name: String, _ keys: ClusterKeys) throws(ForgeError) -> Snapshot {
+  func restorableSnapshot(_ name: String, _ keys: ClusterKeys) throws(ForgeError) -> Snapshot {
     let snapshot = try find(name)
     for (_, metadata) in machines
-    where metadata.isCondemned && metadata.generation < keys.hosts[metadata.node]?.generation ?? 1 {
+    where metadata.isPendingReplacement
+      && metadata.generation < keys.hosts[metadata.node]?.generation ?? 1
+    {
       throw ForgeError(
         .refused, "is being wiped, which deletes its part of the snapshot", on: "\(metadata.node)",
         next: [.run("up", to: "finish the wipe")])

@@ -32,10 +32,11 @@ struct SnapshotPlanner {
     do throws(ForgeError) {
       switch phase {
       case .create(let id):
-        try catalog.refuseToCreate(name)
+        try catalog.validateCreation(name)
         return plan(creatingSnapshot: id)
       case .restore:
-        var plan = plan(restoringSnapshot: try catalog.restorable(name, blueprint.wanted.keys).id)
+        var plan = plan(
+          restoringSnapshot: try catalog.restorableSnapshot(name, blueprint.wanted.keys).id)
         plan.commit = .restore(snapshot: name)
         return plan
       case .delete: return try plan(deleting: name, from: catalog)
@@ -51,7 +52,8 @@ struct SnapshotPlanner {
       var error = error
       // Abandoning the restore is offered, because other commands are refused until the restore is
       // finished or abandoned.
-      if phase == .restore, inventory.owned.contains(where: { $0.metadata.awaitedSnapshot == name })
+      if phase == .restore,
+        inventory.owned.contains(where: { $0.metadata.pendingSnapshotRestore == name })
       {
         error.next = error.next.filter(\.command.isEmpty) + [.abandonRestore(of: name)]
       }
@@ -61,7 +63,7 @@ struct SnapshotPlanner {
 
   private func plan(deleting name: String, from catalog: SnapshotCatalog) throws(ForgeError) -> Plan
   {
-    let waiting = inventory.owned.filter { $0.metadata.awaitedSnapshot == name }.map(
+    let waiting = inventory.owned.filter { $0.metadata.pendingSnapshotRestore == name }.map(
       \.metadata.node.description)
     if waiting.isEmpty { return plan(deletingSnapshot: try catalog.find(name).id, labeled: name) }
     // The snapshot may not be in the catalog, because it can be deleted with virsh.
@@ -88,7 +90,7 @@ struct SnapshotPlanner {
   }
 
   private func plan(restoringSnapshot name: String) -> Plan {
-    let on = inventory.owned.filter(\.record.state.hasMemory)
+    let on = inventory.owned.filter(\.record.state.hasLiveMemoryState)
     var revert = step(.revertSnapshot, reason: "all VMs are off").with(
       .snapshot(.revert, name: name))
     let starts = startAll(
@@ -100,15 +102,15 @@ struct SnapshotPlanner {
         return assessor.removal(of: vm, erases: false).filter { $0.key.kind == .detach }
       }
       let node = vm.metadata.node
-      let then = Set(part.disks.map(\.fileName))
+      let snapshotFiles = Set(part.disks.map(\.fileName))
       let overlaid = inventory.divergedDisks(of: vm).filter {
-        !then.isDisjoint(with: $0.files.map(\.fileName))
+        !snapshotFiles.isDisjoint(with: $0.files.map(\.fileName))
       }.map(\.volume)
       let later = blueprint.identity.disks(of: vm).dropFirst().filter {
-        !then.contains($0.id.name) && !overlaid.contains($0.id)
+        !snapshotFiles.contains($0.id.name) && !overlaid.contains($0.id)
       }
-      let devices = vm.record.extraDevices.filter { !then.contains($0.fileName) }
-      let also = vm.record.extraDevices.filter { then.contains($0.fileName) }.map {
+      let devices = vm.record.extraDevices.filter { !snapshotFiles.contains($0.fileName) }
+      let also = vm.record.extraDevices.filter { snapshotFiles.contains($0.fileName) }.map {
         ", also on \($0)"
       }
       return [
@@ -144,7 +146,7 @@ struct SnapshotPlanner {
     var listings = found.dataPools
     listings[blueprint.identity.poolName] = inventory.volumes[vm.record.hypervisor]
     let missing = part.disks.first { path in
-      blueprint.identity.holdsData(path.fileName)
+      blueprint.identity.isNodeDisk(path.fileName)
         && found.pools.contains { pool in
           listings[pool.name]?.contains(path.fileName) == false
             && path.isSamePath(as: "\(pool.path ?? "")/\(path.fileName)")
@@ -154,7 +156,7 @@ struct SnapshotPlanner {
       ForgeError(
         .refused, "a disk of the snapshot is missing", on: "\(vm.metadata.node)", observed: path,
         next: [.external(.restoreVolume, "put it back")]
-          + (inventory.owned.compactMap(\.metadata.awaitedSnapshot).first.map {
+          + (inventory.owned.compactMap(\.metadata.pendingSnapshotRestore).first.map {
             [.abandonRestore(of: $0)]
           } ?? [])
       )

@@ -29,7 +29,7 @@ package struct GenerationInputs: Hashable, Sendable {
   let inputs: [Input]
 
   /// A value with more characters than this is recorded as a digest.
-  static let longest = 200
+  static let maximumClearTextLength = 200
 
   /// This value replaces the installer's checksum on a cluster that was installed by hand.
   static let unknownInstaller = "unknown"
@@ -102,7 +102,7 @@ package struct GenerationInputs: Hashable, Sendable {
     let isHarmlessBoolean = ["true", "false"].contains(value) && !name.contains("password")
     let isShown =
       isHarmlessBoolean
-      || isOneLine && !value.isEmpty && value.count <= longest
+      || isOneLine && !value.isEmpty && value.count <= maximumClearTextLength
         && !value.contains(where: "@{?".contains) && !isSecret(name)
         && ParameterValue.of(spelling: value) == value
     return Input(
@@ -207,7 +207,7 @@ package struct GenerationInputs: Hashable, Sendable {
       parameter.isCompound || lines.dropFirst().contains { $0.contains(":") }
       || isSecret(parameter.name)
     let text = lines.flatMap { $0.split(whereSeparator: \.isWhitespace) }.joined(separator: " ")
-    return isSecret || text.contains("@") || text.count > longest || text.isEmpty
+    return isSecret || text.contains("@") || text.count > maximumClearTextLength || text.isEmpty
       ? digest(lines.joined(separator: "\n")) : text
   }
 

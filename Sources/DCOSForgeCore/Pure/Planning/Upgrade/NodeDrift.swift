@@ -35,12 +35,12 @@ package struct NodeDrift: Hashable, Sendable {
       inputs = GenerationInputs(text: translator.translate(record.inputs))
       // Changing a parameter that DC/OS does not use leaves the configuration ID unchanged, so the
       // node's files keep the old value.
-      let holds = !isAdopted && record.recordedID == record.id
+      let isIDUnchanged = !isAdopted && record.recordedID == record.id
       let values = Set(known.flatMap { GenerationInputs.inputs(of: $0.parameters) })
       changes = inputs.changes(to: actual).filter { change in
-        guard !holds || Self.isScriptEdit(change),
-          Self.isKept(change, by: recovered, isAdopted: isAdopted),
-          !known.contains(where: { Self.hasWindowsScript($0, change.name, of: recovered) })
+        guard !isIDUnchanged || Self.isScriptEdit(change),
+          Self.isComparable(change, by: recovered, isAdopted: isAdopted),
+          !known.contains(where: { Self.differsOnlyInLineEndings($0, change.name, of: recovered) })
         else { return false }
         // An unrecognized digest is not reported as a change, because it may stand for another
         // spelling of the same value.
@@ -88,7 +88,7 @@ package struct NodeDrift: Hashable, Sendable {
 
   /// Returns true if the node stores the changed input in the same form as the record does, so that
   /// the two can be compared.
-  private static func isKept(
+  private static func isComparable(
     _ change: GenerationInputs.Change, by node: RecoveredGenconf, isAdopted: Bool
   ) -> Bool {
     guard change.name.hasPrefix("genconf/") else {
@@ -105,7 +105,7 @@ package struct NodeDrift: Hashable, Sendable {
   /// endings.
   ///
   /// DC/OS converts them to LF on installation, but the record has the digest of the original file.
-  private static func hasWindowsScript(
+  private static func differsOnlyInLineEndings(
     _ genconf: GenconfFiles, _ input: String, of node: RecoveredGenconf
   ) -> Bool {
     let name = String(input.dropFirst("genconf/".count))

@@ -18,12 +18,12 @@ struct RecordTranslator {
   ///
   /// Format 1 misread even the parameter names if the YAML file was enclosed in braces or indented
   /// as a whole.
-  private var misread: [Set<String>: [Input]] = [:]
+  private var inputsByFormat1Lines: [Set<String>: [Input]] = [:]
 
   /// These are the digests of the bundled `ip-detect` script in formats 1 and 2.
   ///
   /// The two scripts differ only in their comments.
-  private static let shippedDetect = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
+  private static let bundledIPDetectDigests = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
 
   /// Creates a translator to the blueprint's inputs.
   ///
@@ -39,9 +39,9 @@ struct RecordTranslator {
     self.wanted = wanted
     parameters = Dictionary(genconf.parameters.map { (Self.plain($0.name), $0) }) { _, last in last
     }
-    if wanted["genconf/ip-detect"] == Self.shippedDetect.new {
-      lines["genconf/ip-detect \(Self.shippedDetect.old)"] =
-        "genconf/ip-detect \(Self.shippedDetect.new)"
+    if wanted["genconf/ip-detect"] == Self.bundledIPDetectDigests.new {
+      lines["genconf/ip-detect \(Self.bundledIPDetectDigests.old)"] =
+        "genconf/ip-detect \(Self.bundledIPDetectDigests.new)"
     }
     for files in others + [genconf] {
       let today = GenerationInputs.inputs(of: files.parameters)
@@ -50,7 +50,7 @@ struct RecordTranslator {
       for parameter in format1 + files.parameters {
         if let line = byName[Self.plain(parameter.name)] { lines[Self.line(parameter)] = line }
       }
-      misread[Set(format1.map(Self.line))] = today
+      inputsByFormat1Lines[Set(format1.map(Self.line))] = today
     }
   }
 
@@ -69,7 +69,8 @@ struct RecordTranslator {
       ["version ", "installer ", "genconf/", "unfinished "].contains(where: line.hasPrefix)
     }
     let written = own.filter { !isFixed($0) }
-    let translated = misread[Set(written)]?.map(\.line) ?? written.compactMap(translate(line:))
+    let translated =
+      inputsByFormat1Lines[Set(written)]?.map(\.line) ?? written.compactMap(translate(line:))
     let text = wanted.matchingInstaller(
       in: (own.filter(isFixed).map { lines[$0] ?? $0 } + translated).joined(separator: "\n"),
       installed: installed)
@@ -95,7 +96,8 @@ struct RecordTranslator {
       return "\(name) \(text)"
     }
     let isSame =
-      text.count <= GenerationInputs.longest && ParameterValue.of(spelling: text) == value
+      text.count <= GenerationInputs.maximumClearTextLength
+      && ParameterValue.of(spelling: text) == value
       || ParameterValue.spellings(of: value).contains {
         GenerationInputs.spelling(of: WrittenParameter(name: name, lines: $0)) == text
       }

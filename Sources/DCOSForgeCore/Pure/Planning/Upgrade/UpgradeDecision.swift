@@ -47,17 +47,17 @@ package struct UpgradeDecision: Sendable {
   /// - `generated` names the nodes whose record was written by dcosforge's own installation or
   ///   upgrade.
   /// - `hasBegun` is true if the upgrade is under way although no node's record shows it.
-  /// - `canGoBack` is true if it is certain that no master has been the leader with a later version
+  /// - `canRollBack` is true if it is certain that no master has been the leader with a later version
   ///   than the wanted one.
   init(
     _ installed: [(node: NodeSpec, inputs: String, active: DCOSVersion?)], wanted: String,
-    generated: Set<NodeName> = [], hasBegun: Bool = false, canGoBack: Bool = false
+    generated: Set<NodeName> = [], hasBegun: Bool = false, canRollBack: Bool = false
   ) {
     let new = GenerationInputs(text: wanted)
     var seen: Set<String> = []
     // This collects the distinct sets of changes that the nodes need, without the changes that
     // apply only to new nodes.
-    var ways: Set<Set<GenerationInputs.Change>> = []
+    var distinctChangeSets: Set<Set<GenerationInputs.Change>> = []
     var finished: [NodeSpec] = []
     var unfinished: [NodeSpec] = []
     for (node, inputs, active) in installed {
@@ -67,7 +67,7 @@ package struct UpgradeDecision: Sendable {
       }
       let old = GenerationInputs(text: inputs)
       let differences = old.changes(to: new).map {
-        ($0, Self.verdict(on: $0, old, new, active: active, canGoBack: canGoBack))
+        ($0, Self.verdict(on: $0, old, new, active: active, canRollBack: canRollBack))
       }
       guard !differences.allSatisfy({ if case .newNodesOnly = $0.1 { true } else { false } })
       else {
@@ -80,12 +80,14 @@ package struct UpgradeDecision: Sendable {
       if let active, let to = new.version, active != to, active != old.version {
         let change = GenerationInputs.Change(
           name: "version on \(node.name)", old: active.description, new: to.description)
-        changes.append((change, Self.verdict(from: active, to: to, canGoBack)))
+        changes.append((change, Self.verdict(from: active, to: to, canRollBack)))
       }
       if Self.hasBegun(inputs, to: wanted) { unfinished.append(node) }
       if seen.insert(inputs).inserted {
         let own = differences.filter { if case .newNodesOnly = $0.1 { false } else { true } }
-        if ways.insert(Set(own.map(\.0))).inserted { isMixed = isMixed || nodes.count > 1 }
+        if distinctChangeSets.insert(Set(own.map(\.0))).inserted {
+          isMixed = isMixed || nodes.count > 1
+        }
         changes += differences.filter { seen.insert($0.0.description).inserted }
       }
     }
@@ -104,14 +106,14 @@ package struct UpgradeDecision: Sendable {
   /// Returns whether one changed input may be applied to running nodes.
   private static func verdict(
     on change: GenerationInputs.Change, _ old: GenerationInputs, _ new: GenerationInputs,
-    active: DCOSVersion?, canGoBack: Bool
+    active: DCOSVersion?, canRollBack: Bool
   ) -> Verdict {
     switch change.name {
     case GenerationInputs.unfinished, GenerationInputs.version:
       guard let from = active ?? old.version, let to = new.version, from != to else {
         return .inPlace
       }
-      return verdict(from: from, to: to, canGoBack)
+      return verdict(from: from, to: to, canRollBack)
     case GenerationInputs.installer:
       return old.version == new.version
         ? .risky("different build of the same version") : .inPlace
@@ -131,26 +133,26 @@ package struct UpgradeDecision: Sendable {
   ///
   /// The first master that leads with the later version changes the data that Marathon, Metronome
   /// and Mesos have stored.
-  private static func wayBack(
-    from: DCOSVersion, to: DCOSVersion, _ canGoBack: Bool
+  private static func rollbackVerdict(
+    from: DCOSVersion, to: DCOSVersion, _ canRollBack: Bool
   ) -> Verdict {
-    if from.netStateForm > to.netStateForm {
+    if from.netStateFormat > to.netStateFormat {
       return .forbidden("dcos-net of \(from) stores data that \(to) cannot read")
     }
-    return canGoBack
+    return canRollBack
       ? .risky("DC/OS documents no rollback; no master has been leader on \(from) yet")
       : .forbidden(
         "a master may have been leader on \(from), which stores data that \(to) cannot read")
   }
 
-  private static func verdict(from: DCOSVersion, to: DCOSVersion, _ canGoBack: Bool) -> Verdict {
-    if to < from { return wayBack(from: from, to: to, canGoBack) }
+  private static func verdict(from: DCOSVersion, to: DCOSVersion, _ canRollBack: Bool) -> Verdict {
+    if to < from { return rollbackVerdict(from: from, to: to, canRollBack) }
     if let refusal = UpgradePaths.refusal(from: from, to: to) { return .forbidden(refusal) }
     guard !UpgradePaths.isDocumented(from: from, to: to) else { return .inPlace }
-    let way = UpgradePaths.way(from: from, to: to)?.map(\.description).joined(separator: " → ")
+    let path = UpgradePaths.path(from: from, to: to)?.map(\.description).joined(separator: " → ")
     let avoided = UpgradePaths.avoided(from: from, to: to).map(\.description)
     return .risky(
-      "not a documented upgrade path" + (way.map { "; use \($0)" } ?? "")
+      "not a documented upgrade path" + (path.map { "; use \($0)" } ?? "")
         + (avoided.isEmpty ? "" : "; avoid \(avoided.joined(separator: ", "))"))
   }
 

@@ -34,7 +34,7 @@ struct UpgradePlanner {
   /// These refusals explain why the wanted version or configuration cannot be applied to the
   /// running nodes.
   var refusals: [ForgeError] {
-    if defersUpgrade, let new = nodeStates.first(where: { $0.install != nil }) {
+    if defersUpgrade, let new = nodeStates.first(where: { $0.installReason != nil }) {
       return [
         ForgeError(
           .refused, "cannot be installed while an upgrade is due", on: new.node.name.description,
@@ -71,20 +71,20 @@ struct UpgradePlanner {
     }
     // A wipe is allowed once the upgrade has begun, so that a node whose upgrade fails can be
     // recreated.
-    let isWhole = nodeStates.count == spec.nodes.count
+    let selectsAllNodes = nodeStates.count == spec.nodes.count
     let wipesBeforeUpgrade = !blueprint.replacement.nodes.isEmpty && !upgrade.isBegun
-    if !isWhole || wipesBeforeUpgrade {
+    if !selectsAllNodes || wipesBeforeUpgrade {
       return [
         refusal(
           "other nodes must be upgraded first", upgrade.lines { _ in "" },
           [
             .revert(),
-            .run("up", to: isWhole ? "upgrade before the wipe" : "upgrade without --node"),
+            .run("up", to: selectsAllNodes ? "upgrade before the wipe" : "upgrade without --node"),
           ])
       ]
     }
     let absent = nodeStates.filter {
-      $0.node.role != .bootstrap && ($0.transition.makes || $0.facts?.dcos == .absent)
+      $0.node.role != .bootstrap && ($0.transition.createsVM || $0.facts?.dcos == .absent)
     }
     guard !upgrade.isBegun else { return [] }
     if upgrade.isMixed, upgrade.changesForeignNodes, !request.acceptsRisk {
@@ -138,7 +138,7 @@ struct UpgradePlanner {
     var steps = upgrade.nodes.map {
       step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
     }
-    steps += detectChecks
+    steps += ipDetectSteps
     // An upgrade that has already begun skips the gate and the backup, because a backup should not
     // contain partly upgraded nodes.
     if !upgrade.isBegun {
@@ -150,14 +150,14 @@ struct UpgradePlanner {
       ]
     }
     if !masters.isEmpty {
-      var exchange = step(.upgradeMasters, reason: reason)
+      var upgradeStep = step(.upgradeMasters, reason: reason)
         .with(.upgradeMasters(from: upgrade.releases.sorted()))
-      exchange.limit = exchange.limit * spec.nodes(.master).count
-      exchange.losses = spec.nodes(.master).map {
+      upgradeStep.limit = upgradeStep.limit * spec.nodes(.master).count
+      upgradeStep.losses = spec.nodes(.master).map {
         Loss(.interrupt, .services, of: $0.name, "DC/OS's services, one master at a time")
       }
-      exchange.losses += drift.losses(on: masters)
-      steps.append(exchange)
+      upgradeStep.losses += drift.losses(on: masters)
+      steps.append(upgradeStep)
     }
     return steps + agentUpgrades(reason)
   }
@@ -166,11 +166,11 @@ struct UpgradePlanner {
   /// upgrade.
   ///
   /// Someone may have edited the script on a node because the version in `genconf/` fails there.
-  private var detectChecks: [PlannedStep] {
+  private var ipDetectSteps: [PlannedStep] {
     let byName = Dictionary(grouping: nodeStates, by: \.node.name)
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
     return upgrade.nodes.compactMap { node -> PlannedStep? in
-      guard let nodeState = byName[node.name]?.first, nodeState.install == nil,
+      guard let nodeState = byName[node.name]?.first, nodeState.installReason == nil,
         let record = nodeState.facts?.installedFrom
       else { return nil }
       let changes = GenerationInputs(text: record).changes(to: wanted)
@@ -183,14 +183,14 @@ struct UpgradePlanner {
     let drains = request.drains
     let reason = reason + (drains ? "; tasks are drained first" : "")
     return spec.batched(upgrade.nodes.filter(\.role.isAgent)).map { agent, before in
-      var exchange = step(
+      var upgradeStep = step(
         .upgradeAgent, agent.name,
         reason: before.isEmpty ? "\(reason); the other agents wait for it" : reason,
         requires: before.map { StepID(.upgradeAgent, $0.name) })
-      if before.isEmpty { exchange.limit += spec.limits.quorum }
-      if drains { exchange.limit += spec.limits.join }
-      exchange.losses += drift.losses(on: [agent])
-      return exchange
+      if before.isEmpty { upgradeStep.limit += spec.limits.quorum }
+      if drains { upgradeStep.limit += spec.limits.join }
+      upgradeStep.losses += drift.losses(on: [agent])
+      return upgradeStep
     }
   }
 
@@ -232,7 +232,7 @@ extension ObservedCluster {
 extension Blueprint {
   /// Returns a node whose record shows that the upgrade has passed its health gate and backup, or
   /// nil if there is none.
-  package func witnessOfUpgrade(among facts: [NodeName: FactsReport]) -> NodeName? {
+  package func nodeShowingUpgradeBegan(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)
     return UpgradeDecision(
@@ -247,13 +247,13 @@ extension UpgradeDecision {
   ///
   /// The bootstrap node's record is not a reliable source, because that node may be off or new.
   init(_ nodeStates: [NodeState], _ blueprint: Blueprint, _ observed: ObservedCluster) {
-    let staying = nodeStates.filter { !$0.transition.makes && $0.facts != nil }.map(\.node)
+    let staying = nodeStates.filter { !$0.transition.createsVM && $0.facts != nil }.map(\.node)
     let masters = nodeStates.filter { $0.node.role == .master }.map(\.facts?.master)
     self.init(
       observed.installations(on: staying), wanted: blueprint.generation.inputs,
       generated: observed.generatedNodes,
       hasBegun: Self.isReimagingMidUpgrade(nodeStates, blueprint),
-      canGoBack: Self.canGoBack(to: blueprint.spec.dcos.version, masters))
+      canRollBack: Self.canRollBack(to: blueprint.spec.dcos.version, masters))
   }
 
   /// Returns true if the upgrade has begun and a node that failed it is being recreated.
@@ -266,7 +266,7 @@ extension UpgradeDecision {
     return generated == blueprint.generation.inputs
       && nodeStates.contains { nodeState in
         nodeState.node.role != .bootstrap
-          && (nodeState.transition.makes || nodeState.facts?.dcos == .absent)
+          && (nodeState.transition.createsVM || nodeState.facts?.dcos == .absent)
           && (blueprint.wanted.keys.hosts[nodeState.node.name]?.generation ?? 1) > 1
       }
   }
@@ -289,7 +289,7 @@ extension UpgradeDecision {
   /// and the services of all other masters have been running since before its upgrade, one of the
   /// others has led throughout. With two upgraded masters this is unknown, because upgrading the
   /// second may have made the first the leader.
-  package static func canGoBack(
+  package static func canRollBack(
     to version: DCOSVersion, _ masters: [FactsReport.MasterRecord?]
   ) -> Bool {
     let later = masters.filter { master in

@@ -122,7 +122,7 @@ extension SimulatedWorld {
     beginEpoch(of: leader, among: voters)
     for address in others { scheduleFollower(address) }
     if let rival = others.first,
-      case .twoLeaders(let lasting)? = strike(where: {
+      case .twoLeaders(let lasting)? = triggerFault(where: {
         if case .twoLeaders = $0 { true } else { false }
       })
     {
@@ -299,9 +299,9 @@ extension SimulatedWorld {
 
   /// An Exhibitor that polled the ensemble now would see these member states.
   var exhibitorView: [SimulatedEnsemble.Member] {
-    let doubted = doubtedMember
+    let misreported = misreportedMember
     return ensemble.members.map { address in
-      let isServing = ensemble.serving.contains(address) && address != doubted
+      let isServing = ensemble.serving.contains(address) && address != misreported
       let runs = self.disk(at: address).flatMap { machines[$0] }.map { $0.isUp && $0.runsZooKeeper }
       let codeIfNotServing = runs == true ? 2 : 1
       return SimulatedEnsemble.Member(
@@ -312,7 +312,7 @@ extension SimulatedWorld {
 
   /// Exhibitor wrongly reports this member as not serving while the `exhibitorDisagrees` fault
   /// lasts.
-  private var doubtedMember: IPv4Address? {
+  private var misreportedMember: IPv4Address? {
     for case .exhibitorDisagrees(let lasting) in faults {
       if let first = ensemble.firstComplete, now.since(first) >= lasting { continue }
       return ensemble.members.last

@@ -20,17 +20,17 @@ struct SimulatedHealth: Hashable {
   private let clock: ClockRecord
   private let address: String
   private let detected: String
-  private let isWell: Bool
+  private let isHealthy: Bool
   private let runsExhibitor: Bool
   private let hasDocker: Bool
   /// This is true in the first five seconds of each minute, when DC/OS runs its periodic checks.
   private let isChecking: Bool
   private let failed: [HealthComponent]
   private let overrides: [Override]
-  private let zooKeeper: ZooKeeperAnswer.Record?
+  private let zooKeeper: ZooKeeperResponse.Record?
   private let probes: SimulatedProbes
-  private let exhibitor: HTTPReading?
-  private let mesosMaster: HTTPReading?
+  private let exhibitor: HTTPResult?
+  private let mesosMaster: HTTPResult?
   private let mesosLeader: String
   private let hasEmptyReplica: Bool
 
@@ -66,8 +66,8 @@ struct SimulatedHealth: Hashable {
     self.detected = detected
     self.overrides = overrides
     self.failed = failed
-    hasDocker = node.isRight("docker:service") && !failed.contains(.docker)
-    isWell = world.isWell(node)
+    hasDocker = node.isSatisfied("docker:service") && !failed.contains(.docker)
+    isHealthy = world.isHealthy(node)
     isChecking = world.now.sinceStart.wholeMilliseconds % 60_000 < 5000
     guard request.role == .master else {
       zooKeeper = nil
@@ -80,7 +80,7 @@ struct SimulatedHealth: Hashable {
     // seconds until ARP fails.
     let answer = world.exhibitor(node)
     let isLate = seconds / 3 <= 3 && request.peers.contains(where: world.isOff)
-    exhibitor = isLate && answer.isGood ? HTTPReading(status: 28, http: 0, url: answer.url) : answer
+    exhibitor = isLate && answer.isGood ? HTTPResult(status: 28, http: 0, url: answer.url) : answer
     mesosMaster = world.mesosMaster(node)
   }
 
@@ -123,12 +123,12 @@ struct SimulatedHealth: Hashable {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
     if hasEmptyReplica { records.append(.emptyReplica) }
-    let resolves = isWell && !failed.contains(.dnsForwarder)
+    let resolves = isHealthy && !failed.contains(.dnsForwarder)
     records.append(
       .outcome(.dns, .init(status: resolves ? 0 : 9, text: resolves ? "127.0.0.1" : "")))
     records += request.resolvers.map { .nameServer(.init(server: $0.description)) }
     if request.runsChecks {
-      let verdict = isWell ? 0 : 2
+      let verdict = isHealthy ? 0 : 2
       let text = "{\"status\":\(verdict),\"checks\":{\"clock_sync\":{\"status\":\(verdict)}}}"
       records.append(.outcome(.checks, .init(status: verdict, text: text)))
     }
@@ -150,7 +150,7 @@ struct SimulatedHealth: Hashable {
     let broken = failed.flatMap { $0.units(for: request.role) }
     let units = installedRole == request.role ? DCOSUnit.list(for: request.role, version) : []
     let others = units.map { unit in
-      let runs = isWell || unit.name == "dcos-exhibitor.service" && runsExhibitor
+      let runs = isHealthy || unit.name == "dcos-exhibitor.service" && runsExhibitor
       return block(unit.name, runs: runs && !broken.contains(unit.name))
     }
     let first = [
@@ -160,7 +160,7 @@ struct SimulatedHealth: Hashable {
     return (first + others).joined(separator: "\n")
   }
 
-  private func answer(of probe: HealthProbe) -> HTTPReading {
+  private func answer(of probe: HealthProbe) -> HTTPResult {
     let refused = SimulatedWorld.refused(probe.url)
     if failed.contains(probe.kind.component) { return refused }
     let text: String
@@ -172,7 +172,7 @@ struct SimulatedHealth: Hashable {
     case .mesosTasks: text = probes.tasks
     case .marathonInfo: text = #"{"frameworkId":"F-marathon"}"#
     case .cosmos where probe.kind.accept?.hasPrefix("application/vnd.dcos.capabilities+") != true:
-      return HTTPReading(http: 400, url: probe.url)
+      return HTTPResult(http: 400, url: probe.url)
     case .etcd where !version.hasCalico: return refused
     case .mesosDNS, .jobs, .cosmos, .etcd: text = ""
     case .leaderName: text = "[{\"ip\":\"\(mesosLeader)\"}]"
@@ -180,7 +180,7 @@ struct SimulatedHealth: Hashable {
     case .mesosAgent: text = "{\"slave/registered\":1}"
     case .adminRouter, .agentRouter: text = "{\"version\":\"\(version)\"}"
     }
-    return isWell ? HTTPReading(url: probe.url, text: text) : refused
+    return isHealthy ? HTTPResult(url: probe.url, text: text) : refused
   }
 }
 
@@ -190,7 +190,7 @@ extension SimulatedWorld {
   }
 
   /// Returns true if all of the node's DC/OS services other than ZooKeeper and Exhibitor work.
-  fileprivate func isWell(_ node: SimulatedNode) -> Bool {
+  fileprivate func isHealthy(_ node: SimulatedNode) -> Bool {
     guard node.isSettled, ensemble.mesosLeader != nil, let address = node.address else {
       return false
     }

@@ -7,7 +7,7 @@ import ForgeSupport
 /// This contains the results of a simulated node's health probes: its peers' ports, its units'
 /// uptimes, and the Mesos leader's tasks.
 struct SimulatedProbes: Hashable {
-  private var knocks: [HealthReport.PortProbeRecord] = []
+  private var failedPortProbes: [HealthReport.PortProbeRecord] = []
   private var listeners: [Int] = []
   private var ages = ""
   private var listed: [IPv4Address] = []
@@ -15,7 +15,7 @@ struct SimulatedProbes: Hashable {
   private var failing: [IPv4Address] = []
   private var minute: Int64 = 0
   private(set) var leadsMesos = false
-  private(set) var installer: HTTPReading?
+  private(set) var installer: HTTPResult?
 
   init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
     leadsMesos = node.address == world.ensemble.mesosLeader
@@ -29,7 +29,7 @@ struct SimulatedProbes: Hashable {
       let status = world.faults.contains(.installerHangs) ? 28 : 7
       installer =
         world.served(at: url) == nil
-        ? HTTPReading(status: status, http: 0, url: url) : HTTPReading(url: url)
+        ? HTTPResult(status: status, http: 0, url: url) : HTTPResult(url: url)
     }
     // Gates read the health so often that their reports must be cacheable, so those reports include
     // only dropped packets.
@@ -43,9 +43,10 @@ struct SimulatedProbes: Hashable {
       let open = isFull ? world.listeningPorts(of: peer) : target.ports
       for port in target.ports {
         if !world.reaches(from: node, to: peer, port: port) {
-          knocks.append(.init(server: server, port: port, status: 124))
+          failedPortProbes.append(.init(server: server, port: port, status: 124))
         } else if !open.contains(port) {
-          knocks.append(.init(server: server, port: port, status: 1, error: "Connection refused"))
+          failedPortProbes.append(
+            .init(server: server, port: port, status: 1, error: "Connection refused"))
         }
       }
     }
@@ -62,7 +63,7 @@ struct SimulatedProbes: Hashable {
 
   var records: [HealthReport.Record] {
     let sockets = listeners.map { "LISTEN 0 128 *:\($0) *:*\n" }.joined()
-    return knocks.map { .knock($0) } + [
+    return failedPortProbes.map { .knock($0) } + [
       .outcome(.listeners, .init(text: sockets)), .outcome(.ages, .init(text: ages)),
     ]
   }

@@ -37,7 +37,8 @@ extension SimulatedWorld {
 
   mutating func backUp(_ request: BackupRequest, on disk: String) {
     let content = request.includesData ? machines[disk]?.data.content ?? "" : "settings"
-    machines[disk]?.files[Self.backupPath] = request.removes ? nil : .bytes(Array(content.utf8))
+    machines[disk]?.files[Self.backupPath] =
+      request.onlyRemovesArchive ? nil : .bytes(Array(content.utf8))
     machines[disk]?.modes[Self.backupPath] = 0o600
   }
 
@@ -55,7 +56,7 @@ extension SimulatedWorld {
   /// surviving master's data.
   ///
   /// Otherwise it is nil.
-  var emptyQuorum: String? {
+  var emptyQuorumViolation: String? {
     let masters = nodes.filter { $0.installedRole == .master }
     guard ensemble.leader == nil,
       masters.count(where: { $0.runsZooKeeper && $0.data.isEmpty }) >= ensemble.quorum
@@ -64,8 +65,8 @@ extension SimulatedWorld {
     }
     let survivor = masters.first { master in
       let metadata = domains.on(disk: master.disk)?.record.metadata
-      return !master.data.isEmpty && metadata?.awaitsProof == false
-        && metadata?.isCondemned == false
+      return !master.data.isEmpty && metadata?.awaitsQuorumVerification == false
+        && metadata?.isPendingReplacement == false
     }
     return survivor.map { "quorum: empty masters can outvote \($0.name)" }
   }

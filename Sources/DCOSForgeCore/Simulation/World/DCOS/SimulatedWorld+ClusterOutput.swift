@@ -6,26 +6,26 @@ import FoundationEssentials
 /// This extension simulates a node's responses to queries about the cluster.
 extension SimulatedWorld {
   private struct Answer: Hashable {
-    var kind: ClusterQuestion.Request.Kind
-    var reading: HTTPReading
+    var kind: ClusterQuery.Request.Kind
+    var reading: HTTPResult
   }
 
-  func answer(_ question: ClusterQuestion, _ node: SimulatedNode) -> CommandResult {
+  func answer(_ question: ClusterQuery, _ node: SimulatedNode) -> CommandResult {
     let answers = question.requests.map { request in
       let url = "http://\(node.address?.description ?? ""):\(request.port)\(request.path)"
       return Answer(kind: request.kind, reading: answer(to: request.kind, url, node))
     }
-    return printed(answers) { ClusterQuestion.text($0.map { ($0.kind, $0.reading) }) }
+    return printed(answers) { ClusterQuery.text($0.map { ($0.kind, $0.reading) }) }
   }
 
   private func answer(
-    to kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
-  ) -> HTTPReading {
+    to kind: ClusterQuery.Request.Kind, _ url: String, _ node: SimulatedNode
+  ) -> HTTPResult {
     if kind == .agent { return agent(url, node) }
     guard node.installedRole == .master, node.runsZooKeeper, ensemble.firstComplete != nil else {
-      return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
+      return HTTPResult(status: 7, http: 0, url: url, error: "Connection refused")
     }
-    guard let leader = ensemble.mesosLeader else { return HTTPReading(http: 503, url: url) }
+    guard let leader = ensemble.mesosLeader else { return HTTPResult(http: 503, url: url) }
     switch kind {
     case .summary:
       return mesos("/master/state-summary", through: node) { leader, isRecovered in
@@ -34,30 +34,30 @@ extension SimulatedWorld {
     case .master: return getMaster(through: node)
     case .hosts:
       let hosts = ensemble.members.map { #"{"host":"master.mesos.","ip":"\#($0)"}"# }
-      return HTTPReading(url: url, text: "[\(hosts.joined(separator: ","))]")
+      return HTTPResult(url: url, text: "[\(hosts.joined(separator: ","))]")
     case .quota, .weights, .maintenance:
       return api(through: node) { _ in (200, #"{"get_weights":{}}"#) }
     case .deployments: return deployments(url, node)
     case .apps, .pods, .groups, .jobs: return definitions(kind, url, node)
     case .agent: return agent(url, node)
     case .marathon:
-      return HTTPReading(
+      return HTTPResult(
         url: url,
         text: #"{"name":"marathon","elected":true,"leader":"\#(leader):8080","version":"1.6.392"}"#)
     }
   }
 
-  private func deployments(_ url: String, _ node: SimulatedNode) -> HTTPReading {
+  private func deployments(_ url: String, _ node: SimulatedNode) -> HTTPResult {
     if faults.contains(.componentFails(node.name, .marathon)) { return Self.refused(url) }
     for case .deploys(let app) in faults {
-      return HTTPReading(url: url, text: #"[{"id":"1","affectedApps":["\#(app)"]}]"#)
+      return HTTPResult(url: url, text: #"[{"id":"1","affectedApps":["\#(app)"]}]"#)
     }
-    return HTTPReading(url: url, text: "[]")
+    return HTTPResult(url: url, text: "[]")
   }
 
   private func definitions(
-    _ kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
-  ) -> HTTPReading {
+    _ kind: ClusterQuery.Request.Kind, _ url: String, _ node: SimulatedNode
+  ) -> HTTPResult {
     if faults.contains(.componentFails(node.name, kind == .jobs ? .jobs : .marathon)) {
       return Self.refused(url)
     }
@@ -67,21 +67,21 @@ extension SimulatedWorld {
       case .groups: #"{"id":"/","groups":[]}"#
       default: "[]"
       }
-    return HTTPReading(url: url, text: Data(body.utf8).base64EncodedString())
+    return HTTPResult(url: url, text: Data(body.utf8).base64EncodedString())
   }
 
-  private func agent(_ url: String, _ node: SimulatedNode) -> HTTPReading {
+  private func agent(_ url: String, _ node: SimulatedNode) -> HTTPResult {
     // An agent responds even if it is not registered with a master.
     guard let address = node.address, node.installedRole?.isAgent == true, !node.isHalfUpgraded,
       !faults.contains(.componentFails(node.name, .mesosAgent)), !node.attributes.isIncompatible
     else {
-      return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
+      return HTTPResult(status: 7, http: 0, url: url, error: "Connection refused")
     }
     let id = node.hasRegistered ? agentID(address) : ""
     let task =
       ensemble.drained.contains(address)
       ? "" : #"{"id":"task-\#(node.taskNumber)-of-\#(node.name)","state":"TASK_RUNNING"}"#
-    return HTTPReading(
+    return HTTPResult(
       url: url,
       text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}],"#
         + #""start_time":\#(Self.agentStartTime),"#

@@ -25,8 +25,8 @@ extension SimulatedWorld {
   mutating func endGeneration(_ disk: String) {
     guard let node = machines[disk], let (wanted, _) = node.generation else { return }
     machines[disk]?.generation = nil
-    wakes.append(node.group)
-    guard node.isRight("docker:service") else {
+    groupsToWake.append(node.group)
+    guard node.isSatisfied("docker:service") else {
       machines[disk]?.generationFailure = "docker should be installed and running"
       return
     }
@@ -115,7 +115,7 @@ extension SimulatedWorld {
       return
     }
     var delay = node.draw.duration(in: timings.install)
-    if wanted.usesStage, node.stage == Self.release(in: wanted.inputs) {
+    if wanted.usesStagedPackages, node.stage == Self.release(in: wanted.inputs) {
       delay -= Self.unpacking(in: delay)
     }
     node.stage = nil
@@ -136,12 +136,12 @@ extension SimulatedWorld {
   mutating func endInstallation(_ disk: String) {
     guard let node = machines[disk], let installation = node.installation else { return }
     machines[disk]?.installation = nil
-    wakes.append(node.group)
-    if strike(where: { $0 == .installFails(node.name) }) != nil {
+    groupsToWake.append(node.group)
+    if triggerFault(where: { $0 == .installFails(node.name) }) != nil {
       machines[disk]?.installationFailure = "Job for dcos-setup.service failed."
       return
     }
-    if strike(where: { $0 == .installBreaks(node.name) }) != nil {
+    if triggerFault(where: { $0 == .installBreaks(node.name) }) != nil {
       machines[disk]?.installationFailure = "No space left on device"
       setDCOS(.broken("left over: /opt/mesosphere"), on: disk)
       return
@@ -224,7 +224,7 @@ extension SimulatedWorld {
       return schedule(.zooKeeperStarts(started), after: .seconds(30), disk: disk)
     }
     machines[disk]?.runsZooKeeper = true
-    violation = violation ?? emptyQuorum
+    violation = violation ?? emptyQuorumViolation
     machines[disk]?.electing = now
     // The interval starts only when the previous poll has finished, which adds up to half a second.
     let pause = exhibitorPeriod...(exhibitorPeriod + .milliseconds(500))

@@ -11,8 +11,8 @@ extension SimulatedWorld {
   /// This contains every input of a quorum report, so it can serve as the report's cache key.
   private struct QuorumView: Hashable {
     var observer: QuorumReport.ObserverRecord
-    var servers: [ZooKeeperAnswer.Record]
-    var exhibitor: HTTPReading?
+    var servers: [ZooKeeperResponse.Record]
+    var exhibitor: HTTPResult?
 
     var text: String { QuorumReport.text(observer, servers: servers, exhibitor: exhibitor) }
   }
@@ -32,7 +32,7 @@ extension SimulatedWorld {
   /// Returns the response of a ZooKeeper server to the `srvr` command that `node` sends.
   func zooKeeper(
     _ server: IPv4Address, from node: SimulatedNode
-  ) -> ZooKeeperAnswer.Record {
+  ) -> ZooKeeperResponse.Record {
     let name = server.description
     guard let peer = disk(at: server).flatMap({ machines[$0] }), peer.isUp else {
       return .init(server: name, status: 1, error: "bash: /dev/tcp/\(name)/2181: No route to host")
@@ -54,14 +54,14 @@ extension SimulatedWorld {
         + "Mode: \(mode.rawValue)\nNode count: 42\n")
   }
 
-  func mode(of server: IPv4Address) -> ZooKeeperAnswer.Mode? {
+  func mode(of server: IPv4Address) -> ZooKeeperResponse.Mode? {
     guard ensemble.serving.contains(server) || ensemble.secondLeader == server else { return nil }
     if ensemble.members.count == 1 { return .standalone }
     return ensemble.leader == server || ensemble.secondLeader == server ? .leader : .follower
   }
 
   /// Returns the cluster status from the node's own Exhibitor, which reflects its last poll.
-  func exhibitor(_ node: SimulatedNode) -> HTTPReading {
+  func exhibitor(_ node: SimulatedNode) -> HTTPResult {
     let url = "http://\(node.address?.description ?? ""):8181/exhibitor/v1/cluster/status"
     guard node.exhibitorStarted != nil else { return Self.refused(url) }
     let words = ["latent", "down", "not serving", "serving"]
@@ -74,11 +74,11 @@ extension SimulatedWorld {
       "description":"\(words[member.code])","isLeader":\(member.isLeader)}
       """
     }
-    return HTTPReading(url: url, text: "[\(entries.joined(separator: ","))]")
+    return HTTPResult(url: url, text: "[\(entries.joined(separator: ","))]")
   }
 
-  static func refused(_ url: String) -> HTTPReading {
-    HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
+  static func refused(_ url: String) -> HTTPResult {
+    HTTPResult(status: 7, http: 0, url: url, error: "Connection refused")
   }
 
   // MARK: health
@@ -95,7 +95,7 @@ extension SimulatedWorld {
 
   /// Returns the partial health output that a node with the `answersSlowly` fault prints before the
   /// timeout, or nil for any other node or task.
-  func partInTime(of task: NodeTask, on disk: String) -> String? {
+  func outputBeforeTimeout(of task: NodeTask, on disk: String) -> String? {
     guard case .readHealth(let request) = task, let node = machines[disk] else { return nil }
     for case .answersSlowly(node.name, let count) in faults {
       let lines = health(request, node).standardOutput.split(separator: "\n")

@@ -5,21 +5,21 @@ import ForgeNodeProtocol
 /// and install DC/OS.
 extension SimulatedWorld {
   func generated(
-    _ wanted: GenerateRequest, _ course: TaskSchedule, _ node: SimulatedNode
+    _ wanted: GenerateRequest, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
   ) -> CommandResult {
-    if course.refusal == .noDirectory {
+    if taskSchedule.refusal == .noDirectory {
       return Self.failed("directory \(wanted.directory) does not exist")
     }
     let isThere = node.generated?.inputs == wanted.inputs
     let record: GenerateReport.Record =
-      if course.refusal == .corrupt {
+      if taskSchedule.refusal == .corrupt {
         .init(state: "corrupt", installer: false)
-      } else if course.refusal == .unproved {
+      } else if taskSchedule.refusal == .unproved {
         .init(state: "unproved", installer: false, log: "generated: dcos-config--setup_0\n")
-      } else if course.steps.isEmpty, isThere {
+      } else if taskSchedule.steps.isEmpty, isThere {
         .init(state: "current", installer: true)
       } else if isThere {
-        .init(state: course.hasJoined ? "joined" : "generated", status: 0, installer: true)
+        .init(state: taskSchedule.hasJoined ? "joined" : "generated", status: 0, installer: true)
       } else if let failure = node.generationFailure {
         .init(state: "failed", status: 1, installer: false, log: failure + "\n")
       } else {
@@ -37,14 +37,14 @@ extension SimulatedWorld {
     }
   }
 
-  func served(_ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
+  func served(_ taskSchedule: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
     var record: ServeReport.Record =
-      switch course.refusal {
+      switch taskSchedule.refusal {
       case .noDirectory?:
         .init(state: "nothing", detail: "genconf/serve/dcos_install.sh does not exist")
       case .noDocker?: .init(state: "no-image", detail: "docker: command not found")
       case .corrupt?, .unproved?, nil:
-        course.steps.isEmpty
+        taskSchedule.steps.isEmpty
           ? .init(state: "unchanged")
           : .init(state: "started", detail: "the container does not exist")
       }
@@ -75,7 +75,7 @@ extension SimulatedWorld {
   }
 
   func preflighted(
-    _ wanted: Installation, _ course: TaskSchedule, _ node: SimulatedNode
+    _ wanted: Installation, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
   ) -> CommandResult {
     let state = InstallationRecord(
       state: node.scriptState, roles: node.roleFiles, detail: node.scriptDetail)
@@ -86,15 +86,16 @@ extension SimulatedWorld {
     guard installs(wanted) else {
       return Self.printed(PreflightReport.text(state, installer: installer))
     }
-    let lines = ["Checking if DC/OS is already installed: PASS (Not installed)"] + course.preflight
+    let lines =
+      ["Checking if DC/OS is already installed: PASS (Not installed)"] + taskSchedule.preflight
     return Self.printed(
       PreflightReport.text(
         state, installer: installer,
-        run: .init(status: course.failures, text: lines.joined(separator: "\n") + "\n"),
+        run: .init(status: taskSchedule.failures, text: lines.joined(separator: "\n") + "\n"),
         sockets: .init(text: "")))
   }
 
-  func staged(_ url: String, _ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
+  func staged(_ url: String, _ taskSchedule: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
     guard node.dcos == .absent else {
       return Self.printed(StageReport(.skipped, detail: "DC/OS is \(node.scriptState)").text)
     }
@@ -102,7 +103,7 @@ extension SimulatedWorld {
       return Self.failed("could not fetch dcos_install.sh: Connection refused")
     }
     return Self.printed(
-      StageReport(course.steps.isEmpty ? .present : .staged, detail: "70 packages").text)
+      StageReport(taskSchedule.steps.isEmpty ? .present : .staged, detail: "70 packages").text)
   }
 
   /// Returns the result of downloading `dcos_install.sh` from the bootstrap node.
@@ -120,27 +121,27 @@ extension SimulatedWorld {
   }
 
   func installed(
-    _ wanted: Installation, _ course: TaskSchedule, _ node: SimulatedNode
+    _ wanted: Installation, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
   ) -> CommandResult {
     var record = InstallReport.Record(
       state: "failed", status: 1, dcos: node.scriptState, roles: node.roleFiles,
       detail: node.scriptDetail)
     if node.installedRole == wanted.role {
-      if course.steps.isEmpty {
+      if taskSchedule.steps.isEmpty {
         record.state = installedFrom(node) == wanted.inputs ? "unchanged" : "outdated"
       } else {
-        record.state = course.hasJoined ? "joined" : "installed"
+        record.state = taskSchedule.hasJoined ? "joined" : "installed"
       }
-      record.status = course.steps.isEmpty ? nil : 0
+      record.status = taskSchedule.steps.isEmpty ? nil : 0
     } else if node.installedRole != nil {
       record.state = "other-role"
       record.status = nil
-    } else if let failure = node.installationFailure, !course.steps.isEmpty {
+    } else if let failure = node.installationFailure, !taskSchedule.steps.isEmpty {
       record.journal = failure + "\n"
     } else if case .broken = node.dcos {
       record.state = "broken"
       record.status = nil
-    } else if course.steps.isEmpty {
+    } else if taskSchedule.steps.isEmpty {
       return Self.printed(InstallReport.text(installer: installer(wanted)))
     } else {
       record.state = "torn"

@@ -49,7 +49,7 @@ extension SimulatedWorld {
   /// script.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {
     marathon.apps = marathonApps
-    let expires = now.advanced(by: TrialRequest.silence)
+    let expires = now.advanced(by: TrialRequest.inactivityTimeout)
     for (id, app) in marathon.apps where app.run == request.run {
       marathon.apps[id]?.expires = expires
     }
@@ -63,7 +63,7 @@ extension SimulatedWorld {
       if let error = marathonError(on: master) { return TrialReport.text(error) }
       for (id, hostname) in apps.sorted(by: { $0.key < $1.key }) where marathon.apps[id] == nil {
         guard marathon.apps.count < Self.deploymentLimit else {
-          return TrialReport.text(HTTPReading(http: 403, url: ""))
+          return TrialReport.text(HTTPResult(http: 403, url: ""))
         }
         marathon.apps[id] = .init(
           run: request.run, hostname: hostname, created: now, expires: expires)
@@ -78,7 +78,7 @@ extension SimulatedWorld {
       }
     }
     let entries = marathon.apps.map { appEntry($0.key, $0.value) }.sorted().joined(separator: ",")
-    return TrialReport.text(HTTPReading(url: "", text: #"{"apps":[\#(entries)]}"#))
+    return TrialReport.text(HTTPResult(url: "", text: #"{"apps":[\#(entries)]}"#))
   }
 
   private var awaitsRestore: Bool {
@@ -86,10 +86,10 @@ extension SimulatedWorld {
     return marathon.hasOrphanedVolumes || masters.contains { $0.isFenced || $0.rebuild != nil }
   }
 
-  private mutating func marathonError(on master: SimulatedNode) -> HTTPReading? {
+  private mutating func marathonError(on master: SimulatedNode) -> HTTPResult? {
     if faults.contains(.componentFails(master.name, .marathon)) { return Self.refused("") }
-    if !getMaster(through: master).isGood { return HTTPReading(http: 503, url: "") }
-    return marathon.errors.isEmpty ? nil : HTTPReading(http: marathon.errors.removeFirst(), url: "")
+    if !getMaster(through: master).isGood { return HTTPResult(http: 503, url: "") }
+    return marathon.errors.isEmpty ? nil : HTTPResult(http: marathon.errors.removeFirst(), url: "")
   }
 
   private func trialAgent(_ hostname: String) -> SimulatedNode? {

@@ -49,14 +49,14 @@ extension SimulatedWorld {
   func mesos(
     _ path: String, through node: SimulatedNode,
     _ answer: (_ leader: IPv4Address, _ isRecovered: Bool) -> OperatorAnswer
-  ) -> HTTPReading {
+  ) -> HTTPResult {
     let url = "http://\(node.address?.description ?? ""):5050\(path)"
     guard runsMesosMaster(node) else { return Self.refused(url) }
     guard let (leader, isRecovered) = elected else {
-      return HTTPReading(http: 503, url: url, text: "No leader elected")
+      return HTTPResult(http: 503, url: url, text: "No leader elected")
     }
     let (http, text) = answer(leader, isRecovered)
-    return HTTPReading(http: http, url: "http://\(leader):5050\(path)", text: text)
+    return HTTPResult(http: http, url: "http://\(leader):5050\(path)", text: text)
   }
 
   /// Simulates a call of the operator API, which fails with status 503 until the registry is
@@ -65,19 +65,19 @@ extension SimulatedWorld {
   /// Mesos's listing endpoints respond even before that.
   func api(
     through node: SimulatedNode, _ answer: (IPv4Address) -> OperatorAnswer
-  ) -> HTTPReading {
+  ) -> HTTPResult {
     mesos("/master/api/v1", through: node) { leader, isRecovered in
       isRecovered ? answer(leader) : (503, "Master has not finished recovery")
     }
   }
 
-  func getMaster(through node: SimulatedNode) -> HTTPReading {
+  func getMaster(through node: SimulatedNode) -> HTTPResult {
     api(through: node) {
       (200, #"{"type":"GET_MASTER","get_master":{"master_info":{"id":"M-\#($0)"}}}"#)
     }
   }
 
-  func mesosMaster(_ node: SimulatedNode) -> HTTPReading {
+  func mesosMaster(_ node: SimulatedNode) -> HTTPResult {
     let url = "http://\(node.address?.description ?? ""):5050/metrics/snapshot"
     guard runsMesosMaster(node) else { return Self.refused(url) }
     let elected = elected
@@ -89,7 +89,7 @@ extension SimulatedWorld {
       metrics += #""master/slaves_active":\#(listed.count - inactive),"#
     }
     metrics += #""registrar/log/recovered":\#(elected == nil || hasEmptyReplica(node) ? 0 : 1)"#
-    return HTTPReading(url: url, text: "{\(metrics)}")
+    return HTTPResult(url: url, text: "{\(metrics)}")
   }
 
   // MARK: agents
@@ -156,12 +156,14 @@ extension SimulatedWorld {
 
   // MARK: calls
 
-  func called(_ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
-    Self.printed(OperatorCall.text(api(through: node) { _ in course.mesosAnswer }))
+  func called(_ taskSchedule: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
+    Self.printed(OperatorCall.text(api(through: node) { _ in taskSchedule.mesosAnswer }))
   }
 
   /// Applies a call of the operator API that was sent to the node's Mesos master.
-  mutating func obey(_ call: OperatorCall, through node: SimulatedNode) -> OperatorAnswer {
+  mutating func applyOperatorCall(_ call: OperatorCall, through node: SimulatedNode)
+    -> OperatorAnswer
+  {
     guard getMaster(through: node).isGood, runningMasters.count >= ensemble.quorum else {
       return (503, "")
     }

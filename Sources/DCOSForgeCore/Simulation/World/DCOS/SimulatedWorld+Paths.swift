@@ -48,14 +48,14 @@ extension SimulatedWorld {
   /// The server with the higher ID closes an incoming connection and connects back
   /// (`QuorumCnxManager.java`). This model is pessimistic, because one direction is enough if that
   /// server happens to connect first.
-  private func exchangeVotes(_ one: IPv4Address, _ other: IPv4Address) -> Bool {
+  private func canExchangeVotes(_ one: IPv4Address, _ other: IPv4Address) -> Bool {
     isOpen(one, other, 3888) && isOpen(other, one, 3888)
   }
 
   /// Returns the members that could vote for the candidate and then follow it, including the
   /// candidate itself.
   func voters(for candidate: IPv4Address, among members: [IPv4Address]) -> [IPv4Address] {
-    members.filter { exchangeVotes($0, candidate) && isOpen($0, candidate, 2888) }
+    members.filter { canExchangeVotes($0, candidate) && isOpen($0, candidate, 2888) }
   }
 
   func zooKeeperCandidates(among members: [IPv4Address]) -> [IPv4Address] {
@@ -70,8 +70,8 @@ extension SimulatedWorld {
     guard let leader = ensemble.leader, isOpen(member, leader, 2888) else { return false }
     let serving = ensemble.serving
     return serving.contains(member)
-      || exchangeVotes(member, leader)
-        && serving.count { exchangeVotes(member, $0) } >= min(serving.count, ensemble.quorum)
+      || canExchangeVotes(member, leader)
+        && serving.count { canExchangeVotes(member, $0) } >= min(serving.count, ensemble.quorum)
   }
 
   // MARK: Mesos

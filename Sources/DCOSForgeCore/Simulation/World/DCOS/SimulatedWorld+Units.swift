@@ -17,12 +17,12 @@ extension SimulatedWorld {
     let started: Moment? =
       switch component {
       case .clock: node.booted
-      case .docker: node.isRight("docker:service") ? node.booted : nil
+      case .docker: node.isSatisfied("docker:service") ? node.booted : nil
       case .exhibitor: node.exhibitorStarted
       case .mesosAgent where node.isFenced || node.isGone || node.attributes.isIncompatible: nil
       case .mesosMaster, .mesosAgent:
         node.dcosStarted.map { max($0, node.mesosStarted, node.electing) }
-      default: component.isOfDCOS ? node.dcosStarted : nil
+      default: component.isDCOSService ? node.dcosStarted : nil
       }
     return started.map { now.since($0) }
   }

@@ -13,24 +13,24 @@ extension SimulatedWorld {
   }
 
   func planFetch(
-    _ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode, in time: Duration
+    _ wanted: Upgrade, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode, in time: Duration
   ) {
     guard served(for: wanted) != nil, !node.fetched.contains(wanted.inputs) else { return }
-    course.steps = [.work(time, .fetchPackages(wanted))]
+    taskSchedule.steps = [.work(time, .fetchPackages(wanted))]
   }
 
-  func planUpgrade(_ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode) {
+  func planUpgrade(_ wanted: Upgrade, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode) {
     if let upgrade = node.upgrade {
-      course.hasJoined = upgrade.wanted == wanted
-      course.steps = [.wait(.upgrade)]
-      if course.hasJoined { return }
+      taskSchedule.hasJoined = upgrade.wanted == wanted
+      taskSchedule.steps = [.wait(.upgrade)]
+      if taskSchedule.hasJoined { return }
     }
     guard node.installedRole != nil, served(for: wanted) != nil,
       !faults.contains(.upgradeFails(node.name, .thirdRelease))
         || wanted.scripts.map(\.release).contains(release(of: node)),
       node.installedFrom != wanted.inputs || node.isHalfUpgraded
     else { return }
-    course.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
+    taskSchedule.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
   }
 
   /// Stops DC/OS on the node and starts the upgrade, which keeps running even if the SSH connection
@@ -57,19 +57,19 @@ extension SimulatedWorld {
   mutating func endUpgrade(_ disk: String) {
     guard let node = machines[disk], let upgrade = node.upgrade else { return }
     machines[disk]?.upgrade = nil
-    wakes.append(node.group)
-    if strike(where: { $0 == .upgradeFails(node.name) }) != nil { return }
-    if strike(where: { $0 == .upgradeFails(node.name, .start) }) != nil {
+    groupsToWake.append(node.group)
+    if triggerFault(where: { $0 == .upgradeFails(node.name) }) != nil { return }
+    if triggerFault(where: { $0 == .upgradeFails(node.name, .start) }) != nil {
       faults.append(
         .componentFails(node.name, node.installedRole == .master ? .mesosMaster : .mesosAgent))
     }
-    if strike(where: { $0 == .upgradeFails(node.name, .identity) }) != nil {
+    if triggerFault(where: { $0 == .upgradeFails(node.name, .identity) }) != nil {
       machines[disk]?.agentNumber += 1
       if let address = node.address {
         ensemble.admitted[agentID(address)] = (disk, node.agentNumber + 1)
       }
     }
-    if strike(where: { $0 == .upgradeFails(node.name, .tasks) }) != nil {
+    if triggerFault(where: { $0 == .upgradeFails(node.name, .tasks) }) != nil {
       machines[disk]?.taskNumber += 1
     }
     faults.removeAll { $0 == .upgradeFails(node.name, .thirdRelease) }
@@ -82,7 +82,7 @@ extension SimulatedWorld {
   // MARK: output
 
   func fetchedPackages(
-    _ wanted: Upgrade, _ course: TaskSchedule, _ node: SimulatedNode
+    _ wanted: Upgrade, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
   ) -> CommandResult {
     guard node.fetched.contains(wanted.inputs) else {
       guard served(for: wanted) != nil else { return noScript(wanted) }
@@ -91,16 +91,17 @@ extension SimulatedWorld {
     }
     return Self.printed(
       UpgradeReport.text(
-        .init(state: course.steps.isEmpty ? "present" : "fetched", release: release(of: node))))
+        .init(state: taskSchedule.steps.isEmpty ? "present" : "fetched", release: release(of: node))
+      ))
   }
 
   func upgraded(
-    _ wanted: Upgrade, _ course: TaskSchedule, _ node: SimulatedNode
+    _ wanted: Upgrade, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
   ) -> CommandResult {
     let isDone =
       wanted.part != .exchange || node.installedFrom == wanted.inputs && !node.isHalfUpgraded
     if !isDone, served(for: wanted) == nil { return noScript(wanted) }
-    let finishedState = course.steps.isEmpty ? "current" : "upgraded"
+    let finishedState = taskSchedule.steps.isEmpty ? "current" : "upgraded"
     var record = UpgradeReport.Record(
       state: isDone ? finishedState : "failed",
       status: isDone ? nil : 1, release: release(of: node))

@@ -75,17 +75,17 @@ package enum Accident: Hashable, Sendable {
 }
 
 extension SimulatedCluster {
-  private static let borrower = "f0f0f0f0-0000-4000-8000-0000000000b0"
+  private static let foreignDomainUUID = "f0f0f0f0-0000-4000-8000-0000000000b0"
 
   /// Applies the accident's effect on the hypervisor, and returns a closure that repairs it.
-  package func suffer(_ accident: Accident) -> @Sendable () -> Void {
+  package func applyAccident(_ accident: Accident) -> @Sendable () -> Void {
     let before = state
     let domain = accident.node.flatMap(before.node).flatMap { before.domains.on(disk: $0.disk) }
-    change { $0.suffer(accident, domain, borrower: Self.borrower) }
+    change { $0.applyAccident(accident, domain, foreignDomainUUID: Self.foreignDomainUUID) }
     let after = state
     return { [self] in
       change { world in
-        world.domains[Self.borrower] = nil
+        world.domains[Self.foreignDomainUUID] = nil
         world.cleanUpAfterVirsh()
         for (key, pool) in before.pools {
           let hidden = pool.volumes.filter { after.pools[key]?.volumes[$0.key] == nil }
@@ -100,7 +100,9 @@ extension SimulatedCluster {
 }
 
 extension SimulatedWorld {
-  fileprivate mutating func suffer(_ accident: Accident, _ domain: Domain?, borrower: String) {
+  fileprivate mutating func applyAccident(
+    _ accident: Accident, _ domain: Domain?, foreignDomainUUID: String
+  ) {
     if accident == .unmountedPool {
       let own = domains.values.filter { $0.definition != nil }
       for disk in own.compactMap(\.disk).sorted() { powerOff(disk) }
@@ -114,10 +116,10 @@ extension SimulatedWorld {
     else { return }
     switch accident {
     case .missingLine, .foreignWipe, .unmountedPool: break
-    case .virsh(let action, _): perform(action, on: domain, clone: borrower)
+    case .virsh(let action, _): perform(action, on: domain, clone: foreignDomainUUID)
     case .undefined:
       powerOff(disk)
-      takeAway(disk)
+      markNonexistent(disk)
       domains[domain.record.uuid] = nil
       if let log = definition.consoleVolume { pools[pool]?.volumes[log] = nil }
     case .attachedDisk: domains[domain.record.uuid]?.record.extraDevices = ["/srv/by-hand.qcow2"]
@@ -125,10 +127,11 @@ extension SimulatedWorld {
       powerOff(disk)
       if let data = definition.dataVolumes.first { pools[pool]?.volumes[data.volume.name] = nil }
     case .sharedDisk:
-      var record = DomainRecord(name: "rescue", uuid: borrower, state: .shutoff, metadata: nil)
+      var record = DomainRecord(
+        name: "rescue", uuid: foreignDomainUUID, state: .shutoff, metadata: nil)
       record.hypervisor = domain.record.hypervisor
       record.extraDevices = [domain.record.diskPath].compactMap(\.self)
-      domains[borrower] = Domain(record: record)
+      domains[foreignDomainUUID] = Domain(record: record)
     }
   }
 }

@@ -71,7 +71,7 @@ package struct Scenario: Hashable, Sendable {
   /// The final `destroy` is killed after this many changes.
   ///
   /// If this is nil, it is not killed.
-  package var destroyKill: Int?
+  package var destroyKillAtChange: Int?
   /// If this is true, `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
   /// This accident happens once the cluster is healthy.
@@ -121,8 +121,8 @@ package struct Scenario: Hashable, Sendable {
       case 77..<88: .stopAtRecord(records)
       default: .cancelAtRecord(records)
       }
-    let destroyKill = 1 + draw.index(below: 2 * spec.nodes.count + 2)
-    scenario.destroyKill = draw.chance(percent: 40) ? destroyKill : nil
+    let destroyKillAtChange = 1 + draw.index(below: 2 * spec.nodes.count + 2)
+    scenario.destroyKillAtChange = draw.chance(percent: 40) ? destroyKillAtChange : nil
     scenario.keepsImage = draw.chance(percent: 10)
     scenario.accident = .drawn(seed: seed, among: spec.nodes)
     if case .upgrade = scenario.act, !spec.nodes.isEmpty, draw.chance(percent: 30) {
@@ -213,7 +213,7 @@ extension FaultPlan {
       (0..<draw.index(below: 6)).map { _ in
         let node = nodes[draw.index(below: nodes.count)].name
         return draw.chance(percent: 60)
-          ? passing(node, of: machines, &draw) : lasting(node, of: machines, &draw)
+          ? transientFault(node, of: machines, &draw) : lasting(node, of: machines, &draw)
       } + silentHypervisor(of: spec, &draw))
   }
 
@@ -228,7 +228,7 @@ extension FaultPlan {
   }
 
   /// Returns a random transient fault, which a run may survive by waiting or retrying.
-  private static func passing(
+  private static func transientFault(
     _ node: NodeName, of count: Int, _ draw: inout SeededGenerator
   ) -> Fault {
     switch draw.index(below: 9) {

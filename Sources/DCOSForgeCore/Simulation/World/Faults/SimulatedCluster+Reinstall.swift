@@ -25,14 +25,14 @@ extension SimulatedCluster {
       for domain in domains.sorted(by: { $0.record.name < $1.record.name }) {
         guard let disk = domain.disk else { continue }
         world.powerOff(disk)
-        world.takeAway(disk)
+        world.markNonexistent(disk)
         world.domains[domain.record.uuid] = nil
         world.snapshots[domain.record.uuid] = nil
         if case .network(let network)? = domain.definition?.attachment {
           world.networks = world.networks.filter { $0.value.definition.name != network }
         }
       }
-      world.leftBehind.removeAll { $0.hypervisor == name }
+      world.migrationLeftovers.removeAll { $0.hypervisor == name }
       world.leases = world.leases.filter { $0.value.hypervisor != name }
     }
     undefinePool(on: name)

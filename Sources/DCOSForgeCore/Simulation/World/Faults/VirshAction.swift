@@ -44,7 +44,7 @@ extension SimulatedWorld {
     }
     guard action == .snapshotAndUndefine || action == .migrateAndUndefine else { return }
     powerOff(disk)
-    takeAway(disk)
+    markNonexistent(disk)
     domains[domain.record.uuid] = nil
   }
 
@@ -118,13 +118,13 @@ extension SimulatedWorld {
     var definition = vm
     definition.hypervisor = source.value.hypervisor
     definition.state = .shutoff
-    if isDefined { leftBehind.append(definition) }
+    if isDefined { migrationLeftovers.append(definition) }
   }
 
   /// Follows the advice of dcosforge's refusals: commits the external snapshots, and removes the
   /// outdated copies of disks and domains.
   mutating func cleanUpAfterVirsh() {
-    leftBehind = []
+    migrationLeftovers = []
     for (key, pool) in pools {
       pools[key]?.volumes = pool.volumes.filter {
         !$0.value.isOutdated && !$0.key.hasSuffix(Self.overlaySuffix)

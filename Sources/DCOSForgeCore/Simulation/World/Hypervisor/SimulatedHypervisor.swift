@@ -20,9 +20,9 @@ package struct SimulatedHypervisor: Hypervisor {
     } catch {
       guard evenWhenCancelled else { throw error }
     }
-    await sitOutStall()
+    await waitOutStall()
     return try cluster.change { world throws(ForgeError) in
-      try world.admit(run)
+      try world.requireLiveRun(run)
       guard !world.faults.contains(.hypervisorSilent(name)) else {
         throw ForgeError(
           .hypervisor, "cannot connect to libvirt", on: name,
@@ -36,7 +36,7 @@ package struct SimulatedHypervisor: Hypervisor {
       let isLost = { (fault: Fault) in
         if case .hypervisorCall(number, _) = fault { true } else { false }
       }
-      guard case .hypervisorCall(_, let afterEffect)? = world.strike(where: isLost) else {
+      guard case .hypervisorCall(_, let afterEffect)? = world.triggerFault(where: isLost) else {
         return try work(&world)
       }
       if afterEffect { _ = try work(&world) }
@@ -53,7 +53,7 @@ package struct SimulatedHypervisor: Hypervisor {
   ///
   /// The wait ignores cancellation, because a call that libvirt has queued cannot be withdrawn and
   /// still takes effect.
-  private func sitOutStall() async {
+  private func waitOutStall() async {
     let end = cluster.read { world -> Moment? in
       for case .hypervisorStalls(name, let time, let length) in world.faults {
         let start = world.beginning.advanced(by: time)
@@ -151,7 +151,7 @@ package struct SimulatedHypervisor: Hypervisor {
       try world.checkVolume(volume, in: pool, on: name)
       world.uploads += 1
       let number = world.uploads
-      return world.strike { $0 == .uploadCut(number) } != nil
+      return world.triggerFault { $0 == .uploadCut(number) } != nil
     }
     try await cluster.transfer(content.count, cutInTheMiddle: isCut, progress: progress)
     if isCut {
@@ -339,7 +339,7 @@ package struct SimulatedHypervisor: Hypervisor {
   /// Returns the last lines of the VM's simulated boot output.
   package func consoleTail(uuid: String, lines: Int) async -> String {
     guard (try? await LeaseFence.pass()) != nil else { return "" }
-    await sitOutStall()
+    await waitOutStall()
     return cluster.change { world in
       guard let disk = world.domains[uuid]?.disk, let node = world.machines[disk]
       else { return "" }

@@ -193,7 +193,9 @@ extension SimulatedWorld {
     }
     volumesMade += 1
     let number = volumesMade
-    if pools[key]?.isFull == true || strike(where: { $0 == .diskFull(atVolume: number) }) != nil {
+    if pools[key]?.isFull == true
+      || triggerFault(where: { $0 == .diskFull(atVolume: number) }) != nil
+    {
       throw ForgeError(
         .hypervisor, "cannot create a volume", on: "\(pool)/\(volume.name)",
         observed: "No space left on device", next: [.freeHostSpace])
@@ -242,7 +244,7 @@ extension SimulatedWorld {
   mutating func forgetDisk(_ disk: String) {
     guard machines[disk] != nil else { return }
     powerOff(disk)
-    takeAway(disk)
+    markNonexistent(disk)
     machines[disk] = nil
   }
 
@@ -301,14 +303,15 @@ extension SimulatedWorld {
   }
 
   mutating func startDomain(uuid: String, on hypervisor: String? = nil) throws(ForgeError) {
-    if let index = leftBehind.firstIndex(where: { $0.uuid == uuid && $0.hypervisor == hypervisor })
-    {
-      leftBehind[index].state = .running
-      return change(.hypervisor(verb: "start-domain", object: leftBehind[index].name))
+    if let index = migrationLeftovers.firstIndex(where: {
+      $0.uuid == uuid && $0.hypervisor == hypervisor
+    }) {
+      migrationLeftovers[index].state = .running
+      return change(.hypervisor(verb: "start-domain", object: migrationLeftovers[index].name))
     }
     let domain = try domain(uuid)
     guard domain.record.state != .running else { return }
-    let wasPaused = domain.record.state.hasMemory
+    let wasPaused = domain.record.state.hasLiveMemoryState
     if !wasPaused { try prepareMachine(of: domain) }
     domains[uuid]?.record.state = .running
     domains[uuid]?.record.shutdownRequested = nil
@@ -386,7 +389,7 @@ extension SimulatedWorld {
     snapshots[uuid] = nil
     undefined = domain
     if let definition = domain.definition, let disk = domain.disk {
-      takeAway(disk)
+      markNonexistent(disk)
       if let console = definition.consoleVolume,
         let pool = try? activePool(definition.pool, on: domain.record.hypervisor)
       {
@@ -452,7 +455,7 @@ extension SimulatedWorld {
   }
 
   func domainRecords(on hypervisor: String) -> [DomainRecord] {
-    (domains.values.map(\.record) + leftBehind).filter { $0.hypervisor == hypervisor }.map {
+    (domains.values.map(\.record) + migrationLeftovers).filter { $0.hypervisor == hypervisor }.map {
       record in
       var record = record
       record.disks += record.extraDevices.map { .init($0, target: "vdz") }

@@ -20,7 +20,7 @@ extension SimulatedWorld {
       let passed = moment.since(since)
       let renewals = passed.wholeMilliseconds / interval.wholeMilliseconds
       var lease = lease
-      lease.beat += Int(renewals)
+      lease.renewalCount += Int(renewals)
       lease.renewed += renewals * interval.wholeMilliseconds
       return lease
     }

@@ -20,7 +20,7 @@ extension InvariantState {
     case "start-domain":
       let domain = world.domains.named(object)
       guard let disk = domain?.disk, disk.fileName == domain?.record.diskName else { return nil }
-      return disks(over: parted(disk), world).first.map {
+      return disks(over: splittingOffHypervisor(disk), world).first.map {
         "layer: \(object) boots from the backing volume of \($0)"
       }
     default: return nil

@@ -8,9 +8,9 @@ import ForgePlanning
 extension InvariantState {
   /// Records the disks and hand-attached devices of a VM that has been in use, so that their loss
   /// can be detected later.
-  mutating func noteHoldings(of domain: SimulatedWorld.Domain) {
-    guard domain.record.metadata?.hasAnswered == true, let definition = domain.definition,
-      domain.record.metadata?.preparesLayer == false
+  mutating func recordDisksAndDevices(of domain: SimulatedWorld.Domain) {
+    guard domain.record.metadata?.hasCompletedFirstBoot == true, let definition = domain.definition,
+      domain.record.metadata?.isLayerBuilder == false
     else { return }
     let host = domain.record.hypervisor
     devices[domain.record.name] = domain.record.extraDevices
@@ -35,11 +35,11 @@ extension InvariantState {
   /// to that loss.
   mutating func replacement(of volume: String) -> String? {
     guard lostVolumes.remove(volume) != nil else { return nil }
-    answered.remove(volume)
+    bootedDisks.remove(volume)
     guard let id = dataVolumes.removeValue(forKey: volume), let node = identity.owner(of: id.name),
       !agreed.contains(Loss.Key(.erase, .disk(id), of: node))
     else { return nil }
-    return unagreed(.detach, .data, of: node)
+    return checkLossAgreed(.detach, .data, of: node)
   }
 
   mutating func loss(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
@@ -49,7 +49,7 @@ extension InvariantState {
       return dataVolumes[volume].map { "loss: a blank volume takes the place of \($0.name)" }
     case "delete-volume":
       return dataVolumes.removeValue(forKey: volume).flatMap {
-        erasure(of: $0, world) ?? lastReplica(object, world)
+        erasure(of: $0, world) ?? checkLastReplica(object, world)
       }
     case "remove-pool":
       let left = dataVolumes.values.filter { $0.hypervisor == hypervisor && $0.pool == object }
@@ -58,12 +58,12 @@ extension InvariantState {
       guard let domain = world.domains.named(object),
         domain.disk.flatMap({ dataVolumes[$0] }) != nil
       else { return nil }
-      return unagreed(.powerOff, .vm, of: domain.record.metadata?.node)
+      return checkLossAgreed(.powerOff, .vm, of: domain.record.metadata?.node)
     case "define-domain", "undefine-domain":
       let now = world.domains.named(object)?.record.extraDevices ?? []
       let detached = devices.removeValue(forKey: object)?.filter { !now.contains($0) } ?? []
       return detached.lazy.compactMap { [self] in
-        unagreed(.detach, .device($0), of: node(of: object))
+        checkLossAgreed(.detach, .device($0), of: node(of: object))
       }.first
     default: return nil
     }
@@ -80,10 +80,10 @@ extension InvariantState {
     guard act == .destroy || isReimaged || owner.map(wiped.contains) == true else {
       return "loss: \(volume.name) is erased, but this run does not wipe its node"
     }
-    return unagreed(.erase, .disk(volume), of: owner)
+    return checkLossAgreed(.erase, .disk(volume), of: owner)
   }
 
-  func unagreed(_ kind: Loss.Kind, _ object: Loss.Object, of node: NodeName?) -> String? {
+  func checkLossAgreed(_ kind: Loss.Kind, _ object: Loss.Object, of node: NodeName?) -> String? {
     guard !agreed.contains(Loss.Key(kind, object, of: node)) else { return nil }
     return
       "loss: \(kind.rawValue) \(object.name) of \(node?.description ?? spec.name) was not shown"

@@ -34,7 +34,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if a run makes a change without holding the cluster's lease.
-  func unlocked(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
+  func checkLeaseHeld(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     guard !leases.isEmpty else { return nil }
     let silent = spec.hypervisors.count { world.faults.contains(.hypervisorSilent($0.name)) }
     guard held(in: world).symmetricDifference(leases).count > silent else { return nil }
@@ -44,7 +44,7 @@ extension InvariantState {
   /// Returns a violation if a lease remains after a run has finished.
   ///
   /// A killed run's lease may remain while a hypervisor is unreachable.
-  mutating func leaseLeft(in world: SimulatedWorld) -> String? {
+  mutating func checkLeaseReleased(in world: SimulatedWorld) -> String? {
     checks += 1
     let isPartial = spec.hypervisors.contains { world.faults.contains(.hypervisorSilent($0.name)) }
     let left = isPartial ? held(in: world).intersection(leases) : held(in: world)
@@ -59,7 +59,7 @@ extension InvariantState {
 
   /// Returns a violation if a new master gives one hypervisor a majority of the masters, although
   /// at least three hypervisors are not `closed`.
-  func spread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
+  func checkMasterSpread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard verb == "define-domain", spec.hypervisors.count(where: { !$0.isClosed }) > 2,
       let made = world.domains.named(object)?.record, made.metadata?.role == .master
     else { return nil }
@@ -98,7 +98,7 @@ extension InvariantState {
 
   /// Returns a violation if a run that is limited to some nodes changes a shared object or an
   /// object of another node.
-  func idle(_ object: String) -> String? {
+  func checkChangeAllowed(_ object: String) -> String? {
     guard let changing else { return nil }
     let name = object.split(separator: "/").last.map(String.init) ?? object
     // A run that may change a node may also build a prepared layer for it.
@@ -109,7 +109,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if a run that is limited to some nodes changes another node.
-  func idle(_ node: NodeName) -> String? {
+  func checkChangeAllowed(_ node: NodeName) -> String? {
     guard let changing, !changing.contains(node) else { return nil }
     return "idle: \(node) is changed unnecessarily"
   }

@@ -9,7 +9,7 @@ extension InvariantState {
   /// The whole ensemble must have been serving at most this long before the quorum gate opens.
   ///
   /// The value is one polling interval.
-  static let proofAge = Duration.seconds(5)
+  static let maximumQuorumAge = Duration.seconds(5)
 
   /// Returns a violation if an agent's installation starts before this run's quorum gate has
   /// verified the current masters.
@@ -21,7 +21,8 @@ extension InvariantState {
     guard proof.disks == masterDisks(world) else {
       return "gate: DC/OS is installed on \(node) although the verified masters were replaced"
     }
-    guard let master = spec.nodes(.master).first(where: { awaitsProof($0, world) }) else {
+    guard let master = spec.nodes(.master).first(where: { awaitsQuorumVerification($0, world) })
+    else {
       return nil
     }
     return "gate: DC/OS is installed on \(node) although \(master.name) is marked as unverified"
@@ -29,7 +30,9 @@ extension InvariantState {
 
   /// Returns a violation if a node is told to expect an installer checksum other than that of the
   /// bootstrap node's current installer.
-  func unchecked(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
+  func checkInstallerChecksum(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld)
+    -> String?
+  {
     let wanted: SHA256Sum
     switch task {
     case .preflight(let installation), .install(let installation): wanted = installation.installer
@@ -46,16 +49,16 @@ extension InvariantState {
   mutating func open(_ evidence: [String], _ world: SimulatedWorld) -> String? {
     let disks = masterDisks(world)
     proof = (world.run, disks)
-    proved.formUnion(disks.compactMap(\.self))
+    verifiedMasterDisks.formUnion(disks.compactMap(\.self))
     if evidence.isEmpty { return "gate: the quorum gate opened without evidence" }
     guard let last = world.ensemble.isComplete ? world.now : lastComplete,
-      world.now.since(last) <= Self.proofAge
+      world.now.since(last) <= Self.maximumQuorumAge
     else { return "gate: the quorum gate opened although not every master was serving" }
     return nil
   }
 
-  private func awaitsProof(_ master: NodeSpec, _ world: SimulatedWorld) -> Bool {
-    domain(master.name, world)?.record.metadata?.awaitsProof == true
+  private func awaitsQuorumVerification(_ master: NodeSpec, _ world: SimulatedWorld) -> Bool {
+    domain(master.name, world)?.record.metadata?.awaitsQuorumVerification == true
   }
 
   private func masterDisks(_ world: SimulatedWorld) -> [String?] {
@@ -66,23 +69,25 @@ extension InvariantState {
   /// booted is created again.
   ///
   /// `destroy` resets this check.
-  mutating func once(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
+  mutating func checkCreatedOnce(_ verb: String, _ object: String, _ world: SimulatedWorld)
+    -> String?
+  {
     if verb == "create-volume",
-      answered.contains(SimulatedWorld.key(object, on: hypervisor))
+      bootedDisks.contains(SimulatedWorld.key(object, on: hypervisor))
     {
       return "once: \(object) is recreated although its VM has already booted"
     }
     if verb == "undefine-domain", let gone = world.undefined, let metadata = gone.record.metadata {
       if act == .destroy {
         forget(gone, metadata)
-      } else if !metadata.hasAnswered {
+      } else if !metadata.hasCompletedFirstBoot {
         defined[metadata.node]?.remove(metadata)
       }
     }
     // VMs with data disks are exempt, because they are redefined in place after an interrupted
     // first boot.
     guard verb == "define-domain",
-      let metadata = world.domains.named(object)?.record.metadata, !metadata.hasAnswered,
+      let metadata = world.domains.named(object)?.record.metadata, !metadata.hasCompletedFirstBoot,
       metadata.dataDisks.isEmpty
     else { return nil }
     guard defined[metadata.node, default: []].insert(metadata).inserted else {
@@ -94,13 +99,13 @@ extension InvariantState {
   private mutating func forget(_ domain: SimulatedWorld.Domain, _ metadata: VMMetadata) {
     defined[metadata.node] = nil
     guard let disk = domain.disk else { return }
-    answered.remove(disk)
+    bootedDisks.remove(disk)
     installing.remove(disk)
   }
 
   /// Returns a violation if DC/OS's installer starts again on a disk, unless its earlier run failed
   /// or was undone.
-  func installedOnce(_ node: NodeName, _ world: SimulatedWorld) -> String? {
+  func checkInstalledOnce(_ node: NodeName, _ world: SimulatedWorld) -> String? {
     guard let disk = world.node(node)?.disk, installing.contains(disk) else { return nil }
     return "once: DC/OS's installer starts on \(node) a second time"
   }
@@ -159,7 +164,8 @@ extension InvariantState {
 
   /// Returns a violation if Docker or DC/OS is installed on a node before its data disks are
   /// mounted.
-  func unmounted(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
+  func checkDataDisksMounted(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String?
+  {
     guard [.prepare, .install].contains(task.kind), let node = world.node(name),
       node.dcos == .absent,
       let disks = domain(name, world)?.record.metadata?.dataDisks, disks != node.mounted
@@ -168,8 +174,9 @@ extension InvariantState {
   }
 
   /// Returns a violation if a VM stopped because its system disk was deleted while it was running.
-  mutating func diskGone(under node: NodeName, _ world: SimulatedWorld) -> String? {
-    guard let disk = world.node(node).map({ parted($0.disk) }), disk.hasPrefix(poolName + "/"),
+  mutating func checkSystemDiskExists(under node: NodeName, _ world: SimulatedWorld) -> String? {
+    guard let disk = world.node(node).map({ splittingOffHypervisor($0.disk) }),
+      disk.hasPrefix(poolName + "/"),
       volumes(world)[String(disk.dropFirst(poolName.count + 1))] == nil
     else { return nil }
     return "quorum: \(disk) is deleted while its VM is running"
@@ -183,12 +190,15 @@ extension InvariantState {
     let running = world.ensemble.members.filter { member in
       world.nodes.contains { $0.address == member && $0.isUp && $0.runsZooKeeper }
     }
-    guard running.contains(node.address), running.count == world.ensemble.quorum, !allMastersGo,
-      !proved.isDisjoint(with: masterDisks(world).compactMap(\.self))
+    guard running.contains(node.address), running.count == world.ensemble.quorum,
+      !removesAllMasters,
+      !verifiedMasterDisks.isDisjoint(with: masterDisks(world).compactMap(\.self))
     else { return nil }
     // A very recent power cut is excused, because no guard can detect a master that fails between
     // its last response and the removal.
-    if let lastMasterPowerCut, world.now.since(lastMasterPowerCut) <= Self.proofAge { return nil }
+    if let lastMasterPowerCut, world.now.since(lastMasterPowerCut) <= Self.maximumQuorumAge {
+      return nil
+    }
     return "quorum: \(node.name) is removed from an ensemble of \(running.count) running masters"
   }
 
@@ -197,9 +207,9 @@ extension InvariantState {
   ///
   /// etcd and CockroachDB are not checked separately, because the simulation represents their data
   /// by ZooKeeper's.
-  func lastReplica(_ object: String, _ world: SimulatedWorld) -> String? {
-    guard proved.contains(SimulatedWorld.key(object, on: hypervisor)),
-      !allMastersGo, let owner = node(of: object)
+  func checkLastReplica(_ object: String, _ world: SimulatedWorld) -> String? {
+    guard verifiedMasterDisks.contains(SimulatedWorld.key(object, on: hypervisor)),
+      !removesAllMasters, let owner = node(of: object)
     else { return nil }
     let left = world.machines.values.filter { $0.installedRole == .master }
     if left.allSatisfy({ world.faults.contains(.zooKeeperCorrupt($0.name)) }) {
@@ -210,7 +220,7 @@ extension InvariantState {
       ? nil : "replica: Mesos's log has none left without \(owner)"
   }
 
-  private var allMastersGo: Bool {
-    act == .destroy || spec.nodes(.master).allSatisfy { going.contains($0.name) }
+  private var removesAllMasters: Bool {
+    act == .destroy || spec.nodes(.master).allSatisfy { wipingNodes.contains($0.name) }
   }
 }

@@ -16,12 +16,12 @@ extension InvariantState {
       return "reimage: \(name) is marked gone"
     case .hypervisor("define-domain", let object):
       guard let domain = world.domains.named(object), let metadata = domain.record.metadata,
-        reimaging.contains(metadata.node), !metadata.hasAnswered, let disk = domain.disk
+        reimaging.contains(metadata.node), !metadata.hasCompletedFirstBoot, let disk = domain.disk
       else { break }
       // The old system disk is forgotten, because the new one has the same name.
       defined[metadata.node] = nil
       dataVolumes[disk] = nil
-      answered.remove(disk)
+      bootedDisks.remove(disk)
       installing.remove(disk)
       let attached = domain.definition?.dataVolumes.map(\.volume.name) ?? []
       let left = dataVolumes.values.map(\.name).filter {

@@ -12,7 +12,7 @@ extension InvariantState {
   /// none.
   mutating func evaluate(_ event: Event, _ world: SimulatedWorld) -> String? {
     checks += 1
-    if let violation = silentLoss(event.kind, world) { return violation }
+    if let violation = checkTaskLossReported(event.kind, world) { return violation }
     switch event.kind {
     case .runStarted(let command, let cluster, _):
       self.command = command
@@ -23,8 +23,8 @@ extension InvariantState {
       if id.kind == .health { hasLatePowerCut = false }
       if id.kind == .trial { reportedHealthy = false }
       guard running[id] == nil else { return nil }
-      running[id] = StepUnderWay(began: event.elapsed, limit: limit)
-      return crowd(world)
+      running[id] = RunningStep(began: event.elapsed, limit: limit)
+      return checkConcurrencyLimits(world)
     case .stepProgress(_, let detail, _): return secrets([detail])
     case .stepRetrying(_, let error, _): return secrets(error.texts)
     case .stepFinished(let id, let outcome):
@@ -42,19 +42,19 @@ extension InvariantState {
       return secrets(outcome.texts)
     case .gateOpened(_, let evidence): return open(evidence, world) ?? secrets(evidence)
     case .interrupted: return nil
-    case .runFinished(let status, _): return truth(of: status, world)
+    case .runFinished(let status, _): return checkReportedSuccess(of: status, world)
     }
   }
 
   /// Returns a violation if more steps are running than the cluster file's `parallel` limits allow.
-  private func crowd(_ world: SimulatedWorld) -> String? {
+  private func checkConcurrencyLimits(_ world: SimulatedWorld) -> String? {
     let parallel = spec.parallel(
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
     let preparing = Set(
       running.keys.filter { id in
         // Waiting for an installed node to boot does not count as a preparation.
         let metadata = id.node.flatMap { domain($0, world)?.record.metadata }
-        return id.kind.row.prepares
+        return id.kind.row.usesPreparationSlot
           && (id.kind != .reachable || metadata?.pending.contains(.installation) != false)
       }.map(\.node)
     ).count
@@ -70,7 +70,7 @@ extension InvariantState {
   ///
   /// The check is skipped within a minute of an outside disturbance, which the run may not have
   /// seen.
-  private func truth(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
+  private func checkReportedSuccess(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
     guard command == "up" || reportedHealthy && !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)
     else {
@@ -86,7 +86,7 @@ extension InvariantState {
         return "truth: the run succeeds although \(node.name) is not registered"
       }
     }
-    if let mixture = mixture(world) { return mixture }
+    if let checkNodesUniform = checkNodesUniform(world) { return checkNodesUniform }
     return world.ensemble.isComplete
       ? nil : "truth: the run succeeds although not every master is serving"
   }
@@ -95,7 +95,7 @@ extension InvariantState {
 
   /// Returns a violation if any of an event's texts contains a private key.
   func secrets(_ texts: [String]) -> String? {
-    texts.contains { holdsSecret($0.utf8) } ? "secret: a private key appears in an event" : nil
+    texts.contains { containsSecret($0.utf8) } ? "secret: a private key appears in an event" : nil
   }
 
   /// Returns a violation if the arguments of a node task contain a private key.
@@ -107,18 +107,18 @@ extension InvariantState {
     guard !name.hasSuffix("-seed.iso"),
       let content = volumes(world)[String(name)]?.content
     else { return nil }
-    return holdsSecret(content) ? "secret: a private key is stored in volume \(volume)" : nil
+    return containsSecret(content) ? "secret: a private key is stored in volume \(volume)" : nil
   }
 
   /// Returns a violation if a file that was uploaded to a node contains a private key.
   func secrets(in path: String, on node: NodeName, _ world: SimulatedWorld) -> String? {
-    guard case .bytes(let bytes)? = world.node(node)?.files[path], holdsSecret(bytes) else {
+    guard case .bytes(let bytes)? = world.node(node)?.files[path], containsSecret(bytes) else {
       return nil
     }
     return "secret: a private key is stored in \(path) on \(node)"
   }
 
-  private func holdsSecret(_ bytes: some Collection<UInt8>) -> Bool {
+  private func containsSecret(_ bytes: some Collection<UInt8>) -> Bool {
     guard let first = secret.first else { return false }
     var rest = bytes[...]
     while let start = rest.firstIndex(of: first) {

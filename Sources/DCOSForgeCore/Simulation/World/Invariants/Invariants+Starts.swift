@@ -9,7 +9,7 @@ extension InvariantState {
       return "truth: \(object) is redefined, but will resume with its saved size"
     }
     guard verb == "start-domain" else { return nil }
-    if let copy = world.leftBehind.first(where: \.state.isOn) {
+    if let copy = world.migrationLeftovers.first(where: \.state.isOn) {
       return "twin: \(copy.location), which a migration left behind, is started"
     }
     let twin = world.domains.withInterfaces(of: vm).first { $0.state.isOn && $0.uuid != vm.uuid }

@@ -8,13 +8,13 @@ import ForgePorts
 /// This extension checks that an upgrade of DC/OS follows the right order and causes no outage.
 extension InvariantState {
   /// A run's view of the nodes may be this old, so it may have missed a more recent failure.
-  private static let lookAge = Duration.seconds(60)
+  private static let maximumObservationAge = Duration.seconds(60)
 
   /// Returns a violation unless the masters are upgraded one at a time, and before any agent.
-  func upgradeOrder(_ name: NodeName, _ world: SimulatedWorld) -> String? {
+  func checkUpgradeOrder(_ name: NodeName, _ world: SimulatedWorld) -> String? {
     guard let node = spec.node(name) else { return nil }
-    if let violation = wayBack(of: name, world) { return violation }
-    guard node.role.isAgent else { return outage(of: name, world) }
+    if let violation = checkRollback(of: name, world) { return violation }
+    guard node.role.isAgent else { return checkOtherMastersServing(of: name, world) }
     let wanted = spec.bootstrap.flatMap { world.node($0.name)?.generated?.inputs }
     let late = spec.nodes(.master).first { master in
       guard let machine = world.node(master.name) else { return true }
@@ -25,7 +25,7 @@ extension InvariantState {
 
   /// Returns a violation if a node is rolled back to a DC/OS version older than one that a master
   /// has led with.
-  private func wayBack(of name: NodeName, _ world: SimulatedWorld) -> String? {
+  private func checkRollback(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard let inputs = world.node(name)?.upgrade?.wanted.inputs,
       let wanted = DCOSVersion(SimulatedWorld.release(in: inputs)),
       let led = world.ensemble.led.max(), led > wanted
@@ -35,8 +35,8 @@ extension InvariantState {
 
   /// Returns a violation if a master is stopped for its upgrade while another master is down,
   /// unless that master failed within the last minute.
-  private func outage(of name: NodeName, _ world: SimulatedWorld) -> String? {
-    guard world.now.since(lastDisturbance) > Self.lookAge else { return nil }
+  private func checkOtherMastersServing(of name: NodeName, _ world: SimulatedWorld) -> String? {
+    guard world.now.since(lastDisturbance) > Self.maximumObservationAge else { return nil }
     let down = spec.nodes(.master).first { master in
       master.name != name
         && (world.node(master.name)?.runsZooKeeper != true
@@ -49,21 +49,21 @@ extension InvariantState {
   /// files.
   ///
   /// Such a generation deletes the files that are being served.
-  func oldFiles(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
+  func checkOldFilesStayServed(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
     // The check is skipped after a recent disturbance, because the run may not have seen a node
     // that was down.
-    guard runBegan.since(lastDisturbance) > Self.lookAge else { return nil }
+    guard runBegan.since(lastDisturbance) > Self.maximumObservationAge else { return nil }
     let old = spec.nodes.compactMap { world.node($0.name) }.first {
       $0.isSettled && $0.installedRole != nil && $0.installedFrom != wanted.inputs
-        && $0.isListening && !going.contains($0.name)
+        && $0.isListening && !wipingNodes.contains($0.name)
     }
     return old.map { "upgrade: the files that \($0.name) runs are no longer served" }
   }
 
   /// Returns a violation if an agent's upgrade step succeeds although no run has reported the tasks
   /// that the agent lost.
-  mutating func silentLoss(_ event: Event.Kind, _ world: SimulatedWorld) -> String? {
+  mutating func checkTaskLossReported(_ event: Event.Kind, _ world: SimulatedWorld) -> String? {
     switch event {
     case .stepProgress(let id, _, .tasksLost?):
       losses.remove(id.node.flatMap(world.node)?.disk ?? "")
@@ -77,7 +77,7 @@ extension InvariantState {
 
   /// Returns a violation if, at the end of a successful run, an agent is still drained or the nodes
   /// have different configurations.
-  func mixture(_ world: SimulatedWorld) -> String? {
+  func checkNodesUniform(_ world: SimulatedWorld) -> String? {
     let retired = omitted.flatMap(spec.node)?.address
     if let agent = world.ensemble.drained.filter({ $0 != retired }).min() {
       return "upgrade: the run succeeds although the agent at \(agent) is drained"

@@ -92,7 +92,7 @@ package final class Invariants: Sendable {
       state.withLock { state in
         state.accident = accident
         state.forgetOutdatedVolumes(in: world)
-        for domain in world.domains.values { state.noteHoldings(of: domain) }
+        for domain in world.domains.values { state.recordDisksAndDevices(of: domain) }
       }
     }
   }
@@ -111,7 +111,7 @@ package final class Invariants: Sendable {
 
   /// Returns a violation if a run that was not killed has left a lease behind.
   package func inspectEnd(_ cluster: SimulatedCluster) -> String? {
-    cluster.read { world in state.withLock { $0.leaseLeft(in: world) } }
+    cluster.read { world in state.withLock { $0.checkLeaseReleased(in: world) } }
   }
 
   /// Returns a violation if a foreign object has changed.
@@ -149,7 +149,7 @@ package struct InvariantState: Sendable {
   /// A wipe has begun to recreate these nodes.
   ///
   /// They stay in the set until the cluster is healthy, because the next `up` resumes the wipe.
-  private(set) var going: Set<NodeName> = []
+  private(set) var wipingNodes: Set<NodeName> = []
   /// `wipe --keep-data-disks` has begun to reimage these agents.
   ///
   /// They stay in the set until the cluster is healthy.
@@ -167,14 +167,14 @@ package struct InvariantState: Sendable {
   /// This records the metadata of every domain that was defined for each node.
   var defined: [NodeName: Set<VMMetadata>] = [:]
   /// The metadata of the VMs on these disks records that they have responded after booting.
-  var answered: Set<String> = []
+  var bootedDisks: Set<String> = []
   /// DC/OS's installer has started on these disks, and has not failed or been undone.
   var installing: Set<String> = []
   /// This records the run whose quorum gate has opened, and the system disks of the masters that
   /// the gate verified.
   var proof: (run: Int, disks: [String?])?
   /// A quorum gate has verified the masters on these disks at some time.
-  var proved: Set<String> = []
+  var verifiedMasterDisks: Set<String> = []
   /// At this moment, all ensemble members were last seen serving.
   var lastComplete: Moment?
   var wasComplete = false
@@ -202,12 +202,12 @@ package struct InvariantState: Sendable {
   var accident: Accident?
   /// This agent was accidentally left out of the cluster file.
   var omitted: NodeName? { if case .missingLine(let node) = accident { node } else { nil } }
-  var running: [StepID: StepUnderWay] = [:]
+  var running: [StepID: RunningStep] = [:]
   var command = ""
   /// This is true if the run has reported the cluster as healthy.
   var reportedHealthy = false
 
-  struct StepUnderWay: Sendable {
+  struct RunningStep: Sendable {
     var began: Duration
     var limit: Duration
   }
@@ -235,10 +235,10 @@ package struct InvariantState: Sendable {
     self.act = act
     agreed = []
     if reportedHealthy {
-      going = []
+      wipingNodes = []
       reportedHealthy = false
     }
-    if case .wipe(let nodes) = act { going.formUnion(nodes) }
+    if case .wipe(let nodes) = act { wipingNodes.formUnion(nodes) }
   }
 
   /// Returns the domain that has the node's domain name, even if the cluster does not own it.
@@ -248,7 +248,7 @@ package struct InvariantState: Sendable {
 
   /// Returns the object's name without its `hypervisor:` prefix, and stores that hypervisor in
   /// ``hypervisor``.
-  mutating func parted(_ object: String) -> String {
+  mutating func splittingOffHypervisor(_ object: String) -> String {
     let colon = object.utf8.firstIndex(of: UInt8(ascii: ":"))
     hypervisor = colon.map { String(object[..<$0]) } ?? ""
     return colon.map { String(object[$0...].dropFirst()) } ?? object
@@ -276,38 +276,41 @@ package struct InvariantState: Sendable {
     defer { note(event, world) }
     let isChange = world.changes != changes
     if !reimaging.isEmpty, let violation = reimage(event, world) { return violation }
-    if isChange, let violation = unlocked(event, world) { return violation }
+    if isChange, let violation = checkLeaseHeld(event, world) { return violation }
     switch event.kind {
     case .hypervisor(let verb, let whole):
-      let object = parted(whole)
+      let object = splittingOffHypervisor(whole)
       if verb == "create-volume", let violation = replacement(of: whole) { return violation }
       if let violation = layer(verb, object, world) ?? start(verb, object, world) {
         return violation
       }
-      return ownership(of: object, verb, world) ?? once(verb, object, world)
-        ?? quorum(verb, object, world) ?? spread(verb, object, world)
+      return ownership(of: object, verb, world) ?? checkCreatedOnce(verb, object, world)
+        ?? quorum(verb, object, world) ?? checkMasterSpread(verb, object, world)
         ?? foreign.violation(in: world)
         ?? secrets(in: object, world)
-        ?? (isChange ? idle(object) : nil) ?? loss(verb, object, world)
+        ?? (isChange ? checkChangeAllowed(object) : nil) ?? loss(verb, object, world)
     case .uploaded(let node, let path):
       return ownership(of: node, world) ?? secrets(in: path, on: node, world)
-        ?? (isChange ? idle(node) : nil)
-    case .powerOff(let node): return diskGone(under: node, world)
+        ?? (isChange ? checkChangeAllowed(node) : nil)
+    case .powerOff(let node): return checkSystemDiskExists(under: node, world)
     case .deregistered(let node):
-      return (isChange ? idle(node) : nil) ?? unagreed(.markGone, .agent, of: node)
+      return (isChange ? checkChangeAllowed(node) : nil)
+        ?? checkLossAgreed(.markGone, .agent, of: node)
     case .upgrade(let node):
-      return ownership(of: node, world) ?? upgradeOrder(node, world)
-        ?? (isChange ? idle(node) : nil)
+      return ownership(of: node, world) ?? checkUpgradeOrder(node, world)
+        ?? (isChange ? checkChangeAllowed(node) : nil)
     case .changed(let node, SimulatedWorld.newAgentID):
-      return ownership(of: node, world) ?? idle(node) ?? unagreed(.interrupt, .tasks, of: node)
+      return ownership(of: node, world) ?? checkChangeAllowed(node)
+        ?? checkLossAgreed(.interrupt, .tasks, of: node)
     case .changed(let node, _):
-      return ownership(of: node, world) ?? (isChange ? idle(node) : nil)
+      return ownership(of: node, world) ?? (isChange ? checkChangeAllowed(node) : nil)
     case .dcos(let node, .installing):
-      return ownership(of: node, world) ?? installedOnce(node, world)
-        ?? (isChange ? idle(node) : nil)
+      return ownership(of: node, world) ?? checkInstalledOnce(node, world)
+        ?? (isChange ? checkChangeAllowed(node) : nil)
     case .taskStarted(let node, let task):
-      return gate(node, task, world) ?? unchecked(node, task, world) ?? secrets(in: task)
-        ?? oldFiles(task, world) ?? unmounted(node, task, world)
+      return gate(node, task, world) ?? checkInstallerChecksum(node, task, world) ?? secrets(
+        in: task)
+        ?? checkOldFilesStayServed(task, world) ?? checkDataDisksMounted(node, task, world)
     default: return nil
     }
   }
@@ -319,11 +322,12 @@ package struct InvariantState: Sendable {
     case .hypervisor(let verb, let object):
       if verb == "shut-down-domain" { shuttingDown.insert(object) }
       if verb == "start-domain" { shuttingDown.remove(object) }
-      if let domain = world.domains.named(object), domain.record.metadata?.hasAnswered == true,
+      if let domain = world.domains.named(object),
+        domain.record.metadata?.hasCompletedFirstBoot == true,
         let disk = domain.disk
       {
-        answered.insert(disk)
-        noteHoldings(of: domain)
+        bootedDisks.insert(disk)
+        recordDisksAndDevices(of: domain)
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
@@ -334,9 +338,9 @@ package struct InvariantState: Sendable {
     case .volumesLost(let node, let volumes):
       defined[node] = nil
       lostVolumes.formUnion(volumes)
-      answered.subtract(volumes)
+      bootedDisks.subtract(volumes)
       installing.subtract(volumes)
-      proved.subtract(volumes)
+      verifiedMasterDisks.subtract(volumes)
       for volume in volumes { dataVolumes[volume] = nil }
     case .booting: lastDisturbance = event.moment
     case .powerOff: lastDisturbance = event.moment

@@ -32,34 +32,34 @@ package final class SimulatedConnection: NodeConnection {
   ) async throws(ForgeError) -> CommandResult {
     let deadline = cluster.virtualClock.now.advanced(by: timeout)
     try await wait(untilExchanged: deadline, task.kind.rawValue)
-    var course = try change { world in
+    var taskSchedule = try change { world in
       world.emit(.taskStarted(node, task))
       return world.begin(task, on: disk)
     }
     let plannedFault = try change { world in world.plannedFault(of: task.kind, on: disk) }
-    let steps = course.steps
+    let steps = taskSchedule.steps
     for (index, step) in steps.enumerated() {
       if let plannedFault, index == steps.count / 2 {
-        try await suffer(plannedFault, step, deadline)
+        try await injectFault(plannedFault, step, deadline)
       }
       switch step {
       case .work(let time, let effect):
         try await wait(
           until: cluster.virtualClock.now.advanced(by: time), deadline, task.kind.rawValue)
-        try change { world in world.apply(effect, &course, on: disk) }
+        try change { world in world.apply(effect, &taskSchedule, on: disk) }
       case .wait(let what):
         while let moment = try change({ world in world.end(of: what, on: disk) }) {
           try await wait(until: moment, deadline, task.kind.rawValue)
         }
       }
     }
-    if let plannedFault, steps.isEmpty { try await suffer(plannedFault, nil, deadline) }
-    if let part = try change({ world in world.partInTime(of: task, on: disk) }) {
+    if let plannedFault, steps.isEmpty { try await injectFault(plannedFault, nil, deadline) }
+    if let part = try change({ world in world.outputBeforeTimeout(of: task, on: disk) }) {
       output?(.standardOutput(Array(part.utf8)))
       try await wait(until: deadline.advanced(by: .seconds(1)), deadline, task.kind.rawValue)
     }
     let result = try change { world in
-      let result = world.result(of: task, course, on: disk)
+      let result = world.result(of: task, taskSchedule, on: disk)
       world.emit(.taskFinished(node, task.kind, result.status))
       return result
     }
@@ -94,7 +94,7 @@ package final class SimulatedConnection: NodeConnection {
     let deadline = cluster.virtualClock.now.advanced(by: timeout)
     try await wait(untilExchanged: deadline, "upload")
     if let plannedFault = try change({ world in world.plannedFault(of: nil, on: disk) }) {
-      try await suffer(plannedFault, nil, deadline)
+      try await injectFault(plannedFault, nil, deadline)
     }
     let parts: Int64 = 8
     for part in 1...parts {
@@ -122,7 +122,7 @@ package final class SimulatedConnection: NodeConnection {
     let deadline = cluster.virtualClock.now.advanced(by: timeout)
     try await wait(untilExchanged: deadline, "download")
     if let plannedFault = try change({ world in world.plannedFault(of: nil, on: disk) }) {
-      try await suffer(plannedFault, nil, deadline)
+      try await injectFault(plannedFault, nil, deadline)
     }
     let (content, mode) = try change { world in
       (world.machines[disk]?.files[path], world.machines[disk]?.modes[path])
@@ -159,7 +159,7 @@ package final class SimulatedConnection: NodeConnection {
     _ work: (inout SimulatedWorld) -> Value
   ) throws(ForgeError) -> Value {
     try cluster.change { world throws(ForgeError) in
-      try world.admit(run)
+      try world.requireLiveRun(run)
       guard isBroken.withLock({ !$0 }), let node = world.machines[disk], node.isUp,
         node.boots == boot
       else { throw lost }
@@ -196,7 +196,7 @@ package final class SimulatedConnection: NodeConnection {
   }
 
   /// Injects a reboot or a dropped connection halfway through a step of a task.
-  private func suffer(
+  private func injectFault(
     _ plannedFault: SimulatedWorld.PlannedFault, _ step: SimulatedWorld.TaskStep?,
     _ deadline: Moment
   ) async throws(ForgeError) {

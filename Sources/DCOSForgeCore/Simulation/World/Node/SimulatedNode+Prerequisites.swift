@@ -14,7 +14,7 @@ extension SimulatedNode {
   ]
 
   /// Returns true if the named prerequisite is currently satisfied.
-  func isRight(_ item: String) -> Bool {
+  func isSatisfied(_ item: String) -> Bool {
     if item == "leftovers" {
       return scriptState != "broken"
         && (dcos != .absent || isReimaged || data.isEmpty && !hasRegistered)
@@ -25,23 +25,23 @@ extension SimulatedNode {
   /// Returns the results of the simulated subset of DC/OS's preflight checks, in the order in which
   /// DC/OS runs them.
   func preflightChecks(_ version: DCOSVersion) -> [(line: String, passes: Bool)] {
-    let hasDocker = isRight("docker") && isRight("docker:service")
+    let hasDocker = isSatisfied("docker") && isSatisfied("docker:service")
     var checks = [
-      (line: "Is SELinux disabled?", passes: isRight("selinux")),
+      (line: "Is SELinux disabled?", passes: isSatisfied("selinux")),
       (line: "Checking if docker is installed and in PATH:", passes: hasDocker),
     ]
     for command in ["curl", "tar", "xz", "unzip", "ipset"] {
       checks.append(
-        ("Checking if \(command) is installed and in PATH:", isRight("package:\(command)")))
+        ("Checking if \(command) is installed and in PATH:", isSatisfied("package:\(command)")))
     }
-    if version.demandsNogroup {
-      checks.append(("Checking if group 'nogroup' exists:", isRight("group:nogroup")))
+    if version.requiresNogroup {
+      checks.append(("Checking if group 'nogroup' exists:", isSatisfied("group:nogroup")))
     }
     checks += [
-      ("Checking if port 53 (required by dcos-net) is in use:", isRight("port:53")),
+      ("Checking if port 53 (required by dcos-net) is in use:", isSatisfied("port:53")),
       (
         "Checking Docker is configured with a production storage driver:",
-        hasDocker && isRight("docker:settings")
+        hasDocker && isSatisfied("docker:settings")
       ),
     ]
     return checks

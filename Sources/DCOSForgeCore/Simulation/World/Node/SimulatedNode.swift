@@ -62,7 +62,7 @@ package struct SimulatedNode: Sendable {
   /// This is true if the power was cut during the first boot.
   ///
   /// The files that cloud-init writes only once are then incomplete, and sshd never starts.
-  package internal(set) var isTorn = false
+  package internal(set) var hasInterruptedFirstBoot = false
   /// This is true if the disk was cleared of the node's identity, so that disks that are backed by
   /// it go through a first boot.
   package internal(set) var isSealed = false
@@ -82,7 +82,7 @@ package struct SimulatedNode: Sendable {
   /// This maps the path of each file to its permission bits.
   var modes: [String: UInt16] = [:]
   /// This describes the container that serves the install files, or is nil if none is running.
-  package internal(set) var serving: Serving?
+  package internal(set) var serving: NginxSettings?
   /// Docker and its containers are still starting until this moment.
   var dockerStarted = Moment(sinceStart: .zero)
   package internal(set) var mounted: [DataDisk] = []

@@ -19,7 +19,7 @@ package struct SimulatedShell: RemoteShell {
     let limit = cluster.virtualClock.now.advanced(by: timeout)
     try await cluster.pause(within: cluster.timings.exchange)
     let isThere = try cluster.change { world throws(ForgeError) in
-      try world.admit(run)
+      try world.requireLiveRun(run)
       guard let disk = world.disk(at: endpoint.address) else { return false }
       return world.machines[disk]?.isUp == true && !world.isCutOff(disk)
     }
@@ -31,7 +31,7 @@ package struct SimulatedShell: RemoteShell {
         code: .nodeSilent)
     }
     return try cluster.change { world throws(ForgeError) in
-      try world.admit(run)
+      try world.requireLiveRun(run)
       return try world.connect(to: endpoint, for: self)
     }
   }

@@ -104,7 +104,10 @@ extension SimulatedWorld {
     }
     var parts: [(name: String, text: String, status: Int)] = [
       ("system", "boot \(node.boots) of \(node.hostname)\n", 0),
-      ("units", "docker.service: \(node.isRight("docker:service") ? "active" : "inactive")\n", 0),
+      (
+        "units", "docker.service: \(node.isSatisfied("docker:service") ? "active" : "inactive")\n",
+        0
+      ),
       ("journal", own.joined(), 0),
       ("addresses", "\(node.address?.description ?? "none")\n", 0),
     ]

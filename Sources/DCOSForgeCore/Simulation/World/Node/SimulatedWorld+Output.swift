@@ -7,7 +7,7 @@ import ForgeSupport
 /// task's report format from `NodeProtocol`.
 extension SimulatedWorld {
   /// Returns the exit status and output of a task whose steps have finished.
-  func result(of task: NodeTask, _ course: TaskSchedule, on disk: String) -> CommandResult {
+  func result(of task: NodeTask, _ taskSchedule: TaskSchedule, on disk: String) -> CommandResult {
     guard let node = machines[disk] else { return Self.failed("no such VM") }
     switch task {
     case .shell(let command): return Self.shell(command)
@@ -22,16 +22,16 @@ extension SimulatedWorld {
     case .configureTime:
       let unit = "chronyd.service"
       let file = "/etc/chrony.conf"
-      let isSet = course.steps.isEmpty
+      let isSet = taskSchedule.steps.isEmpty
       return Self.printed(
         TimeReport.text(.init(state: isSet ? .satisfied : .fixed, unit: unit, detail: file)))
     case .clock: return printed(clock(node), ClockRecord.text)
-    case .prepare: return printed(course.reports) { PrepareReport.text($0) }
+    case .prepare: return printed(taskSchedule.reports) { PrepareReport.text($0) }
     case .runScript(let script):
       guard node.scripts.contains(script.digest) else {
         return Self.printed(ScriptReport(.failed, status: 1, output: script.content).text)
       }
-      return Self.printed(ScriptReport(course.steps.isEmpty ? .current : .succeeded).text)
+      return Self.printed(ScriptReport(taskSchedule.steps.isEmpty ? .current : .succeeded).text)
     case .detectIP: return Self.printed(DetectIPReport.text([detectIP(node)]))
     case .reachPeers(let peers): return Self.printed(ReachReport.text(peers.map { answer(of: $0) }))
     case .seal:
@@ -40,18 +40,18 @@ extension SimulatedWorld {
     case .authorize(_, _, let claim):
       let other = claim == nil || claim == node.claim ? nil : node.claim
       if let other { return Self.printed(AuthorizeReport.text(claimedBy: other)) }
-      return Self.printed(AuthorizeReport.text(isNew: !course.steps.isEmpty))
+      return Self.printed(AuthorizeReport.text(isNew: !taskSchedule.steps.isEmpty))
     case .setKeys: return Self.printed(node.keys.text)
     case .setResolvers: return Self.printed(node.resolvers.output)
-    case .generate(let wanted): return generated(wanted, course, node)
-    case .serve: return served(course, node)
+    case .generate(let wanted): return generated(wanted, taskSchedule, node)
+    case .serve: return served(taskSchedule, node)
     case .fetchServed(let url):
       return cache.value(of: [url: served(at: url) != nil]) { fetched(url) }
-    case .preflight(let wanted): return preflighted(wanted, course, node)
-    case .stagePackages(let url): return staged(url, course, node)
-    case .install(let wanted): return installed(wanted, course, node)
-    case .fetchPackages(let wanted): return fetchedPackages(wanted, course, node)
-    case .upgrade(let wanted): return upgraded(wanted, course, node)
+    case .preflight(let wanted): return preflighted(wanted, taskSchedule, node)
+    case .stagePackages(let url): return staged(url, taskSchedule, node)
+    case .install(let wanted): return installed(wanted, taskSchedule, node)
+    case .fetchPackages(let wanted): return fetchedPackages(wanted, taskSchedule, node)
+    case .upgrade(let wanted): return upgraded(wanted, taskSchedule, node)
     case .backUp(let request): return backedUp(request, node)
     case .restore(let request): return restored(request, node)
     case .setUpDisks(let setup):
@@ -72,8 +72,8 @@ extension SimulatedWorld {
     case .inspectServed(let url): return inspection(of: url, by: node)
     case .readQuorum(let masters): return quorum(masters, node)
     case .listAgents(_, let id): return agents(node, only: id)
-    case .trial: return Self.printed(course.trialOutput)
-    case .callMesos: return called(course, node)
+    case .trial: return Self.printed(taskSchedule.trialOutput)
+    case .callMesos: return called(taskSchedule, node)
     case .readHealth(let request): return health(request, node)
     case .readLogs(let request): return logs(request, node)
     case .collectEvidence(let request): return evidence(request, node)
@@ -140,9 +140,9 @@ extension SimulatedWorld {
     let awaitsDocker = now < node.dockerStarted
     let awaitsNginx = now < node.dockerStarted.advanced(by: .seconds(5))
     let reports = Prerequisites.items(for: request.preparation).map { item in
-      let isRight = node.isRight(item) && !(awaitsDocker && item == "docker:service")
+      let isSatisfied = node.isSatisfied(item) && !(awaitsDocker && item == "docker:service")
       return PrerequisiteRecord(
-        item: item, state: isRight ? .satisfied : .missing, detail: "simulated")
+        item: item, state: isSatisfied ? .satisfied : .missing, detail: "simulated")
     }
     var facts = FactsReport(
       hostname: node.hostname, prerequisites: reports, clock: clock(node),
@@ -170,7 +170,7 @@ extension SimulatedWorld {
   func clock(_ node: SimulatedNode) -> ClockRecord {
     // A time server that uses its own clock as the source does not set the kernel's synchronized
     // flag.
-    if node.isClockSynchronised, node.time?.servesTo != nil, node.time?.servers == [] {
+    if node.isClockSynchronised, node.time?.clientNetwork != nil, node.time?.servers == [] {
       return ClockRecord(
         isSynchronised: false, errorMilliseconds: 16000, source: ClockRecord.local)
     }

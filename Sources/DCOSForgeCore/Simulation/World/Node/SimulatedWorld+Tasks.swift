@@ -20,7 +20,7 @@ extension SimulatedWorld {
     case satisfy(String)
     case runScript(OperatorScript)
     case startGeneration(GenerateRequest)
-    case serve(Serving)
+    case serve(NginxSettings)
     case stage(url: String)
     case startInstallation(Installation)
     case fetchPackages(Upgrade)
@@ -77,83 +77,85 @@ extension SimulatedWorld {
 
   /// Returns the steps that the task will perform, given the current state of its node.
   mutating func begin(_ task: NodeTask, on disk: String) -> TaskSchedule {
-    var course = TaskSchedule()
-    guard let node = machines[disk] else { return course }
+    var taskSchedule = TaskSchedule()
+    guard let node = machines[disk] else { return taskSchedule }
     switch task {
-    case .shell(let command): course.steps = [.work(Self.time(of: command), .nothing)]
-    case .awaitCloudInit: course.steps = [.wait(.cloudInit)]
+    case .shell(let command): taskSchedule.steps = [.work(Self.time(of: command), .nothing)]
+    case .awaitCloudInit: taskSchedule.steps = [.wait(.cloudInit)]
     case .configureTime(let settings):
       if node.time != settings {
-        course.steps = [.work(.milliseconds(500), .configureTime(settings))]
+        taskSchedule.steps = [.work(.milliseconds(500), .configureTime(settings))]
       }
-    case .prepare(let preparation): prepare(preparation, &course, on: disk)
+    case .prepare(let preparation): prepare(preparation, &taskSchedule, on: disk)
     case .runScript(let script):
       if !node.scripts.contains(script.digest) {
-        course.steps = [.work(.seconds(1), .runScript(script))]
+        taskSchedule.steps = [.work(.seconds(1), .runScript(script))]
       }
-    case .generate(let wanted): generate(wanted, &course, node)
+    case .generate(let wanted): generate(wanted, &taskSchedule, node)
     case .serve(let wanted):
       if node.generated == nil {
-        course.refusal = .noDirectory
-      } else if !node.isRight("docker:service") {
-        course.refusal = .noDocker
+        taskSchedule.refusal = .noDirectory
+      } else if !node.isSatisfied("docker:service") {
+        taskSchedule.refusal = .noDocker
       } else if node.serving != wanted {
-        course.steps = [.work(.seconds(3), .serve(wanted))]
+        taskSchedule.steps = [.work(.seconds(3), .serve(wanted))]
       }
     case .preflight(let installation):
-      course.steps = [.work(drawn(timings.preflight, disk), .nothing)]
-      course.preflight = preflight(for: installation, node)
-    case .stagePackages(let url): course.steps = stagingSteps(from: url, node)
-    case .install(let installation): install(installation, &course, node)
+      taskSchedule.steps = [.work(drawn(timings.preflight, disk), .nothing)]
+      taskSchedule.preflight = preflight(for: installation, node)
+    case .stagePackages(let url): taskSchedule.steps = stagingSteps(from: url, node)
+    case .install(let installation): install(installation, &taskSchedule, node)
     case .fetchPackages(let wanted):
-      planFetch(wanted, &course, node, in: drawn(timings.fetch, disk))
-    case .upgrade(let wanted): begin(wanted, &course, node)
+      planFetch(wanted, &taskSchedule, node, in: drawn(timings.fetch, disk))
+    case .upgrade(let wanted): begin(wanted, &taskSchedule, node)
     case .backUp(let request):
-      let time = drawn(request.removes ? timings.exchange : timings.backup, disk)
-      course.steps = [.work(time, .backUp(request))]
-    case .restore(let request): course.steps = [.work(.seconds(5), .restore(request))]
-    case .repairMesos(let repair): course.steps = [.work(.seconds(3), .repairMesos(repair))]
-    case .setAttributes(let request): course.steps = [.work(.seconds(3), .setAttributes(request))]
-    case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup))]
-    case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
-    case .repairZooKeeper(let part): course.steps = [.work(.seconds(3), .repairZooKeeper(part))]
-    case .claim(let adoption): course.steps = [.work(.zero, .claim(adoption))]
-    case .lease(let request): course.steps = [.work(.milliseconds(50), .lease(request))]
-    case .trial(let request): course.steps = [.work(.milliseconds(200), .trial(request))]
+      let time = drawn(request.onlyRemovesArchive ? timings.exchange : timings.backup, disk)
+      taskSchedule.steps = [.work(time, .backUp(request))]
+    case .restore(let request): taskSchedule.steps = [.work(.seconds(5), .restore(request))]
+    case .repairMesos(let repair): taskSchedule.steps = [.work(.seconds(3), .repairMesos(repair))]
+    case .setAttributes(let request):
+      taskSchedule.steps = [.work(.seconds(3), .setAttributes(request))]
+    case .setUpDisks(let setup): taskSchedule.steps = [.work(.seconds(3), .mount(setup))]
+    case .stepClock: taskSchedule.steps = [.work(.seconds(1), .stepClock)]
+    case .repairZooKeeper(let part):
+      taskSchedule.steps = [.work(.seconds(3), .repairZooKeeper(part))]
+    case .claim(let adoption): taskSchedule.steps = [.work(.zero, .claim(adoption))]
+    case .lease(let request): taskSchedule.steps = [.work(.milliseconds(50), .lease(request))]
+    case .trial(let request): taskSchedule.steps = [.work(.milliseconds(200), .trial(request))]
     case .callMesos(let call, _):
-      if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
-        course.steps = [.work(.seconds(1), .callMesos(call))]
+      if ensemble.mesosLeader == nil || triggerFault(where: { $0 == .callRefused }) == nil {
+        taskSchedule.steps = [.work(.seconds(1), .callMesos(call))]
       }
     case .seal:
-      if node.dcos == .absent { course.steps = [.work(drawn(timings.seal, disk), .seal)] }
+      if node.dcos == .absent { taskSchedule.steps = [.work(drawn(timings.seal, disk), .seal)] }
     case .authorize(let line, _, let claim):
       guard claim == nil || node.claim == nil || node.claim == claim else { break }
       if let claim, node.claim == nil {
-        course.steps = [.work(.zero, .claim(Adoption(claim: claim)))]
+        taskSchedule.steps = [.work(.zero, .claim(Adoption(claim: claim)))]
       }
       if let key = HostKey.publicKey(inLine: line), !node.authorizedKeys.contains(key) {
-        course.steps.append(.work(.milliseconds(100), .authorize(key)))
+        taskSchedule.steps.append(.work(.milliseconds(100), .authorize(key)))
       }
-    case .setKeys, .setResolvers: course.steps = Self.settingSteps(of: task)
+    case .setKeys, .setResolvers: taskSchedule.steps = Self.settingSteps(of: task)
     case .readLogs(let request) where request.follows:
-      course.steps = [.work(Self.followTime, .nothing)]
+      taskSchedule.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
       .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed,
       .readPackages:
-      course.steps = [.work(drawn(timings.exchange, disk), .nothing)]
+      taskSchedule.steps = [.work(drawn(timings.exchange, disk), .nothing)]
     }
-    return course
+    return taskSchedule
   }
 
   private mutating func begin(
-    _ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode
+    _ wanted: Upgrade, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode
   ) {
     let disk = node.disk
     switch wanted.part {
     case .begin:
       machines[disk]?.unfinishedChange = Upgrade.note(for: wanted.inputs)
       if node.notedTasks.isEmpty { machines[disk]?.notedTasks = wanted.tasks }
-    case .exchange: planUpgrade(wanted, &course, node)
+    case .exchange: planUpgrade(wanted, &taskSchedule, node)
     case .reported: machines[disk]?.notedTasks = ""
     case .end:
       machines[disk]?.unfinishedChange = nil
@@ -170,24 +172,24 @@ extension SimulatedWorld {
   }
 
   private mutating func prepare(
-    _ preparation: Preparation, _ course: inout TaskSchedule, on disk: String
+    _ preparation: Preparation, _ taskSchedule: inout TaskSchedule, on disk: String
   ) {
     guard let node = machines[disk] else { return }
     for item in Prerequisites.items(for: preparation) {
-      if node.isRight(item) {
-        course.reports.append(PrerequisiteRecord(item: item, state: .satisfied))
+      if node.isSatisfied(item) {
+        taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .satisfied))
       } else if item == "leftovers" {
-        course.reports.append(PrerequisiteRecord(item: item, state: .failed))
-      } else if !node.isRight("leftovers") {
-        course.reports.append(PrerequisiteRecord(item: item, state: .missing))
+        taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .failed))
+      } else if !node.isSatisfied("leftovers") {
+        taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .missing))
       } else {
-        course.steps.append(.work(drawn(timings.prerequisite, disk), .satisfy(item)))
+        taskSchedule.steps.append(.work(drawn(timings.prerequisite, disk), .satisfy(item)))
       }
     }
   }
 
   private func generate(
-    _ wanted: GenerateRequest, _ course: inout TaskSchedule, _ node: SimulatedNode
+    _ wanted: GenerateRequest, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode
   ) {
     if node.generation == nil, let generated = node.generated, generated.inputs == wanted.inputs,
       wanted.releases.allSatisfy(generated.releases.contains)
@@ -195,26 +197,26 @@ extension SimulatedWorld {
       return
     }
     guard node.files.keys.contains(where: { $0.hasPrefix(wanted.directory + "/") }) else {
-      course.refusal = .noDirectory
+      taskSchedule.refusal = .noDirectory
       return
     }
     guard let installer = node.files["\(wanted.directory)/\(wanted.fileName)"],
       SimulatedCluster.checksum(of: installer) == wanted.installer
     else {
-      course.refusal = .corrupt
+      taskSchedule.refusal = .corrupt
       return
     }
     if let proof = wanted.proof,
       faults.contains(.wrongInstaller)
         || node.files["\(wanted.directory)/\(proof.root)/genconf/config.yaml"] == nil
     {
-      course.refusal = .unproved
+      taskSchedule.refusal = .unproved
       return
     }
-    course.hasJoined = node.generation?.wanted == wanted
-    if node.generation != nil { course.steps.append(.wait(.generation)) }
-    if !course.hasJoined {
-      course.steps += [
+    taskSchedule.hasJoined = node.generation?.wanted == wanted
+    if node.generation != nil { taskSchedule.steps.append(.wait(.generation)) }
+    if !taskSchedule.hasJoined {
+      taskSchedule.steps += [
         .work(.milliseconds(200), .startGeneration(wanted)), .wait(.generation),
       ]
     }
@@ -229,15 +231,15 @@ extension SimulatedWorld {
   }
 
   private func install(
-    _ wanted: Installation, _ course: inout TaskSchedule, _ node: SimulatedNode
+    _ wanted: Installation, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode
   ) {
     switch node.dcos {
     case .installed, .broken: return
     case .installing where node.installation != nil:
-      course.hasJoined = true
-      course.steps = [.wait(.installation)]
+      taskSchedule.hasJoined = true
+      taskSchedule.steps = [.wait(.installation)]
     case .installing where installs(wanted), .absent where installs(wanted):
-      course.steps = [.work(.seconds(1), .startInstallation(wanted)), .wait(.installation)]
+      taskSchedule.steps = [.work(.seconds(1), .startInstallation(wanted)), .wait(.installation)]
     case .installing, .absent: return
     }
   }
@@ -257,7 +259,7 @@ extension SimulatedWorld {
   // MARK: effects
 
   /// Applies the effect of one step of a task to the node on `disk`.
-  mutating func apply(_ effect: Effect, _ course: inout TaskSchedule, on disk: String) {
+  mutating func apply(_ effect: Effect, _ taskSchedule: inout TaskSchedule, on disk: String) {
     guard let node = machines[disk] else { return }
     switch effect {
     case .nothing: break
@@ -266,7 +268,7 @@ extension SimulatedWorld {
       machines[disk]?.isClockSynchronised = false
       change(.changed(node.name, "time"))
       schedule(.clockSyncs, within: timings.clockSync, disk: disk)
-    case .satisfy(let item): satisfy(item, &course, node)
+    case .satisfy(let item): satisfy(item, &taskSchedule, node)
     case .runScript(let script):
       guard !Self.fails(script) else { break }
       machines[disk]?.scripts.insert(script.digest)
@@ -285,7 +287,7 @@ extension SimulatedWorld {
         startInstallation(wanted, on: disk)
       }
     case .fetchPackages(let wanted):
-      if strike(where: { $0 == .upgradeFails(node.name, .fetch) }) != nil { break }
+      if triggerFault(where: { $0 == .upgradeFails(node.name, .fetch) }) != nil { break }
       machines[disk]?.fetched.insert(wanted.inputs)
       change(.changed(node.name, "packages"))
     case .startUpgrade(let wanted): startUpgrade(wanted, on: disk)
@@ -293,8 +295,8 @@ extension SimulatedWorld {
     case .restore(let request): restore(request, on: disk)
     case .repairMesos(let repair): repairMesos(repair, on: disk)
     case .setAttributes(let request): setAttributes(request, on: disk)
-    case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
-    case .trial(let request): course.trialOutput = runTrial(request, on: node)
+    case .callMesos(let call): taskSchedule.mesosAnswer = applyOperatorCall(call, through: node)
+    case .trial(let request): taskSchedule.trialOutput = runTrial(request, on: node)
     case .seal: seal(disk)
     case .lease(let request): machines[disk]?.apply(request)
     case .setting(let setting): write(setting, on: node)
@@ -311,21 +313,21 @@ extension SimulatedWorld {
   }
 
   private mutating func satisfy(
-    _ item: String, _ course: inout TaskSchedule, _ node: SimulatedNode
+    _ item: String, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode
   ) {
     if let index = faults.firstIndex(where: {
       if case .prerequisiteFails(node.name, let times) = $0 { times != 0 } else { false }
     }), case .prerequisiteFails(_, let times) = faults[index] {
       emit(.fault(faults[index]))
       faults[index] = .prerequisiteFails(node.name, times: times.map { $0 - 1 })
-      course.reports.append(
+      taskSchedule.reports.append(
         PrerequisiteRecord(
           item: item, state: .failed,
           detail: "yum failed: Cannot retrieve repository metadata", cause: "yum"))
       return
     }
     machines[node.disk]?.satisfied.insert(item)
-    course.reports.append(PrerequisiteRecord(item: item, state: .fixed))
+    taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .fixed))
     change(.changed(node.name, item))
   }
 
@@ -355,10 +357,12 @@ extension SimulatedWorld {
   mutating func plannedFault(of kind: TaskKind?, on disk: String) -> PlannedFault? {
     machines[disk]?.commandCount += 1
     guard let node = machines[disk] else { return nil }
-    if strike(where: { $0 == .connectionDropped(node.name, atCommand: node.commandCount) }) != nil {
+    if triggerFault(where: { $0 == .connectionDropped(node.name, atCommand: node.commandCount) })
+      != nil
+    {
       return .drop
     }
-    if let kind, strike(where: { $0 == .reboot(node.name, during: kind) }) != nil {
+    if let kind, triggerFault(where: { $0 == .reboot(node.name, during: kind) }) != nil {
       return .reboot
     }
     return nil

@@ -85,8 +85,8 @@ struct MesosSummary {
     let reading = try report.answer(to: .summary, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
     let proof = try report.answer(to: .master, of: action, on: node)
-    if let fault = reading.leaderFault(proof: proof) {
-      throw ForgeError.noAnswer(from: "the Mesos master", on: node, fault)
+    if let fault = reading.leaderProblem(proof: proof) {
+      throw ForgeError.queryFailure(from: "the Mesos master", on: node, fault)
     }
     leader = reading.host ?? "\(node.address)"
     slaves = answer.slaves
@@ -94,7 +94,7 @@ struct MesosSummary {
   }
 }
 
-extension HTTPReading {
+extension HTTPResult {
   /// Decodes the JSON response body, and throws a `step` error if the request failed or the body
   /// cannot be decoded.
   func answer<Value: Decodable>(
@@ -113,12 +113,12 @@ extension HTTPReading {
       case (0, 200..<300): "unexpected response: \(ReportText.tail(text.shortened(to: 80)))"
       default: observation
       }
-    throw .noAnswer(from: who, on: node, seen)
+    throw .queryFailure(from: who, on: node, seen)
   }
 }
 
 extension ForgeError {
-  static func noAnswer(from who: String, on node: NodeSpec, _ seen: String) -> Self {
+  static func queryFailure(from who: String, on node: NodeSpec, _ seen: String) -> Self {
     ForgeError(
       .step, "query to \(who) failed", on: node.name.description, observed: seen,
       advice: "`dcosforge status` shows which component is unhealthy", disposition: .retry)
@@ -167,7 +167,7 @@ package struct NodesReport: Hashable, Sendable {
   /// cluster file.
   ///
   /// It is nil if Mesos-DNS listed them.
-  package var nameFault: String?
+  package var mesosDNSFailure: String?
 
   private struct Master: Decodable {
     struct Info: Decodable {
@@ -188,7 +188,7 @@ package struct NodesReport: Hashable, Sendable {
     var ip: String
   }
 
-  /// Parses the response to ``ClusterQuestion/nodes``.
+  /// Parses the response to ``ClusterQuery/nodes``.
   ///
   /// Throws a `step` error if the output is truncated or no leader responded.
   package init(
@@ -214,9 +214,9 @@ package struct NodesReport: Hashable, Sendable {
     var named: [Host] = []
     do throws(ForgeError) {
       named = try hosts.answer([Host].self, from: "Mesos-DNS", on: node).filter { !$0.ip.isEmpty }
-      if named.isEmpty { nameFault = "no master records" }
+      if named.isEmpty { mesosDNSFailure = "no master records" }
     } catch {
-      nameFault = error.observed
+      mesosDNSFailure = error.observed
     }
     if named.isEmpty {
       named = spec.nodes(.master).map { Host(host: "\($0.name)", ip: "\($0.address)") }
@@ -278,7 +278,7 @@ package struct ServicesReport: Hashable, Sendable {
   /// The services are sorted by name.
   package var services: [Service]
 
-  /// Parses the response to ``ClusterQuestion/services``.
+  /// Parses the response to ``ClusterQuery/services``.
   ///
   /// Throws a `step` error if the output is truncated or no leader responded.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
@@ -300,7 +300,7 @@ package struct ServicesReport: Hashable, Sendable {
 package struct MarathonReport: Hashable, Sendable {
   package var content: JSONValue
 
-  /// Parses the response to ``ClusterQuestion/marathon``.
+  /// Parses the response to ``ClusterQuery/marathon``.
   ///
   /// Throws a `step` error if the output is truncated or is not a JSON object.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {

@@ -14,7 +14,7 @@ package struct DeploymentsReport: Hashable, Sendable {
   /// A deployment that names none is listed by its own ID.
   package var apps: [String]
 
-  /// Parses the response to ``ClusterQuestion/deployments``.
+  /// Parses the response to ``ClusterQuery/deployments``.
   ///
   /// Throws a `step` error if the output is truncated or is not a list of deployments.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
@@ -94,9 +94,9 @@ package struct AgentStateReport: Hashable, Sendable {
   package var attributes = AgentAttributes("")
   /// This is true if the agent's `reconfiguration_policy` is `additive`, as DC/OS configures it, so
   /// that it may restart with additional attributes.
-  package var isAdditive = false
+  package var allowsAddedAttributes = false
 
-  /// Parses the response to ``ClusterQuestion/agentState``.
+  /// Parses the response to ``ClusterQuery/agentState``.
   ///
   /// Throws a `step` error if the output is truncated or cannot be decoded.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
@@ -107,7 +107,7 @@ package struct AgentStateReport: Hashable, Sendable {
     id = answer.id
     startTime = answer.startTime
     attributes = AgentAttributes(answer.flags?.attributes ?? "")
-    isAdditive = answer.flags?.policy == "additive"
+    allowsAddedAttributes = answer.flags?.policy == "additive"
     volumes = answer.reserved?.volumes(on: node.address.description) ?? []
     let reserved = (answer.reserved ?? [:]).values.joined().filter {
       $0.reservations?.contains { $0.type == "DYNAMIC" } == true

@@ -32,7 +32,7 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  /// Parses the response to ``ClusterQuestion/workloads``.
+  /// Parses the response to ``ClusterQuery/workloads``.
   ///
   /// Throws a `step` error if the output is truncated or no kind of definition could be read.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
@@ -45,14 +45,14 @@ package struct Workloads: Hashable, Sendable {
     self.init(
       apps: Self.body(of: apps), pods: Self.body(of: pods), groups: Self.body(of: groups),
       jobs: Self.body(of: jobs))
-    let readings: [Workload.Kind: HTTPReading] = [
+    let readings: [Workload.Kind: HTTPResult] = [
       .app: apps, .pod: pods, .group: groups, .job: jobs,
     ]
     for (kind, reading) in readings where !reading.isGood {
       failures[kind] = ReportText.trimmed(reading.observation)
     }
     guard failures.count < readings.count else {
-      throw ForgeError.noAnswer(
+      throw ForgeError.queryFailure(
         from: "Marathon and Metronome", on: node,
         Set(failures.values).sorted().joined(separator: "; "))
     }
@@ -85,7 +85,7 @@ package struct Workloads: Hashable, Sendable {
     return contents
   }
 
-  private static func body(of reading: HTTPReading) -> [UInt8]? {
+  private static func body(of reading: HTTPResult) -> [UInt8]? {
     guard reading.isGood, let data = Data(base64Encoded: reading.text) else { return nil }
     return [UInt8](data)
   }

@@ -21,7 +21,7 @@ package struct BackupRequest: Hashable, Sendable {
   /// their transaction logs.
   package var includesOlderSnapshots = false
   /// If true, the task only deletes the archive that an earlier request left on the node.
-  package var removes = false
+  package var onlyRemovesArchive = false
 
   package init(of cluster: String, master: IPv4Address? = nil, includesData: Bool = false) {
     self.cluster = cluster
@@ -100,7 +100,8 @@ extension NodeScript {
       [
         ("address", .text(request.master?.description ?? "")),
         ("with_data", .text(request.includesData ? "1" : "0")),
-        ("cluster", .text(request.cluster)), ("removes", .text(request.removes ? "1" : "0")),
+        ("cluster", .text(request.cluster)),
+        ("removes", .text(request.onlyRemovesArchive ? "1" : "0")),
         ("peers", .list(request.peers.map(\.description))),
         ("is_offline", .text(request.isOffline ? "1" : "0")),
         ("with_older", .text(request.includesOlderSnapshots ? "1" : "0")),

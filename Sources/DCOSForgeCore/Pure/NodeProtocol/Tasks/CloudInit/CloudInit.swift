@@ -15,7 +15,7 @@ package struct CloudInit: Sendable {
   /// If true, the shared `/etc/hosts` lists the agents.
   ///
   /// Otherwise each agent adds only its own name.
-  private let namesAgents: Bool
+  private let listsAgentsInHosts: Bool
   /// These are the authorized keys, starting with the cluster's own key.
   private let logins: [String]
 
@@ -31,8 +31,8 @@ package struct CloudInit: Sendable {
     let own = AuthorizedKey(keys.userPublicLine)?.blob
     let listed = spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init).filter { $0.blob != own }
     logins = [keys.userPublicLine] + listed.compactMap(\.seedLine)
-    namesAgents = spec.nodes.count <= Self.nameLimit
-    let named = namesAgents ? spec.nodes : spec.nodes.filter { !$0.role.isAgent }
+    listsAgentsInHosts = spec.nodes.count <= Self.nameLimit
+    let named = listsAgentsInHosts ? spec.nodes : spec.nodes.filter { !$0.role.isAgent }
     names =
       "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"
       + named.map { Self.hostsLine($0, domain: spec.domain) }.joined()
@@ -46,7 +46,7 @@ package struct CloudInit: Sendable {
       throw ForgeError(
         .internalFault, "host key is missing", on: node.name.description, disposition: .final)
     }
-    let isInSharedHosts = namesAgents || !node.role.isAgent
+    let isInSharedHosts = listsAgentsInHosts || !node.role.isAgent
     let own = isInSharedHosts ? "" : Self.hostsLine(node, domain: spec.domain)
     return [
       "meta-data": try Self.json(MetaData(spec: spec, node: node, generation: host.generation)),

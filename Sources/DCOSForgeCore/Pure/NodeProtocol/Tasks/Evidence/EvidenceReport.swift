@@ -26,14 +26,14 @@ package struct EvidenceReport: Sendable {
   /// The parts are in the order in which they were collected.
   package let parts: [Part]
   /// This is true if the script ran to completion.
-  package let isWhole: Bool
+  package let isComplete: Bool
 
   /// Parses the output, even if it is truncated.
   package init(_ output: String) {
     let report = NodeReport(reading: output)
     parts = report.records(Record.kind, as: Record.self)
       .filter { Self.isName($0.name) }.prefix(Self.partLimit).map(Self.part)
-    isWhole = output.hasSuffix(NodeReport.end)
+    isComplete = output.hasSuffix(NodeReport.end)
   }
 
   /// Returns the output that the node script would print for these parts.

@@ -9,7 +9,7 @@ package struct FactsRequest: Hashable, Sendable {
   package var time: TimeSettings
   /// The task compares the nginx container with these settings, which are set only for the
   /// bootstrap node.
-  package var serving: Serving?
+  package var serving: NginxSettings?
   /// If true, the node is an existing machine, and also reports its identity and what else runs on
   /// it.
   package var isExisting: Bool
@@ -19,7 +19,7 @@ package struct FactsRequest: Hashable, Sendable {
   package var account: String?
 
   package init(
-    role: NodeRole, preparation: Preparation, time: TimeSettings, serving: Serving? = nil,
+    role: NodeRole, preparation: Preparation, time: TimeSettings, serving: NginxSettings? = nil,
     isExisting: Bool = false, account: String? = nil
   ) {
     self.account = account

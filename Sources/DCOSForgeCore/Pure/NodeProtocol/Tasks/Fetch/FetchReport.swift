@@ -11,7 +11,7 @@ package struct FetchReport: Hashable, Sendable {
   package var bytesPerSecond: Double
 
   /// dcos-download aborts a transfer that is slower than this many bytes per second.
-  package static let leastSpeed = 100_000.0
+  package static let minimumBytesPerSecond = 100_000.0
 
   /// The `served` record, which the script prints for each file that it requests.
   package struct Record: Codable, Hashable, Sendable {
@@ -49,8 +49,8 @@ package struct FetchReport: Hashable, Sendable {
       self.url = url
     }
 
-    var reading: HTTPReading {
-      HTTPReading(status: status, http: http, url: url, error: error)
+    var reading: HTTPResult {
+      HTTPResult(status: status, http: http, url: url, error: error)
     }
   }
 
@@ -104,7 +104,7 @@ package struct FetchReport: Hashable, Sendable {
     archiveBytes = Self.contentLength(archive.text)
     bytesPerSecond = Double(sample.bytes) / max(sample.seconds, 0.001)
     // A small sample is too short to measure speed.
-    if sample.bytes >= 1 << 19, bytesPerSecond < Self.leastSpeed {
+    if sample.bytes >= 1 << 19, bytesPerSecond < Self.minimumBytesPerSecond {
       throw ForgeError(
         .step, "the bootstrap node is too slow", on: node.description,
         observed: "\(Int(bytesPerSecond / 1000)) kB/s",

@@ -28,7 +28,7 @@ package struct GenerateReport: Hashable, Sendable {
   package var scripts: [UpgradeScript] = []
   /// This is the end of the installer's output if it failed to reproduce ``GenerateRequest/proof``,
   /// and nil otherwise.
-  package var failedProof: String?
+  package var verificationFailure: String?
 
   /// The script's `generation` record.
   package struct Record: Codable, Hashable, Sendable {
@@ -72,7 +72,7 @@ package struct GenerateReport: Hashable, Sendable {
       self.init(changed: false)
       let log = ReportText.plain(record.log)
       let id = ReportText.lines(log).last { $0.hasPrefix("generated: ") }
-      failedProof = id?.shortened(to: 200) ?? ReportText.tail(log)
+      verificationFailure = id?.shortened(to: 200) ?? ReportText.tail(log)
     case "torn":
       throw ForgeError(
         .step, "dcos_generate_config.sh was killed", on: node.description,
@@ -156,8 +156,8 @@ extension GenerateReport {
         lastOfTraceback = line
       }
       // Indented lines continue something longer, such as the code in a traceback.
-      let isWhole = raw.first?.isWhitespace == false
-      guard let finding = known(line) ?? (isWhole ? parameter(line) : nil),
+      let isUnindented = raw.first?.isWhitespace == false
+      guard let finding = known(line) ?? (isUnindented ? parameter(line) : nil),
         seen.insert(finding).inserted
       else { continue }
       findings.append(finding)

@@ -127,9 +127,9 @@ extension HealthReport {
     static let kind = "probe"
 
     package var name: HealthProbe.Kind
-    package var reading: HTTPReading
+    package var reading: HTTPResult
 
-    package init(name: HealthProbe.Kind, reading: HTTPReading) {
+    package init(name: HealthProbe.Kind, reading: HTTPResult) {
       self.name = name
       self.reading = reading
     }
@@ -139,7 +139,7 @@ extension HealthReport {
     /// Decodes the name and the fields of the result from one flat JSON object.
     package init(from decoder: any Decoder) throws {
       name = try decoder.container(keyedBy: Key.self).decode(HealthProbe.Kind.self, forKey: .name)
-      reading = try HTTPReading(from: decoder)
+      reading = try HTTPResult(from: decoder)
     }
 
     /// Encodes the name and the fields of the result as one flat JSON object.
@@ -155,7 +155,7 @@ extension HealthReport {
     case installation(InstallationRecord)
     case clock(ClockRecord)
     case outcome(Question, OutcomeRecord)
-    case zooKeeper(ZooKeeperAnswer.Record)
+    case zooKeeper(ZooKeeperResponse.Record)
     case knock(PortProbeRecord)
     case nameServer(NameServerRecord)
     case probe(ProbeRecord)
@@ -167,7 +167,7 @@ extension HealthReport {
       case .installation: HealthReport.installation
       case .clock: ClockRecord.kind
       case .outcome(let question, _): question.rawValue
-      case .zooKeeper: ZooKeeperAnswer.Record.kind
+      case .zooKeeper: ZooKeeperResponse.Record.kind
       case .knock: PortProbeRecord.kind
       case .nameServer: NameServerRecord.kind
       case .probe: ProbeRecord.kind

@@ -49,7 +49,7 @@ package struct UnitState: Hashable, Sendable {
 /// A value is nil or empty if its command had not finished when the node ran out of time.
 package struct HealthReport: Hashable, Sendable {
   /// This is false if the caller's timeout expired before the script finished.
-  package var isWhole = true
+  package var isComplete = true
   package var installation: InstallationRecord
   /// The node reports its active configuration only if that may differ from what dcosforge
   /// recorded.
@@ -78,17 +78,17 @@ package struct HealthReport: Hashable, Sendable {
   /// This is the result of DC/OS's `detect_ip`, or nil if that is not installed.
   package var detected: OutcomeRecord?
   /// These ports on other nodes could not be reached.
-  package var knocks: [PortProbeRecord]
+  package var failedPortProbes: [PortProbeRecord]
   package var listeners: [Listener]
   /// This maps each unit to the number of seconds since its oldest process started.
   package var ages: [String: Int64] = [:]
   /// These are the other masters' ping replies, and the list is empty unless pings were requested.
-  package var echoes: [Echo]
+  package var echoes: [PingReply]
   /// This has the state, by name, of ``HealthProbe/hostUnits`` and of the units that the node's
   /// `dcos.target` wants.
   package var units: [String: UnitState]
   /// This is the response of the master's own ZooKeeper, and is nil on agents.
-  package var zooKeeper: ZooKeeperAnswer?
+  package var zooKeeper: ZooKeeperResponse?
   /// This explains why the node could not query its ZooKeeper.
   package var zooKeeperFailure: String?
   /// This is true if the master's replica of Mesos's replicated log has no entries on disk.
@@ -102,7 +102,7 @@ package struct HealthReport: Hashable, Sendable {
   /// This is the exit status of the previous run of DC/OS's checks, and is set only while the timer
   /// is running them again.
   package var previousChecks: Int?
-  package var probes: [HealthProbe.Kind: HTTPReading]
+  package var probes: [HealthProbe.Kind: HTTPResult]
   /// This has the failed commands whose results are not stored in another property.
   package var failures: [Question: OutcomeRecord] = [:]
 
@@ -154,7 +154,7 @@ package struct HealthReport: Hashable, Sendable {
   }
 
   /// A reply to a ping.
-  package struct Echo: Hashable, Sendable {
+  package struct PingReply: Hashable, Sendable {
     package var peer: IPv4Address
     /// This is the ICMP sequence number of the request.
     package var number: UInt16
@@ -179,14 +179,14 @@ package struct HealthReport: Hashable, Sendable {
     /// The free blocks are those available to unprivileged users.
     ///
     /// This is nil if the numbers are invalid.
-    package var blocks: Share?
+    package var blocks: UsageCounts?
     /// The total is zero for a file system that does not count inodes.
     ///
     /// This is nil if the numbers are invalid.
-    package var inodes: Share?
+    package var inodes: UsageCounts?
 
     /// The total and free counts of blocks or inodes.
-    package struct Share: Hashable, Sendable {
+    package struct UsageCounts: Hashable, Sendable {
       package var all: Int64
       package var free: Int64
 
@@ -205,8 +205,8 @@ package struct HealthReport: Hashable, Sendable {
       let words = line.split(separator: " ")
       guard words.count >= 5 else { return nil }
       path = String(words[0])
-      blocks = Share(all: Substring(words[1]), free: Substring(words[2]))
-      inodes = Share(all: Substring(words[3]), free: Substring(words[4]))
+      blocks = UsageCounts(all: Substring(words[1]), free: Substring(words[2]))
+      inodes = UsageCounts(all: Substring(words[3]), free: Substring(words[4]))
     }
   }
 
@@ -223,7 +223,7 @@ package struct HealthReport: Hashable, Sendable {
   package init?(cutOff output: String, on node: NodeName) {
     guard let report = try? Self(NodeReport(reading: output), on: node) else { return nil }
     self = report
-    isWhole = false
+    isComplete = false
   }
 
   private static let action = "checking health"
@@ -252,15 +252,17 @@ package struct HealthReport: Hashable, Sendable {
     docker = outcome(.docker)
     filter = outcome(.filter)
     detected = outcome(.detect)
-    knocks = report.records(PortProbeRecord.kind)
+    failedPortProbes = report.records(PortProbeRecord.kind)
     listeners = Self.lines(outcome(.listeners)).compactMap(Listener.init)
     previousChecks = outcome(.previousChecks)?.status
     let replies = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
-    echoes = ReportText.lines(replies.map(\.text).joined(separator: "\n")).compactMap(Echo.init)
+    echoes = ReportText.lines(replies.map(\.text).joined(separator: "\n")).compactMap(
+      PingReply.init)
     units = UnitState.parse(complete(.units)?.text ?? "")
-    let answer = report.records(ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self).last
+    let answer = report.records(ZooKeeperResponse.Record.kind, as: ZooKeeperResponse.Record.self)
+      .last
     zooKeeperFailure = answer?.failure
-    zooKeeper = answer?.failure == nil ? answer.map(ZooKeeperAnswer.init) : nil
+    zooKeeper = answer?.failure == nil ? answer.map(ZooKeeperResponse.init) : nil
     hasEmptyReplica = !report.records(Record.emptyReplica.kind, as: [String: String].self).isEmpty
     dns = outcome(.dns)
     nameServers = report.records(NameServerRecord.kind)

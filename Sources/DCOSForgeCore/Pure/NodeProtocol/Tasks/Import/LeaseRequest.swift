@@ -32,7 +32,7 @@ extension Lease {
     let names = [holder.user, holder.host, holder.command].map { name in
       name.isEmpty ? "-" : String(name.prefix(64).map { $0.isWhitespace ? "_" : $0 })
     }
-    let numbers = ["\(beat)", "\(renewed)", "\(holder.since)", "\(holder.pid)"]
+    let numbers = ["\(renewalCount)", "\(renewed)", "\(holder.since)", "\(holder.pid)"]
     return ([uuid] + numbers + names + [origin]).joined(separator: " ")
   }
 
@@ -47,7 +47,8 @@ extension Lease {
     let holder = LockHolder(
       user: word(5), host: word(6), pid: Int32(word(4)) ?? 0, command: word(7), since: time(3))
     self.init(
-      cluster: cluster, uuid: uuid, holder: holder, origin: word(8), beat: Int(word(1)) ?? 0,
+      cluster: cluster, uuid: uuid, holder: holder, origin: word(8),
+      renewalCount: Int(word(1)) ?? 0,
       renewed: time(2))
   }
 }

@@ -31,7 +31,7 @@ package struct ServedInstallation: Hashable, Sendable {
     let url = ArtifactSource(url).place
     let report = try NodeReport(result, of: action, on: name)
     let script: FetchedInstaller = try report.record(FetchedInstaller.kind, of: action, on: name)
-    let fetched = HTTPReading(
+    let fetched = HTTPResult(
       status: script.status, http: script.http, url: url, error: script.error)
     let ids: Configuration = try report.record(Configuration.kind, of: action, on: name)
     let alternative =

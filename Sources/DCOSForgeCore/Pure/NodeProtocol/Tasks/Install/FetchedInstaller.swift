@@ -29,7 +29,7 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
   /// The node scripts never run an installer that does not match. The error is retryable if the
   /// download failed.
   func check(_ installation: Installation, on node: NodeName) throws(ForgeError) {
-    let reading = HTTPReading(status: status, http: http, url: url, error: error)
+    let reading = HTTPResult(status: status, http: http, url: url, error: error)
     guard reading.isGood else {
       throw ForgeError(
         .step, "could not fetch dcos_install.sh", on: node.description,

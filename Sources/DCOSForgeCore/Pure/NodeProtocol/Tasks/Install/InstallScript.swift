@@ -4,7 +4,7 @@ import ForgeModel
 extension NodeScript {
   static func install(_ installation: Installation) -> NodeScript {
     NodeScript(
-      installation.variables + [("stages", .text(installation.usesStage ? "1" : "0"))],
+      installation.variables + [("stages", .text(installation.usesStagedPackages ? "1" : "0"))],
       files: [
         PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
         PackageResources.installer_sh, PackageResources.stage_sh, PackageResources.install_sh,

@@ -18,7 +18,7 @@ package struct Installation: Hashable, Sendable {
   package var region = ""
   package var zone = ""
   /// If false, any packages that were staged on the node are discarded.
-  package var usesStage = true
+  package var usesStagedPackages = true
 
   package init(
     role: NodeRole, version: DCOSVersion, bootstrapURL: String, installer: SHA256Sum,

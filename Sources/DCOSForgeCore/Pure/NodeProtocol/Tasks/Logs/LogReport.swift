@@ -33,8 +33,8 @@ package struct LogReport: Sendable {
   /// This counts lines of every kind, and none are parsed beyond ``ReportText/lineLimit``.
   private var lines = 0
   /// This is the start of the last line that was not a log entry.
-  private var lastWords: [UInt8] = []
-  private var hasComplained = false
+  private var lastNonEntryLine: [UInt8] = []
+  private var hasErrorOutput = false
   /// This is the node's time when the script started, in seconds since 1970-01-01 00:00 UTC.
   ///
   /// It is nil until the node has reported it.
@@ -44,11 +44,11 @@ package struct LogReport: Sendable {
   /// This counts the journal lines that could not be parsed.
   package private(set) var unreadable = 0
   /// This is true if the most recent line could not be parsed.
-  private var isTorn = false
+  private var isLastLineUnreadable = false
   /// This is true if the log exceeded the byte limit, so that the oldest lines are missing.
-  package private(set) var isCut = false
+  package private(set) var isTruncated = false
   /// This is true if the script ran to completion.
-  package private(set) var isWhole = false
+  package private(set) var isComplete = false
 
   /// Lines longer than this many bytes are skipped.
   static let lengthLimit = 1 << 20
@@ -57,7 +57,7 @@ package struct LogReport: Sendable {
   ///
   /// It is empty if there was none.
   package var complaint: String {
-    ReportText.tail(String(decoding: lastWords, as: UTF8.self))
+    ReportText.tail(String(decoding: lastNonEntryLine, as: UTF8.self))
   }
 
   package init(_ node: NodeName, container: String? = nil) {
@@ -140,13 +140,13 @@ package struct LogReport: Sendable {
       return
     }
     guard first == UInt8(ascii: "{") else {
-      lastWords = Array(line.prefix(300))
-      hasComplained = true
+      lastNonEntryLine = Array(line.prefix(300))
+      hasErrorOutput = true
       return
     }
     if let entry = (try? ForeignJSON.decode(JournalLine.self, from: Data(line)))?.entry(on: node) {
       received += line.count + 1
-      isTorn = false
+      isLastLineUnreadable = false
       entries.append(entry)
     } else {
       record(String(decoding: line, as: UTF8.self))
@@ -155,7 +155,7 @@ package struct LogReport: Sendable {
 
   private mutating func countUnreadable() {
     unreadable += 1
-    isTorn = true
+    isLastLineUnreadable = true
   }
 
   private mutating func record(_ line: String) {
@@ -169,16 +169,16 @@ package struct LogReport: Sendable {
       // broken pipe itself.
       let isFull = source.status == 141 || received > LogRequest.byteLimit - Self.lengthLimit / 16
       if isFull {
-        isCut = true
-        if isTorn { unreadable -= 1 }
+        isTruncated = true
+        if isLastLineUnreadable { unreadable -= 1 }
       } else if let fault = Self.fault(source) {
-        faults.append(fault + (hasComplained ? ": \(complaint)" : ""))
+        faults.append(fault + (hasErrorOutput ? ": \(complaint)" : ""))
       }
       received = 0
-      hasComplained = false
-      isTorn = false
+      hasErrorOutput = false
+      isLastLineUnreadable = false
     } else if line == NodeReport.end.dropLast() {
-      isWhole = true
+      isComplete = true
     } else {
       countUnreadable()
     }

@@ -30,7 +30,7 @@ extension LogRequest.Start {
   }
 
   /// This is the argument for `journalctl --since`.
-  var journalWord: String {
+  var journalctlArgument: String {
     switch self {
     case .secondsAgo(let seconds): "-\(seconds)s"
     case .epoch(let seconds): "@\(seconds)"
@@ -38,7 +38,7 @@ extension LogRequest.Start {
   }
 
   /// This is the argument for `docker logs --since`.
-  var dockerWord: String {
+  var dockerLogsArgument: String {
     switch self {
     case .secondsAgo(let seconds): "\(seconds)s"
     case .epoch(let seconds): "\(seconds)"

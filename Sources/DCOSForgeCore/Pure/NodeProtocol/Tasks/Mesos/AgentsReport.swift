@@ -167,9 +167,9 @@ package struct AgentsReport: Hashable, Sendable {
   ) throws(ForgeError) {
     let action = "listing the agents"
     let report = try NodeReport(result, of: action, on: node.description)
-    let master: HTTPReading = try report.record(Self.master, of: action, on: node.description)
-    let slaves: HTTPReading = try report.record(Self.slaves, of: action, on: node.description)
-    let fault = slaves.leaderFault(proof: master)
+    let master: HTTPResult = try report.record(Self.master, of: action, on: node.description)
+    let slaves: HTTPResult = try report.record(Self.slaves, of: action, on: node.description)
+    let fault = slaves.leaderProblem(proof: master)
     guard fault == nil,
       let answer = ReportText.decodeLarge(Answer.self, from: Array(slaves.text.utf8))
     else {
@@ -216,7 +216,7 @@ package struct AgentsReport: Hashable, Sendable {
   }
 
   /// Returns the output that the node script would print for these responses.
-  package static func text(master proof: HTTPReading, slaves list: HTTPReading) -> String {
+  package static func text(master proof: HTTPResult, slaves list: HTTPResult) -> String {
     NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }
 

@@ -27,7 +27,7 @@ package struct MesosMetrics {
   private let values: [String: Metric]
 
   /// Returns nil if the request failed or the body is not a metrics snapshot.
-  package init?(_ reading: HTTPReading) {
+  package init?(_ reading: HTTPResult) {
     guard reading.isGood, let values = ReportText.decode([String: Metric].self, from: reading.text)
     else { return nil }
     self.values = values

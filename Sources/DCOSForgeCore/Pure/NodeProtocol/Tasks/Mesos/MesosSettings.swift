@@ -32,20 +32,20 @@ package struct MesosSettings: Hashable, Sendable {
     windows = schedule?["windows"]?.items ?? []
   }
 
-  /// Parses the response to ``ClusterQuestion/settings``.
+  /// Parses the response to ``ClusterQuery/settings``.
   ///
   /// Throws a `step` error if it is incomplete.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Mesos"
     let report = try NodeReport(result, of: action, on: node.name.description)
     var bodies: [[UInt8]] = []
-    for request in ClusterQuestion.settings.requests {
+    for request in ClusterQuery.settings.requests {
       let reading = try report.answer(to: request.kind, of: action, on: node)
       _ = try reading.answer(JSONValue.self, from: "Mesos", on: node)
       bodies.append(Array(reading.text.utf8))
     }
     guard let settings = Self(quota: bodies[0], weights: bodies[1], maintenance: bodies[2]) else {
-      throw ForgeError.noAnswer(from: "Mesos", on: node, "unexpected response")
+      throw ForgeError.queryFailure(from: "Mesos", on: node, "unexpected response")
     }
     self = settings
   }

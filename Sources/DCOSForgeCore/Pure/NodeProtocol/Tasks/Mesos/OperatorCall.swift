@@ -62,13 +62,13 @@ package enum OperatorCall: Hashable, Sendable {
   }
 
   /// Returns the output that the node script would print for this response.
-  package static func text(_ answer: HTTPReading) -> String {
+  package static func text(_ answer: HTTPResult) -> String {
     NodeReport.line(record, answer) + NodeReport.end
   }
 
   /// Mesos rejects a call with one of these messages if the agent's state has changed since it was
   /// listed.
-  private static let outdated = [
+  private static let staleStateMessages = [
     "Unknown agent", "Agent is not deactivated", "Agent is still in the DRAINING state",
   ]
 
@@ -80,7 +80,7 @@ package enum OperatorCall: Hashable, Sendable {
   package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
     let action = "calling the Mesos master"
     let report = try NodeReport(result, of: action, on: node.description)
-    let answer: HTTPReading = try report.record(Self.record, of: action, on: node.description)
+    let answer: HTTPResult = try report.record(Self.record, of: action, on: node.description)
     guard !answer.isGood else { return true }
     if case .markGone = self, answer.text.hasPrefix("Agent '") {
       if answer.http == 404 { return false }
@@ -88,7 +88,8 @@ package enum OperatorCall: Hashable, Sendable {
       // until they restart (MESOS-9545).
       if answer.text.contains("is already being transitioned to gone") { return true }
     }
-    let isFinal = answer.http == 400 && !Self.outdated.contains(where: answer.text.hasPrefix)
+    let isFinal =
+      answer.http == 400 && !Self.staleStateMessages.contains(where: answer.text.hasPrefix)
     throw ForgeError(
       isFinal ? .refused : .step, "the Mesos master rejected the call", on: node.description,
       observed: answer.observation + " " + ReportText.tail(answer.text, lines: 1),

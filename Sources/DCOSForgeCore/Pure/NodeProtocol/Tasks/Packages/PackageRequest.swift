@@ -7,13 +7,14 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
   /// path component.
   package init?(_ text: String) {
     let parts = text.split(separator: "--", omittingEmptySubsequences: false)
-    func holds(_ part: Substring, _ punctuation: String) -> Bool {
+    func consistsOfAllowedCharacters(_ part: Substring, _ punctuation: String) -> Bool {
       !part.isEmpty
         && part.allSatisfy {
           $0.isASCII && ($0.isLetter || $0.isNumber || punctuation.contains($0))
         }
     }
-    guard parts.count == 2, text.count <= 200, holds(parts[0], "@._+-"), holds(parts[1], "@._+:"),
+    guard parts.count == 2, text.count <= 200, consistsOfAllowedCharacters(parts[0], "@._+-"),
+      consistsOfAllowedCharacters(parts[1], "@._+:"),
       !text.hasPrefix("."), !text.hasPrefix("-")
     else { return nil }
     description = text

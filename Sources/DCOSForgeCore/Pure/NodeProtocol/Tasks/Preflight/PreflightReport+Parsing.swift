@@ -2,7 +2,7 @@ import ForgeDCOS
 import ForgeModel
 
 extension PreflightReport {
-  private static let runItself =
+  private static let runManuallyAdvice =
     "run `bash /var/lib/dcosforge/installer/dcos_install.sh --preflight-only` on the node"
 
   private static let verdicts: [(word: String, state: PreflightFinding.State)] = [
@@ -47,7 +47,7 @@ extension PreflightReport {
     return [
       PreflightFinding(
         "preflight", .failed, detail: detail,
-        fix: diedOnDocker(run) ? PreflightFinding.startDocker : runItself)
+        fix: diedOnDocker(run) ? PreflightFinding.startDocker : runManuallyAdvice)
     ]
   }
 

@@ -27,7 +27,7 @@ package struct PrepareReport: Hashable, Sendable {
   ///
   /// A yum failure is retryable, because a mirror may have caused it.
   package func failure(on node: NodeName, packages: PackageSpec? = nil) -> ForgeError? {
-    let bad = items.filter(\.isToDo)
+    let bad = items.filter(\.needsFix)
     guard let first = bad.first else { return nil }
     if let leftovers = bad.first(where: { $0.item == "leftovers" }) {
       return ForgeError(

@@ -29,7 +29,7 @@ package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   package var cause: String?
 
   /// This is true if the prerequisite still has to be fixed.
-  package var isToDo: Bool { state == .missing || state == .failed }
+  package var needsFix: Bool { state == .missing || state == .failed }
 
   package init(item: String, state: State, detail: String = "", cause: String? = nil) {
     self.item = item

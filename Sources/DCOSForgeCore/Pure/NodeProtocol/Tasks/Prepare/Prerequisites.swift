@@ -33,7 +33,7 @@ package enum Prerequisites {
 
   static func groups(for preparation: Preparation) -> [String] {
     guard preparation.role != .bootstrap else { return [] }
-    return preparation.version.demandsNogroup ? ["nogroup", "docker"] : ["docker"]
+    return preparation.version.requiresNogroup ? ["nogroup", "docker"] : ["docker"]
   }
 
   /// Returns the names of all items that are reported for a role, in the order in which they are

@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeSupport
 
 /// A ZooKeeper server's response to the `srvr` command.
-package enum ZooKeeperAnswer: Hashable, Sendable {
+package enum ZooKeeperResponse: Hashable, Sendable {
   package enum Mode: String, Sendable {
     case leader
     case follower
@@ -22,7 +22,7 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
   case garbled(String)
 
   /// Nothing listens on the port, because the server's process has exited or has not started.
-  package static let refused = ZooKeeperAnswer.unreachable("connection refused")
+  package static let refused = ZooKeeperResponse.unreachable("connection refused")
 
   /// The mode is nil unless the server is serving requests.
   package var mode: Mode? {
@@ -103,7 +103,7 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
 }
 
 /// Exhibitor's view of the ZooKeeper ensemble.
-package enum ExhibitorAnswer: Hashable, Sendable {
+package enum ExhibitorResponse: Hashable, Sendable {
   package struct Server: Hashable, Sendable {
     /// The host name is the server's address as configured in Exhibitor.
     package var hostname: String
@@ -135,7 +135,7 @@ package enum ExhibitorAnswer: Hashable, Sendable {
   }
 
   /// Parses the response from `/exhibitor/v1/cluster/status`.
-  package init(_ reading: HTTPReading) {
+  package init(_ reading: HTTPResult) {
     guard reading.isGood else {
       self = .failed(reading.observation)
       return
@@ -159,9 +159,9 @@ package struct QuorumReport: Hashable, Sendable {
   /// addresses.
   package var observer: IPv4Address?
   /// This maps each ZooKeeper server's address to its response.
-  package var servers: [IPv4Address: ZooKeeperAnswer]
+  package var servers: [IPv4Address: ZooKeeperResponse]
   /// This is the response of the reporting master's own Exhibitor.
-  package var exhibitor: ExhibitorAnswer
+  package var exhibitor: ExhibitorResponse
   /// This is true if this master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
 
@@ -183,7 +183,7 @@ package struct QuorumReport: Hashable, Sendable {
   private static let exhibitor = "exhibitor"
 
   package init(
-    observer: IPv4Address?, servers: [IPv4Address: ZooKeeperAnswer], exhibitor: ExhibitorAnswer
+    observer: IPv4Address?, servers: [IPv4Address: ZooKeeperResponse], exhibitor: ExhibitorResponse
   ) {
     self.observer = observer
     self.servers = servers
@@ -198,17 +198,17 @@ package struct QuorumReport: Hashable, Sendable {
     let report = try NodeReport(result, of: action, on: node.description)
     let observer: ObserverRecord = try report.record(
       ObserverRecord.kind, of: action, on: node.description)
-    var servers: [IPv4Address: ZooKeeperAnswer] = [:]
+    var servers: [IPv4Address: ZooKeeperResponse] = [:]
     for record in report.records(
-      ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self)
+      ZooKeeperResponse.Record.kind, as: ZooKeeperResponse.Record.self)
     {
       guard let address = IPv4Address(record.server) else { continue }
-      servers[address] = ZooKeeperAnswer(record)
+      servers[address] = ZooKeeperResponse(record)
     }
-    let exhibitor = report.records(Self.exhibitor, as: HTTPReading.self).last
+    let exhibitor = report.records(Self.exhibitor, as: HTTPResult.self).last
     self.init(
       observer: IPv4Address(observer.address), servers: servers,
-      exhibitor: exhibitor.map(ExhibitorAnswer.init) ?? .failed("not queried"))
+      exhibitor: exhibitor.map(ExhibitorResponse.init) ?? .failed("not queried"))
     isSettled = observer.settled == true
   }
 
@@ -217,10 +217,10 @@ package struct QuorumReport: Hashable, Sendable {
   /// `answer` is nil for a node that is not one of the masters, because such a node does not query
   /// Exhibitor.
   package static func text(
-    _ observer: ObserverRecord, servers: [ZooKeeperAnswer.Record], exhibitor answer: HTTPReading?
+    _ observer: ObserverRecord, servers: [ZooKeeperResponse.Record], exhibitor answer: HTTPResult?
   ) -> String {
     NodeReport.line(ObserverRecord.kind, observer)
-      + servers.map { NodeReport.line(ZooKeeperAnswer.Record.kind, $0) }.joined()
+      + servers.map { NodeReport.line(ZooKeeperResponse.Record.kind, $0) }.joined()
       + (answer.map { NodeReport.line(exhibitor, $0) } ?? "") + NodeReport.end
   }
 }

@@ -31,7 +31,9 @@ package struct ServeReport: Hashable, Sendable {
   /// Parses the output of ``NodeTask/serve(_:)``.
   ///
   /// Throws a `step` error if the container ends up not serving `dcos_install.sh`.
-  package init(_ result: CommandResult, _ serving: Serving, on node: NodeName) throws(ForgeError) {
+  package init(_ result: CommandResult, _ serving: NginxSettings, on node: NodeName)
+    throws(ForgeError)
+  {
     let action = "serving DC/OS"
     let report = try NodeReport(result, of: action, on: node.description)
     let record: Record = try report.record(Record.kind, of: action, on: node.description)
@@ -55,7 +57,7 @@ package struct ServeReport: Hashable, Sendable {
   }
 
   private static func failure(
-    _ record: Record, _ serving: Serving, on node: NodeName
+    _ record: Record, _ serving: NginxSettings, on node: NodeName
   ) -> ForgeError {
     let busy =
       record.detail.contains("already in use") || record.detail.contains("already allocated")

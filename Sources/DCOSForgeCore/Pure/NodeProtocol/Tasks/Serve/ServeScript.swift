@@ -1,5 +1,5 @@
 extension NodeScript {
-  static func serve(_ serving: Serving) -> NodeScript {
+  static func serve(_ serving: NginxSettings) -> NodeScript {
     NodeScript(
       [
         ("folder", .text(serving.directory)), ("image", .text(serving.image)),

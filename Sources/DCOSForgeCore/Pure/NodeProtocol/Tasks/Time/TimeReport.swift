@@ -15,8 +15,8 @@ extension TimeSettings {
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("time_servers", .list(servers)),
-      ("time_serves_to", .text(servesTo?.description ?? "")),
-      ("time_mask", .text(servesTo?.mask.description ?? "")),
+      ("time_serves_to", .text(clientNetwork?.description ?? "")),
+      ("time_mask", .text(clientNetwork?.mask.description ?? "")),
     ]
   }
 }

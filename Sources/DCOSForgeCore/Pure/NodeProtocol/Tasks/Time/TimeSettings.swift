@@ -7,10 +7,10 @@ package struct TimeSettings: Hashable, Sendable {
   /// If the list is empty, the node keeps the image's own configuration.
   package var servers: [String]
   /// The node serves time to this network, or to none if this is nil.
-  package var servesTo: IPv4Network?
+  package var clientNetwork: IPv4Network?
 
-  package init(servers: [String], servesTo: IPv4Network? = nil) {
+  package init(servers: [String], clientNetwork: IPv4Network? = nil) {
     self.servers = servers
-    self.servesTo = servesTo
+    self.clientNetwork = clientNetwork
   }
 }

@@ -48,7 +48,7 @@ package struct TrialReport: Sendable {
     if let refusal = report.records("refusal", as: Note.self).last {
       reason = ReportText.oneLine(refusal.reason).printable
       isRefused = true
-    } else if let reading = report.records("apps", as: HTTPReading.self).last {
+    } else if let reading = report.records("apps", as: HTTPResult.self).last {
       let list = reading.isGood ? ReportText.decode(List.self, from: reading.text) : nil
       apps = list?.apps.filter { $0.run != nil }
       isRefused = (400..<500).contains(reading.http)
@@ -61,7 +61,7 @@ package struct TrialReport: Sendable {
     }
   }
 
-  package static func text(_ list: HTTPReading?) -> String {
+  package static func text(_ list: HTTPResult?) -> String {
     (list.map { NodeReport.line("apps", $0) } ?? "") + NodeReport.end
   }
 

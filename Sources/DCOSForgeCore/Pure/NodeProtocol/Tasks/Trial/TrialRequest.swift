@@ -41,7 +41,7 @@ package struct TrialRequest: Hashable, Sendable {
   package static let prefix = "/dcosforge-trial-"
   package static let label = "DCOSFORGE_TRIAL"
   /// The master deletes a run's apps after this long without a request from that run.
-  package static let silence = Duration.seconds(30)
+  package static let inactivityTimeout = Duration.seconds(30)
   static let cpus = 0.01
   /// A trial task uses this much memory, in MiB.
   static let memory = 32.0
@@ -80,7 +80,7 @@ package struct TrialRequest: Hashable, Sendable {
       [
         ("part", .text(name)), ("url", .text("http://\(master):8080")), ("run", .text(run)),
         ("items", .list(items)), ("has_volumes", .text(checksApps ? "1" : "0")),
-        ("silence", .text("\(Self.silence.components.seconds)")),
+        ("silence", .text("\(Self.inactivityTimeout.components.seconds)")),
         ("archive", .text(RestoreRequest.archivePath)),
       ], files: [PackageResources.capture_sh, PackageResources.trial_sh])
   }

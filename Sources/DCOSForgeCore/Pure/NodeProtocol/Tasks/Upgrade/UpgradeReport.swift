@@ -94,7 +94,7 @@ package struct UpgradeReport: Hashable, Sendable {
   }
 
   private static func notFetched(_ came: FetchedInstaller, on node: String) -> ForgeError {
-    let reading = HTTPReading(
+    let reading = HTTPResult(
       status: came.status, http: came.http, url: came.url, error: came.error)
     return reading.isGood
       ? ForgeError(

@@ -22,7 +22,7 @@ package final class EtcdSnapshot {
     pages.read(body)
   }
 
-  package var soundness: Soundness {
+  package var integrity: FileIntegrity {
     guard head.dropFirst(16).elementsEqual(Self.magic) || head.isBlank else {
       return .unknownFormat
     }

@@ -34,7 +34,7 @@ package struct TextDump {
     }
   }
 
-  package func soundness(as name: String) -> Soundness {
+  package func integrity(as name: String) -> FileIntegrity {
     guard opening.utf8.starts(with: head) || head.isBlank else { return .unknownFormat }
     guard !head.isBlank else { return .damaged("\(name) is empty") }
     return last == closing && depth == 0 ? .intact : .damaged("\(name) is truncated")

@@ -14,7 +14,7 @@ struct Trailer {
 }
 
 /// The result of validating a database file in a backup.
-package enum Soundness: Hashable, Sendable {
+package enum FileIntegrity: Hashable, Sendable {
   case intact
   /// The database would fail to load, for the given reason.
   case damaged(String)

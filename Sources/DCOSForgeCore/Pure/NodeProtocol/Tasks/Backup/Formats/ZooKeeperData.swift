@@ -49,16 +49,16 @@ package struct ZooKeeperData {
     }
   }
 
-  package var soundness: Soundness {
+  package var integrity: FileIntegrity {
     guard
       snapshots.values.contains(where: { $0.hasMagic || $0.head.isBlank })
         || logs.values.contains(where: { $0.hasMagic || $0.head.isBlank })
     else { return .unknownFormat }
     guard let fault else { return .intact }
     if !snapshots.isEmpty, snapshots.values.allSatisfy(\.hasUnknownLayout) { return .unknownFormat }
-    let torn = snapshots.filter { !$0.value.isIntact && $0.key >= start ?? 0 }.keys.max()
+    let corruptSnapshot = snapshots.filter { !$0.value.isIntact && $0.key >= start ?? 0 }.keys.max()
     return .damaged(
-      torn.map { "snapshot.\(Self.hex($0)) is truncated or corrupt, and \(fault)" }
+      corruptSnapshot.map { "snapshot.\(Self.hex($0)) is truncated or corrupt, and \(fault)" }
         ?? fault)
   }
 

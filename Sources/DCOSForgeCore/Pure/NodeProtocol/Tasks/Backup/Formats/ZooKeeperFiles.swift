@@ -48,12 +48,12 @@ struct ZooKeeperSnapshot {
   /// This is true if the file ends with the `/` marker, without which a server does not try to load
   /// it.
   var isSealed: Bool { Self.isSeal(trailer.bytes) }
-  var isIntact: Bool { isAsWritten && tree.isComplete }
+  var isIntact: Bool { hasValidChecksum && tree.isComplete }
   /// This is true if the checksum matches but not even the root znode could be parsed, which
   /// suggests the layout of an unknown ZooKeeper version.
-  var hasUnknownLayout: Bool { isAsWritten && !tree.hasRoot && !tree.isComplete }
+  var hasUnknownLayout: Bool { hasValidChecksum && !tree.hasRoot && !tree.isComplete }
 
-  private var isAsWritten: Bool {
+  private var hasValidChecksum: Bool {
     hasMagic && isSealed && trailer.bytes.number(at: 0, count: 8) == sum.value
   }
 }
@@ -66,7 +66,7 @@ struct ZooKeeperSnapshot {
 struct ZooKeeperLog {
   /// A server rejects a longer record unless its `jute.maxbuffer` was raised, so a longer record
   /// counts as corrupt until its checksum has been verified.
-  private static let usualLength = 0xFFFFF + 1024
+  private static let defaultMaxRecordLength = 0xFFFFF + 1024
   private static let recordLimit = 64 << 20
   /// This limits the number of gap-free zxid ranges in a log.
   ///
@@ -104,7 +104,7 @@ struct ZooKeeperLog {
   private mutating func readRecord(_ bytes: ArraySlice<UInt8>) -> Int? {
     guard bytes.count >= Self.prefixLength else { return nil }
     let length = Int(bytes.number(at: 8, count: 4))
-    hasChecksumMismatch = length > Self.usualLength
+    hasChecksumMismatch = length > Self.defaultMaxRecordLength
     guard (Self.zxidOffset + 8...Self.recordLimit).contains(length) else {
       hasEnded = true
       return Self.prefixLength

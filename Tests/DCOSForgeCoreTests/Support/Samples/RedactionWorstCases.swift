@@ -1,7 +1,7 @@
 /// These are worst-case inputs for secret redaction.
 ///
 /// Each input consists of `head` followed by many repetitions of `part`.
-enum RedactionShapes {
+enum RedactionWorstCases {
   static let all: [(name: String, head: String, part: String)] = [
     ("a word of letters", "pass ", "a"),
     ("tokens", "", "eyJhbGciOiJIUzI1.eyJ1aWQiOiJib290.c2lnbmF0dXJl\n"),

@@ -2,7 +2,7 @@
 ///
 /// It recognizes journalctl's `short-iso` format, Docker's timestamps, and the kernel's uptime in
 /// seconds.
-struct LogHead {
+struct LogPrefix {
   /// The message starts at this index, which is the start of the line if the line has no prefix.
   let end: Int
   /// This range covers the host, program and process ID.

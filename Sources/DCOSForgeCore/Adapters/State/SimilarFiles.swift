@@ -2,7 +2,7 @@ internal import FoundationEssentials
 import SystemPackage
 
 /// Finds files whose names are probably misspellings of an expected name.
-enum NearFile {
+enum SimilarFiles {
   /// Returns the names in the same directory that differ from `path` only in case, separators or a
   /// common extension.
   ///
@@ -13,8 +13,8 @@ enum NearFile {
     let directory = path.removingLastComponent().string
     let names = try? FileManager.default.contentsOfDirectory(
       atPath: directory.isEmpty ? "." : directory)
-    let wanted = essence(of: name)
-    return (names ?? []).filter { $0 != name && essence(of: $0) == wanted }.sorted()
+    let wanted = normalizedName(of: name)
+    return (names ?? []).filter { $0 != name && normalizedName(of: $0) == wanted }.sorted()
   }
 
   /// Returns `advice`, preceded by a "did you mean" suggestion if a similarly named file exists.
@@ -22,7 +22,7 @@ enum NearFile {
     beside(path).first.map { "did you mean \($0)? Otherwise: \(advice)" } ?? advice
   }
 
-  private static func essence(of name: String) -> String {
+  private static func normalizedName(of name: String) -> String {
     let parts = name.lowercased().split(separator: ".").map { $0.filter { !"-_ ".contains($0) } }
     let aliases = ["yml": "yaml", "img": "qcow2"]
     return parts.filter { !["txt", "sh", "bash"].contains($0) }.map { aliases[$0] ?? $0 }

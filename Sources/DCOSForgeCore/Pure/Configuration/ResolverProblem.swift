@@ -1,6 +1,6 @@
 /// Describes a problem in a list of DNS servers, either in the cluster file or in DC/OS's
 /// config.yaml.
-package struct ResolverFault: Sendable {
+package struct ResolverProblem: Sendable {
   package var id: String
   /// This is the index of the offending server, or nil if the problem concerns the whole list.
   package var index: Int?
@@ -12,17 +12,19 @@ package struct ResolverFault: Sendable {
   /// dcos-net listens on port 53 of these addresses.
   ///
   /// Other local addresses are omitted because a DNS cache may legitimately listen there.
-  private static let own = ["198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0"]
+  private static let dcosNetAddresses = [
+    "198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0",
+  ]
 
   /// Returns all problems in a list of DNS servers.
   ///
   /// Each item is an address with an optional port, and `nodes` contains the addresses of the
   /// cluster's nodes.
-  package static func all(in items: [String], nodes: [String]) -> [ResolverFault] {
-    var faults: [ResolverFault] = []
+  package static func all(in items: [String], nodes: [String]) -> [ResolverProblem] {
+    var faults: [ResolverProblem] = []
     if items.count > 3 {
       faults.append(
-        ResolverFault(
+        ResolverProblem(
           id: "too-many-resolvers",
           message: "\(items.count) resolvers, but resolv.conf supports only three",
           fix: "list at most three"))
@@ -31,21 +33,21 @@ package struct ResolverFault: Sendable {
     var seen: Set<String> = []
     for (index, item) in items.enumerated() {
       let host = String(item.prefix { $0 != ":" })
-      let loops = own.contains(host) && [host, "\(host):53"].contains(item)
+      let loops = dcosNetAddresses.contains(host) && [host, "\(host):53"].contains(item)
       if !seen.insert(item).inserted {
         faults.append(
-          ResolverFault(
+          ResolverProblem(
             id: "repeated-resolver", index: index, message: "contains \(item) twice",
             fix: "keep only one"))
-      } else if own.contains(host) || host.hasPrefix("127.") {
+      } else if dcosNetAddresses.contains(host) || host.hasPrefix("127.") {
         let effect = loops ? "DNS queries would loop" : "a resolver must run on every node"
         faults.append(
-          ResolverFault(
+          ResolverProblem(
             id: "resolver-loop", index: index,
             message: "\(host) is an address of the node itself: \(effect)", isFatal: loops))
       } else if nodes.contains(host) {
         faults.append(
-          ResolverFault(
+          ResolverProblem(
             id: "resolver-is-node", index: index,
             message: "\(host) is a node of the cluster, where DC/OS's own DNS listens"))
       }

@@ -1,7 +1,7 @@
 import FoundationEssentials
 
 /// The result of one HTTP request that a node made with `curl`.
-package struct HTTPReading: Codable, Hashable, Sendable {
+package struct HTTPResult: Codable, Hashable, Sendable {
   /// This is the exit status of `curl`, where 0 means only that some response arrived.
   @InRange<NodeNumbers.ExitStatus> package var status: Int
   /// This is the HTTP status code, or 0 if no response arrived.

@@ -2,7 +2,7 @@ import Foundation
 
 /// Each case is a malformed or excessive response that an authenticated node could send to any
 /// command.
-enum HostileAnswer: String, CaseIterable, Sendable {
+enum HostileResponse: String, CaseIterable, Sendable {
   case endless, oneLine, manyLines, manyRecords, errorFlood
   case noEnd, nothing, oddBytes, deepJSON, giantNumbers, silence, oddStatus
 

@@ -10,7 +10,7 @@ import Testing
 /// This delegate acts as a user without a terminal, such as a script.
 ///
 /// It records the losses that a run shows.
-final class Unattended: RunDelegate {
+final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
   private let beforeRun: @Sendable () async throws -> Void
@@ -85,33 +85,39 @@ extension Workflow {
       WantedCluster(spec: spec, keys: keys), context: context)
   }
 
-  func run() async throws -> RunReport { try await run(delegate: Unattended()) }
+  func run() async throws -> RunReport { try await run(delegate: UnattendedDelegate()) }
 }
 
 extension Restore {
-  func run() async throws -> RunReport { try await run(delegate: Unattended()) }
+  func run() async throws -> RunReport { try await run(delegate: UnattendedDelegate()) }
 }
 
 extension Adopt {
   func run(_ prepared: Prepared) async throws -> RunReport {
-    try await run(prepared, delegate: Unattended())
+    try await run(prepared, delegate: UnattendedDelegate())
   }
 }
 
 extension AdoptImported {
   func run(_ prepared: Prepared) async throws -> RunReport {
-    try await run(prepared, delegate: Unattended())
+    try await run(prepared, delegate: UnattendedDelegate())
   }
 }
 
 extension Destroy {
-  func run() async throws { try await run(delegate: Unattended()) }
+  func run() async throws { try await run(delegate: UnattendedDelegate()) }
 }
 
 extension Snapshots {
-  func create(_ name: String) async throws { try await create(name, delegate: Unattended()) }
-  func restore(_ name: String) async throws { try await restore(name, delegate: Unattended()) }
-  func delete(_ name: String) async throws { try await delete(name, delegate: Unattended()) }
+  func create(_ name: String) async throws {
+    try await create(name, delegate: UnattendedDelegate())
+  }
+  func restore(_ name: String) async throws {
+    try await restore(name, delegate: UnattendedDelegate())
+  }
+  func delete(_ name: String) async throws {
+    try await delete(name, delegate: UnattendedDelegate())
+  }
 }
 
 extension Invariants {

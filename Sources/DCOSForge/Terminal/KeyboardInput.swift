@@ -1,11 +1,11 @@
 import Dispatch
 import Glibc
 
-enum Keys {
+enum KeyboardInput {
   /// Returns a stream of the bytes that arrive on standard input.
   ///
   /// A separate thread reads them until the end of the input.
-  static func typed() -> AsyncStream<[UInt8]> {
+  static func inputStream() -> AsyncStream<[UInt8]> {
     let (keys, continuation) = AsyncStream<[UInt8]>.makeStream()
     DispatchQueue.global().async {
       while true {

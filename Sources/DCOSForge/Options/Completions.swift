@@ -12,7 +12,7 @@ import FoundationEssentials
 ///
 /// Completions read only the cluster file and the journal, and never contact a hypervisor or a
 /// node. If a file cannot be read, they offer nothing and print no error.
-enum Candidates {
+enum Completions {
   /// Completes node names, including the next name in a comma-separated node set such as `lxzk01,`.
   static let nodes = CompletionKind.custom { words, _, typed in
     guard let cluster = cluster(words) else { return [] }

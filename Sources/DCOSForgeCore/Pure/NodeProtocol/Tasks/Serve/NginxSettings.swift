@@ -1,7 +1,7 @@
 package import ForgeModel
 
 /// The settings of the nginx container that serves the installation files.
-package struct Serving: Hashable, Sendable {
+package struct NginxSettings: Hashable, Sendable {
   /// This directory on the bootstrap node contains `genconf/serve`.
   package var directory: String
   package var image: String

@@ -6,7 +6,7 @@ package import ForgeNodeProtocol
 ///
 /// From these files, the installer must generate the same configuration ID that the node runs. That
 /// ID is a hash of the installer's commit, packages and templates, and of all parameters.
-package struct InstallerProof: Equatable, Sendable {
+package struct InstallerVerification: Equatable, Sendable {
   package let request: GenerateRequest.Proof
   /// Each key is the path that the node's parameters use for the file, and starts with `genconf/`.
   package private(set) var files: [String: [UInt8]] = [:]
@@ -21,12 +21,12 @@ package struct InstallerProof: Equatable, Sendable {
     }
     files["genconf/config.yaml"] = node.active.files["config"]
     for (path, script) in genconf.originalScripts {
-      if let path = Self.mounted(path) { files[path] = script }
+      if let path = Self.genconfPath(path) { files[path] = script }
     }
     // The directory of check programs counts even if it is empty.
     let directory =
       node.about.packages.contains("/custom-check-bins--")
-      ? Self.mounted(genconf.values["custom_check_bins_dir"] ?? "genconf/check_bins") : nil
+      ? Self.genconfPath(genconf.values["custom_check_bins_dir"] ?? "genconf/check_bins") : nil
     request = GenerateRequest.Proof(id: id, directory: directory ?? "genconf")
     for program in node.active.checkPrograms.keys where directory != nil {
       checkPrograms["\(request.directory)/\(program)"] =
@@ -37,7 +37,7 @@ package struct InstallerProof: Equatable, Sendable {
   /// Returns the normalized path if it is inside `genconf/`, and otherwise nil.
   ///
   /// DC/OS's generator runs in `/` of a container that sees only the host's `genconf/`.
-  private static func mounted(_ path: String) -> String? {
+  private static func genconfPath(_ path: String) -> String? {
     let parts = path.split(separator: "/").filter { $0 != "." }
     return parts.first == "genconf" && !parts.contains("..") ? parts.joined(separator: "/") : nil
   }
@@ -46,7 +46,9 @@ package struct InstallerProof: Equatable, Sendable {
 extension Blueprint {
   /// Returns a refusal if the wipe would erase the last nodes that the installer can be recovered
   /// from, while the recovered installer has never run.
-  func unprovedRefusal(wiping nodes: Set<NodeName>, _ observed: ObservedCluster) -> ForgeError? {
+  func unverifiedInstallerRefusal(wiping nodes: Set<NodeName>, _ observed: ObservedCluster)
+    -> ForgeError?
+  {
     let installer = GenerationInputs(text: generation.inputs)[GenerationInputs.installer]
     var hasInstallation = false
     for case (let name, .facts(let facts)) in observed.nodes {

@@ -1,4 +1,4 @@
-extension HTTPReading {
+extension HTTPResult {
   /// This is the host that finally responded, after redirects.
   var host: String? {
     guard let start = url.firstRange(of: "//")?.upperBound else { return nil }
@@ -11,7 +11,7 @@ extension HTTPReading {
   /// An elected master without a quorum returns an empty list with status 200. `proof` is the
   /// response to `GET_MASTER`, which succeeds only on a leader that has recovered its registry
   /// (`Master::Http::api` in `src/master/http.cpp`).
-  func leaderFault(proof: HTTPReading) -> String? {
+  func leaderProblem(proof: HTTPResult) -> String? {
     if proof.http == 503, proof.text.contains("has not finished recovery") {
       return "the elected master \(proof.host ?? "") has not recovered its registry, "
         + "which needs a quorum of Mesos masters (Master has not finished recovery)"

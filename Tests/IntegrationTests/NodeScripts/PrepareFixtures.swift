@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 /// These helpers run the `prepare` and `facts` scripts on a sandboxed node.
-enum Preparing {
+enum PrepareFixtures {
   static let node = Samples.name("lxzk01")
 
   static func preparation(
@@ -44,7 +44,8 @@ enum Preparing {
   }
 
   static func facts(
-    _ sandbox: NodeSandbox, _ preparation: Preparation = preparation(), serving: Serving? = nil,
+    _ sandbox: NodeSandbox, _ preparation: Preparation = preparation(),
+    serving: NginxSettings? = nil,
     time: TimeSettings = TimeSettings(servers: []), before: String = ""
   ) async throws -> FactsReport {
     let request = FactsRequest(

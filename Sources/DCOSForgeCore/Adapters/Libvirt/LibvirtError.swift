@@ -3,7 +3,7 @@ import ForgeModel
 import Glibc
 
 /// Contains the raw error of a failed libvirt API call, before it is converted to a ``ForgeError``.
-struct LibvirtFault: Error {
+struct LibvirtError: Error {
   let code: virErrorNumber
   /// Identifies the libvirt subsystem that reported the error.
   let domain: virErrorDomain
@@ -11,7 +11,7 @@ struct LibvirtFault: Error {
   private let number: Int32
   let message: String
   /// This is true if the failed call tried to define or create an object.
-  var concernsDefinition = false
+  var isFromDefineCall = false
   /// If set, this more specific action replaces the caller's action in the error message.
   private var part: String?
 
@@ -29,14 +29,14 @@ struct LibvirtFault: Error {
   /// Returns a copy that names the specific operation that failed.
   ///
   /// `part` completes the error message "cannot …".
-  func during(_ part: String) -> LibvirtFault {
+  func during(_ part: String) -> LibvirtError {
     var fault = self
     fault.part = part
     return fault
   }
 
   /// This is true if the object that the call referred to does not exist.
-  var isAbsence: Bool {
+  var isNotFound: Bool {
     [
       VIR_ERR_NO_DOMAIN, VIR_ERR_NO_NETWORK, VIR_ERR_NO_STORAGE_POOL, VIR_ERR_NO_STORAGE_VOL,
       VIR_ERR_NO_DOMAIN_METADATA, VIR_ERR_NO_DOMAIN_SNAPSHOT, VIR_ERR_NO_INTERFACE,
@@ -70,7 +70,7 @@ struct LibvirtFault: Error {
   /// for other failures. The message may be translated, so the conflict is recognized by the other
   /// object's UUID in the text.
   private var isNameTaken: Bool {
-    guard concernsDefinition else { return false }
+    guard isFromDefineCall else { return false }
     return [VIR_ERR_DOM_EXIST, VIR_ERR_NETWORK_EXIST, VIR_ERR_STORAGE_VOL_EXIST].contains(code)
       || code == VIR_ERR_OPERATION_FAILED
         && message.contains(/\s[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)
@@ -152,21 +152,21 @@ struct LibvirtFault: Error {
 @discardableResult
 func checked(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
-) throws(LibvirtFault) -> Int32 {
+) throws(LibvirtError) -> Int32 {
   var error = clv_error()
   let result = unsafe call(&error)
-  guard result >= 0 else { throw LibvirtFault(error) }
+  guard result >= 0 else { throw LibvirtError(error) }
   return result
 }
 
 /// Calls a C shim function that returns a libvirt object through an output pointer.
 func handle(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
-) throws(LibvirtFault) -> OpaquePointer {
+) throws(LibvirtError) -> OpaquePointer {
   var pointer: OpaquePointer?
   var error = clv_error()
   guard unsafe call(&pointer, &error) >= 0, let pointer = unsafe pointer else {
-    throw LibvirtFault(error)
+    throw LibvirtError(error)
   }
   return unsafe pointer
 }
@@ -175,12 +175,12 @@ func handle(
 /// pointer.
 func definition(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
-) throws(LibvirtFault) -> OpaquePointer {
+) throws(LibvirtError) -> OpaquePointer {
   do {
     return try unsafe handle(call)
   } catch {
     var fault = error
-    fault.concernsDefinition = true
+    fault.isFromDefineCall = true
     throw fault
   }
 }
@@ -190,21 +190,21 @@ func definition(
 /// Returns nil if the object does not exist.
 func present(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
-) throws(LibvirtFault) -> OpaquePointer? {
+) throws(LibvirtError) -> OpaquePointer? {
   do {
     return try unsafe handle(call)
-  } catch  where error.isAbsence {
+  } catch  where error.isNotFound {
     return nil
   }
 }
 
 /// Calls a C shim function, and treats an "object not found" error as success.
-func ignoringAbsence(
+func ignoringNotFound(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
-) throws(LibvirtFault) {
+) throws(LibvirtError) {
   do {
     try unsafe checked(call)
-  } catch  where error.isAbsence {
+  } catch  where error.isNotFound {
   }
 }
 
@@ -215,11 +215,11 @@ func text(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>, UnsafeMutablePointer<clv_error>
   ) -> Int32
-) throws(LibvirtFault) -> String {
+) throws(LibvirtError) -> String {
   var characters: UnsafeMutablePointer<CChar>?
   var error = clv_error()
   guard unsafe call(&characters, &error) >= 0, let characters = unsafe characters else {
-    throw LibvirtFault(error)
+    throw LibvirtError(error)
   }
   defer { unsafe clv_free(characters) }
   return unsafe String(cString: characters)
@@ -228,14 +228,14 @@ func text(
 /// Calls a C shim function that writes a UUID into a fixed-size buffer, and returns the UUID.
 func uuidText(
   _ call: (UnsafeMutablePointer<CChar>, UnsafeMutablePointer<clv_error>) -> Int32
-) throws(LibvirtFault) -> String {
+) throws(LibvirtError) -> String {
   var buffer = [CChar](repeating: 0, count: Int(VIR_UUID_STRING_BUFLEN))
   var error = clv_error()
   let result = unsafe buffer.withUnsafeMutableBufferPointer { room -> Int32 in
     guard let start = room.baseAddress else { return -1 }
     return unsafe call(start, &error)
   }
-  guard result >= 0 else { throw LibvirtFault(error) }
+  guard result >= 0 else { throw LibvirtError(error) }
   return String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
 }
 
@@ -246,11 +246,11 @@ func handles(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<OpaquePointer?>?>, UnsafeMutablePointer<clv_error>
   ) -> Int32
-) throws(LibvirtFault) -> [OpaquePointer] {
+) throws(LibvirtError) -> [OpaquePointer] {
   var list: UnsafeMutablePointer<OpaquePointer?>?
   var error = clv_error()
   let count = unsafe call(&list, &error)
-  guard count >= 0 else { throw LibvirtFault(error) }
+  guard count >= 0 else { throw LibvirtError(error) }
   defer { unsafe clv_free(list) }
   let all = unsafe UnsafeBufferPointer(start: list, count: Int(count))
   return unsafe all.compactMap { unsafe $0 }

@@ -1,6 +1,6 @@
 /// Identifies the format of a file that could not be parsed as an inventory, so that the error can
 /// give specific advice.
-struct ForeignInventory {
+struct UnsupportedInventory {
   let name: String
   let advice: String
 

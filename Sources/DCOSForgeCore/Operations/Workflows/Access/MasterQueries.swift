@@ -4,7 +4,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 
 /// Queries the masters for the `nodes`, `services` and `export` commands.
-package struct AskMasters: Sendable {
+package struct MasterQueries: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
 
@@ -45,7 +45,7 @@ package struct AskMasters: Sendable {
   }
 
   private func query<Response: Sendable>(
-    _ question: ClusterQuestion,
+    _ question: ClusterQuery,
     parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
   ) async throws(ForgeError) -> Response {
     try await connections.closing { () async throws(ForgeError) in

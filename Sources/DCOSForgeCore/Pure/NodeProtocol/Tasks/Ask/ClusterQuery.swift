@@ -3,7 +3,7 @@ import ForgeModel
 /// A read-only query to the running cluster's HTTP APIs, sent through one of its nodes.
 ///
 /// The node queries the internal ports directly, because Admin Router may require a login.
-package enum ClusterQuestion: String, CaseIterable, Sendable {
+package enum ClusterQuery: String, CaseIterable, Sendable {
   /// Lists the masters and agents, as `dcos node` does.
   case nodes
   /// Lists the services that are registered with Mesos, as `dcos service` does.
@@ -84,7 +84,7 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   }
 
   /// Returns the output that the node script would print for these responses.
-  package static func text(_ answers: [(Request.Kind, HTTPReading)]) -> String {
+  package static func text(_ answers: [(Request.Kind, HTTPResult)]) -> String {
     answers.map { NodeReport.line($0.rawValue, $1) }.joined() + NodeReport.end
   }
 }
@@ -93,8 +93,8 @@ extension NodeReport {
   /// Returns the response to a request, and throws a `step` error if the report does not contain
   /// it.
   func answer(
-    to kind: ClusterQuestion.Request.Kind, of action: String, on node: NodeSpec
-  ) throws(ForgeError) -> HTTPReading {
+    to kind: ClusterQuery.Request.Kind, of action: String, on node: NodeSpec
+  ) throws(ForgeError) -> HTTPResult {
     try record(kind.rawValue, of: action, on: node.name.description)
   }
 }
