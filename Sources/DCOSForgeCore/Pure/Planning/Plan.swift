@@ -2,7 +2,8 @@ package import ForgeModel
 
 package struct PlannedStep: Hashable, Sendable {
   package var id: StepID
-  /// The reason tells the operator how the observed state differs from the wanted state.
+  /// The reason tells the operator why the step is needed: how the observed state differs from the
+  /// wanted state.
   package var reason: String
   /// These steps must succeed before this step starts.
   package var requires: [StepID]
@@ -12,10 +13,10 @@ package struct PlannedStep: Hashable, Sendable {
   package var limit: Duration
   /// This is true if the step counts against the `parallel.preparations` limit.
   package var usesPreparationSlot: Bool
-  /// This is true if the step may start even when no preparation slot is free, because the whole
-  /// run waits for it.
+  /// This is true if the step may start even when the `parallel.preparations` limit is reached,
+  /// because the whole run waits for it.
   ///
-  /// A limit that is set in the cluster file is never exceeded.
+  /// Only the default limit may be exceeded, never one that is set in the cluster file.
   package var mayExceedPreparationLimit = false
   package var arguments: StepArguments?
   package var losses: [Loss] = []
@@ -50,7 +51,7 @@ package struct Plan: Hashable, Sendable {
   ///
   /// The list is empty unless reimaging them resolves every refusal.
   package var reimages: [NodeName]
-  /// This maps each node that is running but did not respond to a description of the failure.
+  /// This maps each running node that did not respond to the text of its connection failure.
   ///
   /// The steps that are planned for such a node may turn out to be unnecessary.
   package var unseen: [NodeName: String]
@@ -82,8 +83,9 @@ package struct Plan: Hashable, Sendable {
   package var commit: Commit?
   /// `wipe --undo` returns each node to the generation given here, once the steps have succeeded.
   package var restoredGenerations: [NodeName: Int] = [:]
-  /// If the plan skips some of the selected nodes, a run whose steps all succeed still ends with
-  /// this error.
+  /// This error says that the plan skips some of the selected nodes, and is nil if it skips none.
+  ///
+  /// The run ends with this error even if all its steps succeed.
   package var skipped: ForgeError?
 
   /// This lists the losses of all steps without duplicates, the most severe first.
@@ -115,7 +117,7 @@ package struct Plan: Hashable, Sendable {
   /// This is true if running the plan is known to change something.
   package var hasChanges: Bool { !restoredGenerations.isEmpty || steps.contains(where: changes) }
 
-  /// Returns the plan without the steps of the stages after `stage`.
+  /// Returns the plan without the steps that belong to a later phase of the run than `stage`.
   package func until(_ stage: Stage) -> Plan {
     var plan = self
     plan.steps.removeAll { $0.id.kind.stage > stage }

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 /// The planner turns a request into a plan, as a pure function of the wanted and the observed
 /// cluster.
 ///
-/// It delegates to a specialized planner for each job, and checks the result against every guard.
+/// It delegates to a specialized planner for each job, and runs every safety check on the result.
 package struct Planner: Sendable {
   private let file: ClusterSpec
   private let beforeCommit: ObservedCluster
@@ -126,8 +126,8 @@ package struct Planner: Sendable {
     HostChecks(inventory: inventory).checks(nodeStates, on: name)
   }
 
-  /// `doctor` lists these refusals, which concern the VMs' names, addresses and the settings that
-  /// the VMs were created with.
+  /// These are the refusals that `doctor` lists about the VMs' names, their addresses, and the
+  /// settings that they were created with.
   package var vmRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {

@@ -5,19 +5,23 @@ package import ForgeModel
 /// It starts with the nodes that `wipe` names. `up` and `repair` add the nodes with broken VMs.
 package struct Replacement: Hashable, Sendable {
   package var nodes: Set<NodeName>
-  /// This becomes true once the VMs' metadata and the state directory record the replacement.
+  /// This becomes true once the replacement has been written to the VMs' metadata and to the state
+  /// directory.
   package var isCommitted = false
 
   package init(for request: Request) { nodes = Set(request.wiping) }
 }
 
 extension Blueprint {
-  /// The journal lists every run that replaces a VM as a `wipe`, whichever command started it.
+  /// This is the command name under which the journal lists the run.
+  ///
+  /// Every run that replaces a VM is listed as a `wipe`, whichever command started it.
   package var journalName: String {
     if !replacement.nodes.isEmpty { return Command.wipe.rawValue }
     return request.action == .repair(.start) ? Command.repair.rawValue : request.command.rawValue
   }
 
-  /// Only an `up` that replaces no VM restarts running VMs to apply their new size.
+  /// This is true if the run restarts running VMs to apply their new size, which only an `up` that
+  /// replaces no VM does.
   var appliesResizes: Bool { request.command == .up && replacement.nodes.isEmpty }
 }

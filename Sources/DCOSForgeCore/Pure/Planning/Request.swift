@@ -20,10 +20,12 @@ package struct Request: Hashable, Sendable {
   }
 
   package enum RepairRound: Hashable, Sendable {
-    /// This round starts the stopped VMs of reachable hypervisors, and does not wait for health.
+    /// This round of `repair` starts the stopped VMs of reachable hypervisors, and does not wait
+    /// for the cluster to become healthy.
     case start
     case insideNodes([Problem], awaitsHealth: Bool)
-    /// This round does what `up` would do, except for upgrades, resizes and retirements.
+    /// This round of `repair` does what `up` would do, except for upgrades, resizes and the removal
+    /// of nodes that left the cluster file.
     case machines(rebooting: Set<NodeName>)
   }
 
@@ -34,18 +36,20 @@ package struct Request: Hashable, Sendable {
     /// This phase deletes the partial snapshot of a failed `create`.
     case discard(id: String)
     case start
-    /// A VM that was off or was reverted may still accept an SSH key that has been revoked.
+    /// This phase updates the VMs' authorized SSH keys, because a VM that was off or was reverted
+    /// may still accept a key that has been revoked.
     case updateKeys
   }
 
   package private(set) var action: Action
-  /// `--force` skips guards and drains, and powers off guests that do not shut down.
+  /// `--force` skips safety checks and agent drains, and powers off guests that do not shut down.
   package let force: Bool
   /// If this is true, agents are drained before a restart or an upgrade.
   package let drains: Bool
   /// If this is true, DC/OS may be changed in place in ways that its documentation does not cover.
   package let acceptsRisk: Bool
-  /// If this is true, VMs may start from a prepared layer, and a wipe builds one.
+  /// If this is true, VMs may start from a disk image that has the prerequisites installed, and a
+  /// wipe builds such an image.
   package let usesPreparedLayer: Bool
   /// The operator sets this to declare that missing disks will not come back.
   package let replacesMissingDisks: Bool
@@ -125,7 +129,9 @@ package enum PowerAction: String, CaseIterable, Sendable { case stop, start, res
 /// The extent limits a run to some nodes, or ends it after an early stage.
 package enum RunExtent: Hashable, Sendable {
   case cluster(until: Stage)
-  /// The masters and the bootstrap node are included, but other agents are not read or changed.
+  /// The run covers these nodes, the masters and the bootstrap node.
+  ///
+  /// It neither reads nor changes any other agent.
   case nodes([NodeName], until: Stage)
   /// The run ends once the VMs of these nodes accept SSH logins, and installs nothing.
   case machines(of: [NodeName])

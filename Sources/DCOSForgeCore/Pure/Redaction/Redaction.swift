@@ -1,8 +1,8 @@
-/// A redaction removes secrets from the log lines and evidence that leave a cluster.
+/// A redaction removes secrets from the log lines and diagnostic files that leave a cluster.
 ///
 /// It recognizes values with a secret's name, HTTP headers, passwords in URLs, well-known token
-/// formats, private keys, and the cluster's own private keys in base64 and hexadecimal. It matches
-/// only patterns, so a password in the middle of a sentence is not removed. The input is untrusted,
+/// formats, private keys, and the cluster's own private keys in base64 and hexadecimal. It relies
+/// on patterns, so a password in the middle of a sentence is not removed. The input is untrusted,
 /// so the running time is linear in its length.
 package struct Redaction: Sendable {
   /// This text replaces each secret.
@@ -108,8 +108,8 @@ extension Redaction {
   /// A secret may span several lines, and the lines of several programs may be interleaved.
   package struct Stream: Sendable {
     private let redaction: Redaction
-    /// This maps each log source (host, program and process ID) to its secret that continues on
-    /// later lines.
+    /// This maps each log source (host, program and process ID) to the multiline secret that it has
+    /// begun and not yet ended.
     private var open: [String: OpenSecret] = [:]
     /// This is the log source of the previous line.
     ///

@@ -37,7 +37,7 @@ struct SecretNames: Sendable {
     case machine
   }
 
-  /// A keyword matches either any suffix of a name, only the name's last component, or only the
+  /// This says which part of a name a keyword must match: any suffix, the last component, or the
   /// whole name.
   private enum Place { case end, lastPart, whole }
 

@@ -93,8 +93,8 @@ extension SecretScanner {
     let wrapper = Self.wrappers.first { has($0, at: value) }
     guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
     let first = value + (wrapper?.utf8.count ?? 0)
-    // `own` counts the wrapper's closing parenthesis, and `closing` adds that of the enclosing map
-    // or pair.
+    // `own` is the number of closing parentheses that belong to a wrapper such as `EnvVarString(`.
+    // `closing` adds the one of the enclosing map or pair.
     let (own, closing) = wrapper == nil ? (0, 1) : (1, 2)
     var index = first
     while index < end {

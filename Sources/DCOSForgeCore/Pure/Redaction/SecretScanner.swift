@@ -47,14 +47,14 @@ struct SecretScanner {
 
   /// A private key starts at this index and has not ended yet.
   private var keyStart: Int?
-  /// After the name of a secret, this counts the lines in which its value may still appear,
-  /// including the current line.
+  /// This is the number of lines, including the current one, in which the value of a secret that
+  /// was already named may still appear.
   private var valueLines: Int
   /// This is true if the next `>` closes the start tag of an XML element that contains a secret.
   private var isInElement = false
   /// This is true once the rest of the line is known to contain no `<`.
   private var hasNoElements = false
-  /// The line has already been searched for a URL's `@` up to this index.
+  /// The search for a URL's `@` has already covered the line up to this index.
   private var searchedForAtSignUpTo = 0
   /// This is the most recently seen program that accepts a secret in a short option.
   private var program: SecretNames.Meaning?
@@ -183,8 +183,8 @@ struct SecretScanner {
     return readWord(from: pastBlanks(from: next + 9))
   }
 
-  /// Checks whether a label's value names a secret whose own value follows, as in `name:
-  /// DB_PASSWORD` or `<name>db.password</name>`.
+  /// Checks whether the value of a key such as `name` is the name of a secret whose own value
+  /// follows, as in `name: DB_PASSWORD` or `<name>db.password</name>`.
   private mutating func readLabel(_ label: Range<Int>) -> Int {
     let stop = label.upperBound
     let isElement = stop < end && bytes[stop] == UInt8(ascii: ">")

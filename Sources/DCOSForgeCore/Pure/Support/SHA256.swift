@@ -32,7 +32,6 @@ import CCrypto
     return digest
   }
 
-  /// Returns the 32-byte SHA-256 digest of `bytes`.
   package static func digest(of bytes: [UInt8]) -> [UInt8] {
     var digest = [UInt8](repeating: 0, count: CCRYPTO_DIGEST)
     precondition(unsafe ccrypto_digest(bytes, bytes.count, &digest), "out of memory")

@@ -122,8 +122,8 @@ extension String {
 
   /// Returns the text truncated to `width` characters, ending in an ellipsis if it was truncated.
   package func cut(to width: Int) -> String {
-    // The number of scalars is limited first, because legitimate text rarely has characters with
-    // many scalars.
+    // The text is first limited to eight Unicode scalars per column, because one character can have
+    // any number of scalars, although in legitimate text it rarely has many.
     let text = shortened(to: 8 * width)
     return text.count <= width
       ? text : String(text.prefix(max(0, width - 1))) + (width > 0 ? "…" : "")

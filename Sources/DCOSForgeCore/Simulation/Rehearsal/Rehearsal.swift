@@ -40,8 +40,8 @@ package struct Rehearsal: Sendable {
       freeMemory: ByteCount(bytes: memory), offersKVM: true)
   }
 
-  /// Returns the wanted cluster with stand-in files, and with the edit that `act` makes to the
-  /// cluster file, such as a newer version for an upgrade.
+  /// Returns the wanted cluster with stand-ins for the image and the installer, and with the edit
+  /// that `act` makes to the cluster file, such as a newer version for an upgrade.
   func wanted(_ keys: ClusterKeys, after act: Scenario.Act) -> WantedCluster {
     var spec = spec
     var genconf = genconf
@@ -99,7 +99,9 @@ package struct Rehearsal: Sendable {
   /// Runs the random scenario that `seed` determines.
   package func simulate(seed: UInt64) -> SimulationRun { simulate(.drawn(seed: seed, for: spec)) }
 
-  /// Runs a complete scenario, first creating a healthy cluster if the scenario starts from one.
+  /// Runs a complete scenario.
+  ///
+  /// If the scenario starts from a healthy cluster, that cluster is created first.
   func simulate(_ scenario: Scenario) -> SimulationRun {
     simulate(scenario, scenario.beginning == .healthy ? healthyCluster() : nil)
   }
@@ -225,7 +227,9 @@ package struct SimulationRun: Sendable {
     package var succeeded: Bool { if case .ended(.success) = ending { true } else { false } }
   }
 
-  /// The scenario was either generated from a seed or specified by the caller.
+  /// This is the scenario that was simulated.
+  ///
+  /// It was either generated from a seed or specified by the caller.
   package var scenario: Scenario
   /// The commands are in the order in which they ran.
   package var commandRuns: [CommandRun] = []

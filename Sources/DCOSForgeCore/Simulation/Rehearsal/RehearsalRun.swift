@@ -94,8 +94,8 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Runs `body` under the cluster's leases, and cancels it at the journal record that the scenario
-  /// specifies.
+  /// Runs `body` while holding the cluster's leases, and cancels it once it has written the number
+  /// of journal records that the scenario specifies.
   func run(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {

@@ -4,8 +4,8 @@ import ForgeModel
 import ForgePlanning
 import ForgeSimulation
 
-/// This delegate approves every plan as `--yes` does, and tells the invariants which losses were
-/// shown.
+/// This delegate approves every plan as `--yes` does, and tells the invariant checker which losses
+/// the plan showed to the operator.
 struct SimulatedOperator: RunDelegate {
   let invariants: Invariants
   let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys

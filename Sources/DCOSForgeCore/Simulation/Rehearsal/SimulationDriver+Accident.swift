@@ -5,11 +5,11 @@ import ForgeSimulation
 import ForgeSupport
 
 extension SimulationDriver {
-  /// Applies the accident, runs two commands as an operator who has not noticed it, and then
-  /// repairs the accident.
+  /// Applies a simulated operator or host mistake, runs two commands as an operator who has not
+  /// noticed it, and then corrects the mistake.
   ///
-  /// The first command may be killed. After the repair, `up` must succeed, and every node that was
-  /// not wiped must still have its disk.
+  /// The first command may be killed. After the correction, `up` must succeed, and every node that
+  /// was not wiped must still have its disk.
   mutating func runAccident(_ accident: Accident) {
     guard simulationRun.violation == nil else { return }
     var draw = SeededGenerator(seed: simulationRun.scenario.seed, stream: "after the accident")

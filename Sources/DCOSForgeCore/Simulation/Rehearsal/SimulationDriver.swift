@@ -25,15 +25,18 @@ struct SimulationDriver {
   var simulationRun: SimulationRun
   /// Set this to collect the events of every command in ``simulationRun``.
   var keepsEvents = false
-  /// This accident currently affects the cluster file or the state directory.
+  /// This is the simulated mistake that currently affects the cluster file or the state directory,
+  /// if any.
   var fileAccident: Accident?
 
-  /// The driver runs at most this many commands to bring the cluster up before it removes the
-  /// faults.
-  static let attemptsUnderFaults = 2
-  /// The `up` without faults must succeed within this virtual time.
+  /// The driver makes at most this many attempts to bring the cluster up while the injected faults
+  /// are active.
   ///
-  /// The time grows if the cluster file allows little parallelism.
+  /// Then it removes the faults.
+  static let attemptsUnderFaults = 2
+  /// Once the injected faults are removed, `up` must succeed within this virtual time.
+  ///
+  /// The limit is longer if the cluster file allows little parallelism.
   private var bound: Duration {
     let parallel = rehearsal.spec.parallel
     let nodesAtOnce = min(
@@ -98,8 +101,8 @@ struct SimulationDriver {
     close()
   }
 
-  /// Runs the scenario's command, runs `up` until the cluster is healthy, applies the accident if
-  /// there is one, and destroys the cluster.
+  /// Runs the scenario's command, runs `up` until the cluster is healthy, applies the scenario's
+  /// operator or host mistake if there is one, and destroys the cluster.
   mutating func runWholeScenario() {
     let scenario = simulationRun.scenario
     act()
@@ -114,7 +117,7 @@ struct SimulationDriver {
     close()
   }
 
-  /// Runs only the scenario's own command.
+  /// Runs the scenario's first command, without the `up` and `destroy` that normally follow it.
   mutating func runScenarioCommand() {
     act()
     close()
@@ -139,8 +142,7 @@ struct SimulationDriver {
 
   var isUp: Bool { simulationRun.timeToHealthy != nil }
 
-  /// Runs `up`, and runs it again two minutes later if the guards refused it during a leader
-  /// election.
+  /// Runs `up`, and runs it again two minutes later if it was refused while Mesos had no leader.
   mutating func upAwaitingElection() {
     let isElecting = cluster.read { $0.ensemble.mesosLeader == nil }
     up()
@@ -190,8 +192,8 @@ struct SimulationDriver {
 
   func request(_ action: Request.Action) -> Request {
     let drains = [.upgrade(isRelease: false), .resize].contains(simulationRun.scenario.act)
-    // Risks are accepted, because the simulated next version may not be on a documented upgrade
-    // path.
+    // The request uses `--accept-risk`, because the simulated next version may not be on a
+    // documented upgrade path.
     return Request(
       action, drains: drains && rehearsal.spec.dcos.version.drainsAgents, acceptsRisk: true)
   }

@@ -21,7 +21,7 @@ package struct SimulatedWorld: Sendable {
       /// This is true if the node has since written to a copy of this volume on another hypervisor.
       var isOutdated = false
       var modified: Int64?
-      /// This is the content of a data disk, or nil while the disk is blank.
+      /// This is the content of a data disk, or nil while the disk has no file system.
       var fileSystem: SimulatedFileSystem?
 
       var record: VolumeRecord {
@@ -37,7 +37,7 @@ package struct SimulatedWorld: Sendable {
     var volumes: [String: Volume] = [:]
     /// This is true if all pools with this name share one NFS directory.
     ///
-    /// `volumes` is then this host's possibly stale view of it.
+    /// `volumes` is then this hypervisor's possibly stale view of that directory.
     var isShared = false
     var isFull = false
   }
@@ -98,8 +98,8 @@ package struct SimulatedWorld: Sendable {
       case listens, cloudInitEnds, clockSyncs, shutsDown
       case generationEnds, installationEnds, upgradeEnds, settles
       case registers
-      /// The moment identifies the start of Exhibitor that scheduled the alarm, so restarting
-      /// Exhibitor cancels it.
+      /// The associated moment is when Exhibitor was started, so that restarting Exhibitor
+      /// invalidates these scheduled events.
       case zooKeeperStarts(Moment), exhibitorPolls(Moment)
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
@@ -142,7 +142,7 @@ package struct SimulatedWorld: Sendable {
   var host: HostFacts
   var marathon = SimulatedMarathon()
   var networks: [String: Network] = [:]
-  /// These network bridges exist on every host.
+  /// These network bridges exist on every hypervisor.
   var bridges: Set<String> = ["br0"]
   var pools: [String: Pool] = [:]
   /// These pools are no longer defined, but their directories remain.
@@ -165,7 +165,8 @@ package struct SimulatedWorld: Sendable {
   /// This maps the key of each system disk, in the form `pool/volume`, to the state of the guest on
   /// it.
   var machines: [String: SimulatedNode] = [:]
-  /// These two indices find an existing node's system disk by the node's name and by its address.
+  /// `disksByName` and the index below it find an existing node's system disk by the node's name
+  /// and by its address.
   private var disksByName: [NodeName: String] = [:]
   private var disksByAddress: [IPv4Address: String] = [:]
   /// The agenda contains the scheduled events, with the earliest first.

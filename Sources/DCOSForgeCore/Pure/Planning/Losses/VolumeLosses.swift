@@ -10,7 +10,7 @@ struct VolumeLosses {
 
   /// Returns the persistent volumes that are lost when the VM's disks are erased.
   ///
-  /// If `systemDiskOnly` is true, the volumes on data disks are left out.
+  /// If `systemDiskOnly` is true, the result omits the volumes on data disks.
   func losses(on vm: VM, systemDiskOnly: Bool = false) -> [Loss] {
     let metadata = vm.metadata
     let listed = observed.listedAgents?.agents(at: metadata.address).first
@@ -30,8 +30,8 @@ struct VolumeLosses {
     // A node that is not in the cluster file must be an agent, because only agents can be removed
     // from it.
     let role = disk.metadata?.role ?? inventory.spec.node(disk.node)?.role ?? .agent
-    // A committed wipe that is planned again finds the agent gone, and the first plan has already
-    // listed its volumes.
+    // When a wipe is planned again after it was recorded as begun, the agent is already gone from
+    // Mesos, and the wipe's first plan has listed its volumes.
     guard role.isAgent, disk.supersededOn == nil, !inventory.replacement.isCommitted else {
       return []
     }

@@ -60,7 +60,7 @@ struct ErasurePlanner {
 
   /// Returns the `erase-disks` step that ends a wipe, or no step if nothing is left to erase.
   ///
-  /// That step repeats the quorum guard for `masters`.
+  /// Before it erases the old disks of `masters`, that step checks the quorum again.
   func steps(
     _ nodeStates: [NodeState], after others: [PlannedStep], guarding masters: [NodeName] = []
   ) -> [PlannedStep] {
@@ -86,7 +86,7 @@ struct ErasurePlanner {
     nodeState.isReplaced ? nodeState.vm : nil
   }
 
-  /// Returns the node's kept disks that the wipe erases.
+  /// Returns the node's disks that have no VM and that the wipe erases.
   ///
   /// Disks that were kept from an earlier replacement of the VM are spared, because they may
   /// contain the only good copy of the data.

@@ -1,8 +1,8 @@
 import ForgeModel
 import ForgeSupport
 
-/// This planner plans each hypervisor's network, pool and base image, and records the migrations
-/// that were made with `virsh migrate`.
+/// This planner plans each hypervisor's network, pool and base image, and plans steps that record
+/// VM migrations made with `virsh migrate`.
 struct HypervisorPlanner {
   let inventory: ClusterInventory
   let step: StepFactory
@@ -144,7 +144,7 @@ extension Placement {
     for node in spec.nodes {
       let candidates = domains[node.name, default: []]
       guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record else {
-        // A node without a VM is placed on the hypervisor that has its kept disks.
+        // A node without a VM is placed on the hypervisor that has the disks of its former VM.
         let disks = kept[node.name, default: []].filter {
           $0.generation == blueprint.generation(node)
         }

@@ -1,6 +1,7 @@
 import ForgeModel
 
-/// This describes the build of a prepared layer that a node waits for before its VM is created.
+/// This describes the build of a prepared layer (a disk image with the prerequisites installed)
+/// that a node waits for before its VM is created.
 struct LayerBuild: Hashable {
   /// The temporary VM that builds the layer runs in the place of this node's VM.
   var builder: NodeName
@@ -8,12 +9,14 @@ struct LayerBuild: Hashable {
   /// This is the step that serves DC/OS's packages, or nil if the build does not have to wait for
   /// them.
   var serve: StepID?
-  /// This node builds the same layer first on another hypervisor, which may share the pool's
-  /// directory.
+  /// This node builds the same disk image on another hypervisor.
+  ///
+  /// That build runs first, because the two hypervisors may share the pool's directory.
   var previous: NodeName?
 }
 
-/// This planner chooses which prepared layers a run builds, and which nodes wait for them.
+/// This planner chooses which prepared layers (disk images with the prerequisites installed) a run
+/// builds, and which nodes wait for them.
 struct LayerPlanner {
   /// This says whether, and after which step, the VM that builds a layer can download DC/OS's
   /// packages.
@@ -26,7 +29,8 @@ struct LayerPlanner {
   let packages: Packages
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// Packages are staged in a layer only if the installer has at least this many bytes.
+  /// DC/OS's packages are unpacked into a prepared disk image only if the installer has at least
+  /// this many bytes.
   ///
   /// A smaller installer is faster to unpack on each node. DC/OS's own installers have about 1 GB.
   private static let minimumInstallerSizeForStaging: Int64 = 64 << 20
@@ -73,8 +77,9 @@ struct LayerPlanner {
       }
       guard let builder = candidates.first?.name else { continue }
       let previous = lastBuilders.updateValue(builder, forKey: usable[0])
-      // Some nodes prepare themselves without the layer, to use the slots that would be idle while
-      // the builder waits for the packages and unpacks them.
+      // Some nodes install their own prerequisites instead of waiting for the layer. They use the
+      // `parallel.preparations` capacity that would be idle while the layer's builder waits for the
+      // packages and unpacks them.
       let idle = serve == nil ? 0 : (slots ?? 1) - 1
       let others = indices.filter { nodeStates[$0].node.name != builder }
       let independent = Set(isShared ? others.prefix(idle) : others[...])

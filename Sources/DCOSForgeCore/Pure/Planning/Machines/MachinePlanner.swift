@@ -30,13 +30,13 @@ struct MachinePlanner {
       steps.append(
         step(
           .machine, node.name, reason: reason,
-          // The layer is built even if the configuration is rejected, because it makes the next run
-          // faster.
+          // The prepared disk image is built even if the DC/OS configuration is rejected, because
+          // the image makes the next run faster.
           requires: masterListChecks(before: nodeState) + [build?.serve].compactMap(\.self),
           after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
         ).with(machineArguments(nodeState)))
-      // A master that starts from a layer may exceed the preparation limit, because it only has to
-      // boot and the quorum needs every master.
+      // A master that starts from a prepared disk image may exceed the `parallel.preparations`
+      // limit, because it only has to boot and the quorum needs every master.
       steps[steps.count - 1].mayExceedPreparationLimit =
         blueprint.spec.parallel.preparations == nil && node.role == .master
         && (build != nil || !layerNote(node).isEmpty)

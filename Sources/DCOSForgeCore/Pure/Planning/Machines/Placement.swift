@@ -2,9 +2,9 @@ package import ForgeModel
 
 /// A placement assigns each node's VM to a hypervisor.
 ///
-/// An existing VM stays where it is. New VMs are placed by each host's total memory and the memory
-/// that is allocated to VMs there. Free memory is not used, because it differs each time it is
-/// read.
+/// An existing VM stays where it is. New VMs are placed according to each hypervisor's total memory
+/// and the memory that is allocated to VMs there. Free memory is not considered, because it differs
+/// each time it is read.
 package struct Placement: Hashable, Sendable {
   /// This maps each node to the name of its hypervisor.
   package private(set) var hypervisors: [NodeName: String] = [:]
@@ -12,7 +12,7 @@ package struct Placement: Hashable, Sendable {
   ///
   /// It is empty if the cluster has only one hypervisor.
   package private(set) var reasons: [NodeName: String] = [:]
-  /// The hosts are in the order of the cluster file.
+  /// The hypervisors are in the order of the cluster file.
   private var hosts: [Host]
   /// This lists, for each hypervisor, the first of its agents in the order of the cluster file.
   private var firstAgents: [NodeName] = []
@@ -27,7 +27,7 @@ package struct Placement: Hashable, Sendable {
   /// All memory values are in bytes.
   private struct Host: Hashable, Sendable {
     let spec: HypervisorSpec
-    /// The cluster may use this much memory on the host.
+    /// This is the memory, in bytes, that the cluster may use on the hypervisor.
     let room: Int64
     var masters = 0
     var publicAgents = 0
@@ -69,8 +69,8 @@ package struct Placement: Hashable, Sendable {
 
   /// Assigns a hypervisor to each node of the cluster.
   ///
-  /// The VMs in the first dictionary stay on the hypervisors that it names. `room` gives the memory
-  /// that other domains leave on each host.
+  /// The VMs in `fixedHypervisors` stay on the hypervisors that it names. `room` gives the memory
+  /// that domains outside the cluster leave on each hypervisor.
   package init(_ spec: ClusterSpec, fixedHypervisors: [NodeName: String], room: [String: ByteCount])
   {
     hosts = spec.hypervisors.map {

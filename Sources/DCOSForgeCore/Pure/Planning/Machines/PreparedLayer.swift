@@ -4,14 +4,15 @@ import ForgeNodeProtocol
 /// A prepared layer is a sealed disk that replaces the base image as the backing file of new system
 /// disks.
 ///
-/// It contains the prerequisites, and optionally DC/OS's staged packages. It consists of two
+/// It contains the prerequisites, and optionally DC/OS's unpacked packages. It consists of two
 /// volumes in the cluster's pool: the disk, and an empty marker that is created after the disk is
 /// sealed and its builder VM is removed. A disk without the marker is left over from an interrupted
 /// run, and is never used as a backing file.
 package struct PreparedLayer: Hashable, Sendable {
   /// The layer's disk is itself backed by the base image.
   package var disk: VolumeDefinition
-  /// The existence of this empty volume records that the disk is sealed.
+  /// The existence of this empty volume records that the layer's disk is complete and may be used
+  /// as a backing file.
   package var seal: VolumeDefinition
 
   private static let prefix = "prepared-"
@@ -61,10 +62,11 @@ package struct PreparedLayer: Hashable, Sendable {
 }
 
 extension Blueprint {
-  /// This is false if the request disables prepared layers, or if a site script runs before the
-  /// prerequisites.
+  /// This is true if VMs may start from prepared layers (disk images with the prerequisites
+  /// installed).
   ///
-  /// Such a script may make changes that suit only one node.
+  /// It is false if the request disables them, or if one of the operator's scripts runs before the
+  /// prerequisites, because such a script may make changes that suit only one node.
   var usesLayers: Bool {
     request.usesPreparedLayer
       && !wanted.spec.site.scripts.contains { $0.phase == .beforePrerequisites }
@@ -117,12 +119,12 @@ extension Blueprint {
 }
 
 extension NodeSpec {
-  /// A node with data disks cannot use a prepared layer, because Docker would start before the data
-  /// disks are mounted.
+  /// This is false for a node with data disks, because in a prepared layer Docker would start
+  /// before the data disks are mounted.
   var canUsePreparedLayer: Bool { size.dataDisks.isEmpty }
 }
 
-/// This is a sealed prepared layer that backs no disk in its pool.
+/// This is a completed prepared layer that no disk in its pool uses as a backing file.
 ///
 /// Only `disks delete` and `destroy` erase it.
 package struct UnusedLayer: Hashable, Sendable {

@@ -32,8 +32,8 @@ struct ReimagePlanner {
     }
     reimage.arguments = .reimage(savesCheckpoint: savesCheckpoint, isForced: isForced)
     guard !isAgent else { return [reimage, recovery] }
-    // The bootstrap node and the masters are the nodes that an agent's reimage waits for, so their
-    // own reimage must not wait for them.
+    // An agent's reimage waits until the bootstrap node and the masters are reachable. A reimage of
+    // those nodes themselves must not wait for that.
     reimage.requires.removeAll { $0.kind == .reachable }
     reimage.after = []
     return [reimage]

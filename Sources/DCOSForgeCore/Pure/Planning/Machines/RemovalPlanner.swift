@@ -74,7 +74,7 @@ struct RemovalPlanner {
 
   /// Returns true if the node leaves Mesos and the ensemble gracefully.
   ///
-  /// `wipe --force` skips that, but only for the nodes that it wipes.
+  /// With `wipe --force`, the wiped nodes do not, but all other nodes still do.
   private func drains(_ node: NodeSpec) -> Bool {
     !request.force || !inventory.replacement.nodes.contains(node.name)
   }
@@ -102,7 +102,8 @@ struct RemovalPlanner {
     return "VM is replaced; " + (erases ? "erases its disks first" : "its disks are erased last")
   }
 
-  /// These masters may belong to a ZooKeeper ensemble, and the plan does not recreate them.
+  /// These are the masters that may belong to a ZooKeeper ensemble and that the plan does not
+  /// recreate.
   private var remainingMasters: [NodeSpec] {
     spec.nodes(.master).filter { master in
       guard !inventory.transition(master).createsVM else { return false }
@@ -156,8 +157,8 @@ struct RemovalPlanner {
         .retire, metadata.node, reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
-    // Retiring every agent needs a confirmation, because a missing line in the cluster file is the
-    // more likely cause.
+    // Retiring all agents needs a confirmation, because a line that is missing from the cluster
+    // file by mistake is more likely than that intent.
     if steps.count > 1, !spec.nodes.contains(where: \.role.isAgent) {
       steps[0].losses.append(Loss(.detach, .data, of: nil, "the cluster from all of its agents"))
     }

@@ -114,8 +114,8 @@ struct PowerPlanner {
   /// the followers because it has every transaction. The bootstrap node stops last because it may
   /// be the time server.
   func stopSteps(_ nodeStates: [NodeState], _ mode: StopMode) -> [PlannedStep] {
-    // A saved guest counts as stopped for a plain `stop`, but its disks are not in a consistent
-    // state.
+    // A guest whose memory was saved to a file counts as stopped for a plain `stop`, but its disks
+    // are not in a consistent state.
     let stopsSaved = request.command == .snapshot || mode == .forced
     let on = Set(
       nodeStates.compactMap(\.vm).filter {

@@ -15,8 +15,8 @@ struct StartPlanner {
     var reachable = step(
       .reachable, name,
       reason: isUnreachable ? nodeState.missingFactsReason ?? "" : "already installed")
-    // This step takes no preparation slot. Otherwise the first master would occupy a slot while it
-    // waits for a quorum with masters that cannot boot.
+    // This step does not count against the `parallel.preparations` limit. Otherwise the first
+    // master could use up the limit while it waits for a quorum with masters that cannot boot.
     reachable.usesPreparationSlot = false
     reachable.arguments = .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)
     guard case .start = nodeState.transition else { return [reachable] + stepsAfterBoot(nodeState) }

@@ -6,15 +6,19 @@ import ForgeNodeProtocol
 struct LostMajority: Sendable {
   var lost: [NodeName]
   var survivors: [NodeName]
-  /// This is true once all masters have staged the surviving master's data.
+  /// This is true once the surviving master's data has been copied to all masters.
   ///
   /// Some masters may have run with that data since.
   var isCommitted: Bool
   /// These lost masters may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
-  /// This is true if the lost disks reappeared when the rebuild had done nothing but stop services.
+  /// This is true if the lost disks reappeared while the rebuild had done nothing yet but stop
+  /// services.
   var isAbandoned = false
-  /// If the data may not really be lost, the operator must try this remedy before a rebuild.
+  /// This is the remedy that the operator must try before a rebuild, because the data may not
+  /// really be lost.
+  ///
+  /// It is nil if there is no such remedy.
   var remedyBeforeRebuild: Remedy?
   /// This is true if a lost master still has its VM or another disk, so its missing disk may be
   /// only temporarily unavailable.
@@ -41,7 +45,7 @@ struct MasterCensus {
 
   private enum DataState {
     case data, nothing
-    /// The master does not respond, and has never passed the quorum gate.
+    /// The master does not respond, and has never passed dcosforge's quorum check.
     case unknown
     /// DC/OS is installed on the master, but nothing shows that the master has joined the ensemble.
     case unjoined

@@ -64,7 +64,7 @@ package struct Problem: Hashable, Sendable {
     case make
     /// The repair stops and starts the VM, so that the VM takes the address from the cluster file.
     case restart
-    /// The repair recreates the VM, unless that would break the quorum.
+    /// The repair recreates the VM with a new system disk, unless that would break the quorum.
     case reimage
     /// The repair replaces the VM's missing disks, and keeps its other disks.
     case replaceDisk = "replace-disk"
@@ -81,7 +81,7 @@ package struct Problem: Hashable, Sendable {
   }
 
   package var kind: Kind
-  /// This is nil for a problem of the whole cluster, its network or its pool.
+  /// This is the affected node, or nil for a problem of the whole cluster, its network or its pool.
   package var node: NodeName?
   /// This describes the symptom that was observed.
   package var seen: String

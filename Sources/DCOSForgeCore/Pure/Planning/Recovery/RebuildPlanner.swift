@@ -86,8 +86,8 @@ struct RebuildPlanner {
     var names = loss.isCommitted ? loss.survivors : masters.map(\.node.name)
     var steps: [PlannedStep] = []
     if loss.survivors.isEmpty || loss.isAbandoned {
-      // If no survivor is left, the last one was lost during an earlier rebuild, and only the
-      // masters that record that rebuild must be resumed.
+      // If no surviving master is left, the last one was lost during an earlier rebuild. Services
+      // must then be resumed only on the masters that have a record of that rebuild.
       names = masters.filter { $0.facts?.rebuild != nil }.map(\.node.name)
     } else {
       steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, nodeStates)

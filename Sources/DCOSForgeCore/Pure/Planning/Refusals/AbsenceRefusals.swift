@@ -15,8 +15,8 @@ extension Blueprint {
     let names = Set(expected.compactMap(\.record.diskName))
     guard !request.replacesMissingDisks, !names.isEmpty, names.isDisjoint(with: contents.volumes)
     else { return nil }
-    // With a single VM, a surviving copy of its metadata shows that the pool is mounted and only
-    // the disk is lost.
+    // If the hypervisor has only one VM, that VM's metadata volume in the pool shows that the pool
+    // is mounted and that just the disk is lost.
     let copies = expected.map {
       identity.volumes(of: $1.node, generation: $1.generation).metadataVolume
     }
@@ -76,8 +76,8 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep the VM"), .wipe(node.name.description)])
   }
 
-  /// Returns a refusal if the node has kept disks of a later generation than the state directory
-  /// knows.
+  /// Returns a refusal if a former VM of the node left disks of a later generation than the state
+  /// directory knows.
   ///
   /// This happens when the node was wiped from another state directory.
   func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {

@@ -42,8 +42,9 @@ struct ExistingMachineReview {
     }
   }
 
-  /// Within each group of machines with the same machine ID, the machines that have DC/OS installed
-  /// come first.
+  /// This groups the existing machines by machine ID.
+  ///
+  /// In each group, the machines that have DC/OS installed come first.
   private var machinesByID: [String: [NodeState]] {
     let known = nodeStates.filter { $0.facts?.machine?.id.isEmpty == false }
     let ordered = [true, false].flatMap { runs in known.filter { $0.facts?.dcos.isFinished == runs }
@@ -51,8 +52,9 @@ struct ExistingMachineReview {
     return Dictionary(grouping: ordered) { $0.facts?.machine?.id ?? "" }
   }
 
-  /// Installed machines that share a machine ID only get a warning, because DC/OS runs on them and
-  /// a new ID would need a reboot.
+  /// These warnings name the installed machines that share a machine ID.
+  ///
+  /// Such machines are not refused, because DC/OS runs on them and a new ID would need a reboot.
   var cloneWarnings: [String] {
     machinesByID.values.map { $0.filter { $0.facts?.dcos.isFinished == true } }
       .filter { $0.count > 1 }

@@ -74,8 +74,8 @@ struct FileReview {
     }
     let createsDisks = !new.isEmpty || kinds.contains(.reimage)
     add(wanted.image.damage, stops: kinds.contains(.baseImage) && createsDisks)
-    // An undamaged recovered installer with an error is for another version, so the cluster cannot
-    // have been installed from it.
+    // If an installer that was recovered from the nodes is undamaged but still has an error, it is
+    // for another version, so the cluster cannot have been installed from it.
     let isIntactRecoveredInstaller = wanted.installer.isRecovered && wanted.installer.damage == nil
     add(
       wanted.installer.fault(for: spec),

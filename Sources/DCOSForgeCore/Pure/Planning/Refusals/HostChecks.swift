@@ -102,7 +102,8 @@ struct HostChecks {
       seen: "no conflict for subnet \(network.cidr) or network \(network.name)")
     check.refusals = networkRefusals(found)
     let active = found.networks.first { $0.uuid == network.uuid && $0.isActive }
-    // If the cluster has VMs, the check of each VM already refuses a changed subnet.
+    // If the cluster has VMs, a changed subnet is already refused when each VM is compared with the
+    // cluster file.
     if let cidr = active?.cidr, cidr != network.cidr, inventory.owned.isEmpty {
       let stop = hypervisor.virsh(["net-destroy", network.name])
       check.refusals.append(

@@ -25,8 +25,8 @@ struct ImageReview {
 
   private var toleratesOtherImages: Bool {
     let image = image
-    // Other images are tolerated during an upgrade, because a wipe is refused until the upgrade is
-    // done.
+    // VMs on other base images are tolerated during an upgrade, because the wipe that would replace
+    // them is refused until the upgrade is done.
     return inventory.request.command == .repair || isUpgrading
       || inventory.owned.contains { $0.metadata.parts[.image] == image }
       || nodeStates.contains { nodeState in

@@ -1,14 +1,17 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This review compares a node that has kept disks but no VM with the settings of its last VM.
+/// This review applies to a node whose VM was removed but whose disks were kept.
+///
+/// It compares the node's settings in the cluster file with those of its last VM.
 struct KeptDiskReview {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
-  /// Returns the kept disks of the node's current generation on all hypervisors.
+  /// Returns the disks of the node's current generation that are left without a VM, on all
+  /// hypervisors.
   private func disks(of node: NodeSpec) -> [KeptDisk] {
     inventory.keptDisksByNode[node.name, default: []].filter {
       $0.generation == blueprint.generation(node)
@@ -33,9 +36,9 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// Returns the metadata for a VM that is defined over the node's kept disks.
+  /// Returns the metadata for a new VM that uses the disks of the node's former VM.
   ///
-  /// It names only the SSH keys that the system disk is known to have.
+  /// The metadata names only the SSH keys that the system disk is known to have.
   func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
     var metadata = blueprint.metadata(node)
     // The disk has completed its first boot, and a master on it may already belong to the ensemble.
@@ -66,8 +69,8 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// Returns the differences between the node's kept disks and the cluster file that only a reimage
-  /// could apply.
+  /// Returns the differences between the disks of the node's former VM and the cluster file that
+  /// only a reimage could apply.
   private func changesRequiringReimage(of node: NodeSpec) -> [MachineChange] {
     guard var former = formerMetadata(of: node) else { return [] }
     // A data disk that was deleted and removed from the cluster file does not count as a
@@ -84,7 +87,8 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns true if a node may return with its kept disks although this change is not applied.
+  /// Returns true if a node may return with the disks of its former VM although this change is not
+  /// applied.
   ///
   /// The node works with its old value, and the other nodes may already have the new value.
   private func isTolerated(_ change: MachineChange) -> Bool {
@@ -101,7 +105,7 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns a refusal if a new VM must not be attached to the node's kept disks.
+  /// Returns a refusal if a new VM must not use the disks that the node's former VM left behind.
   func keptDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let overlaid = disks(of: node).compactMap { disk in
@@ -109,7 +113,8 @@ struct KeptDiskReview {
         $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
       }
     }
-    // Duplicate copies need no check here, because the existing VM identifies the node's copy.
+    // Duplicate copies of a disk need no check here, because the existing VM shows which copy is
+    // the node's.
     if case .remake = nodeState.transition { return overlaid.first }
     if let refusal = duplicateDiskRefusal(node) ?? supersededRefusal(disks(of: node))
       ?? overlaid.first
@@ -143,8 +148,8 @@ struct KeptDiskReview {
       next: [.revert("give the node its former values"), .wipe(node.name.description)])
   }
 
-  /// Returns a refusal if the node's system disk may only be hidden, in an unmounted pool on a
-  /// reinstalled host or in an inactive pool on another host.
+  /// Returns a refusal if the node's system disk may be hidden rather than lost: in an unmounted
+  /// pool on a reinstalled hypervisor, or in an inactive pool on another hypervisor.
   private func hiddenDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let host = inventory.placement[name]
@@ -184,7 +189,7 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns a refusal if a kept disk exists in several copies that may differ.
+  /// Returns a refusal if a disk of the node's former VM exists in several copies that may differ.
   ///
   /// A migration that copies storage leaves the old files behind. Identical entries are accepted,
   /// because hypervisors that share a pool each list the same file.
@@ -217,8 +222,8 @@ struct KeptDiskReview {
         ?? (inventory.hasInstalledMember ? [] : nil),
       blueprint.keptVolumes(of: node, among: names) == nil
     else { return nil }
-    // The missing disk is expected if kept disks show an unfinished wipe, or a retired agent that
-    // Mesos still lists at this address.
+    // The missing disk is expected if the disks without a VM show an unfinished wipe, or a retired
+    // agent that Mesos still lists at this address.
     let isExplained =
       inventory.keptDisksByNode[node.name, default: []].contains {
         $0.metadata?.isPendingReplacement == true
@@ -238,7 +243,7 @@ struct KeptDiskReview {
       "the node from its data: no hypervisor has its disk, so it starts empty")
   }
 
-  /// Returns a refusal if the kept disks are outdated copies that a migration left behind.
+  /// Returns a refusal if the disks are outdated copies that a VM migration left behind.
   private func supersededRefusal(_ disks: [KeptDisk]) -> ForgeError? {
     guard let disk = disks.first(where: \.isMarkedSuperseded),
       let host = spec.hypervisors.first(where: { $0.name == disk.id.hypervisor })

@@ -96,8 +96,8 @@ struct MachineRefusals {
       {
         return refusal
       }
-      // If the keys do not match, the other differences may only mean that the VM belongs to
-      // someone else.
+      // If the VM's SSH keys are not this cluster's, the other differences may mean no more than
+      // that the VM belongs to someone else.
       if changes.contains(where: { $0.need == .keys }), let metadata = nodeState.vm?.metadata {
         return inventory.ownership.error(for: metadata).asRefusal
       }
@@ -229,8 +229,8 @@ struct MachineRefusals {
     } + undefinedMasterRefusals
   }
 
-  /// These refusals name the ensemble members that were removed from the cluster file, and have
-  /// kept disks but no VM.
+  /// These refusals name the ensemble members that were removed from the cluster file, and whose
+  /// disks remain although their VMs are gone.
   private var undefinedMasterRefusals: [ForgeError] {
     let members = inventory.keptDisks.filter {
       $0.metadata?.role == .master && $0.metadata?.awaitsQuorumVerification == false

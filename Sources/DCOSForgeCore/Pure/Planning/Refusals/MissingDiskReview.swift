@@ -169,7 +169,7 @@ struct MissingDiskReview {
       next: [restore] + poolRemedies + [force], disposition: .final)
   }
 
-  /// A plan that replaces the missing disks reports this loss.
+  /// This is the loss that a plan reports if it replaces the missing disks.
   var loss: Loss {
     let lost = storage.missing.map(\.purpose)
     let kept = storage.kept.map(\.mount)

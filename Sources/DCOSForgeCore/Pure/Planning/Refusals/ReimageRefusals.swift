@@ -73,8 +73,8 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns the change of SSH user or port if the old system disk could not be read, because that
-  /// disk may not accept the new login.
+  /// Returns the pending change of SSH user or port if listing the persistent volumes on the old
+  /// system disk failed, because the system on that disk may not accept the new login.
   private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
     guard case .failure? = nodeState.systemVolumes else { return nil }
     return nodeState.reimageChanges(to: blueprint).first {

@@ -40,8 +40,8 @@ package struct AttributeUpdate: Sendable {
           configuredHosts?.allSatisfy(isHost) == true ? configuredHosts : [host]
       }
     }
-    // The pending names are included, so that a change that was interrupted and then reverted in
-    // the cluster file is undone.
+    // The names from an unfinished attribute change are included, so that such a change is undone
+    // if the cluster file has been reverted since.
     let pending = (record.pending ?? "").split(separator: ";").map(String.init)
     let names = wanted.names(differingFrom: applied ?? wanted).union(pending)
     isPartlyApplied = !AgentAttributes(record.configured).names(differingFrom: applied ?? wanted)

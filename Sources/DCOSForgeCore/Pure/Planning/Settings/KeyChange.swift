@@ -31,7 +31,8 @@ package struct KeyChange: Sendable {
     for blob in Set([file, seed, applied, wanted].flatMap(\.keys)).sorted() where blob != own {
       let present = file[blob] ?? []
       let keys = wanted[blob] ?? []
-      // The seed image's keys always count as managed, because `cloud-init clean` reinstalls them.
+      // The seed image's keys always count as added by dcosforge, because `cloud-init clean`
+      // reinstalls them.
       guard present.isEmpty || applied[blob] != nil || seed[blob] != nil else {
         foreign.append(present[0])
         continue
@@ -46,7 +47,8 @@ package struct KeyChange: Sendable {
       edit.remove.append(blob)
       edit.append += keys.map(\.line)
       guard let key = keys.first ?? present.first else { continue }
-      // The prefix records the key as managed during the edit, without matching any listed line.
+      // The `pending` prefix records the key as managed by dcosforge during the edit, and keeps the
+      // line from matching any line in the cluster file.
       edit.during.append("pending " + key.line)
       let verb = if keys.isEmpty { "revoke " } else if present.isEmpty { "add " } else { "update " }
       actions.append(verb + key.label)

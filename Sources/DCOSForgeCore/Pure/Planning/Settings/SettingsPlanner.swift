@@ -97,10 +97,10 @@ struct SettingsPlanner {
       + nodes.map { text, names in "\(names.brief): \(text)" }.sorted()
   }
 
-  /// Returns warnings about the key changes on these nodes.
+  /// Returns warnings about the changes of authorized keys on these nodes.
   ///
-  /// They are for commands that apply `ssh.authorized_keys` as a side effect, and do not print
-  /// their steps before asking for confirmation.
+  /// The warnings are for commands that apply `ssh.authorized_keys` as a side effect and do not
+  /// print their steps before asking for confirmation.
   func keyWarnings(on nodes: Set<NodeName>) -> [String] {
     let due = owned.map(\.metadata).filter {
       nodes.contains($0.node) && blueprint.isDue(.login, in: $0)

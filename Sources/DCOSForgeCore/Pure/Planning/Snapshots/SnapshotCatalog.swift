@@ -10,7 +10,8 @@ package struct SnapshotCatalog {
     package var name: String
     /// This is the snapshot's name in libvirt.
     let id: String
-    /// This is the creation time of the last VM's snapshot, in seconds since 1970-01-01 00:00 UTC.
+    /// This is the time at which the last of the per-VM snapshots was created, in seconds since
+    /// 1970-01-01 00:00 UTC.
     package var made: Int64
     /// The snapshot contains the VMs of these nodes, which are in the order of the cluster file.
     package var nodes: [NodeName]

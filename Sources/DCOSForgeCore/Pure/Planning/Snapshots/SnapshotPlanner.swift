@@ -50,8 +50,8 @@ struct SnapshotPlanner {
       }
     } catch {
       var error = error
-      // Abandoning the restore is offered, because other commands are refused until the restore is
-      // finished or abandoned.
+      // Abandoning the unfinished restore is offered as a remedy, because other commands are
+      // refused until the restore is finished or abandoned.
       if phase == .restore,
         inventory.owned.contains(where: { $0.metadata.pendingSnapshotRestore == name })
       {

@@ -12,7 +12,8 @@ struct DriftReview {
   let leaving: Set<IPv4Address>
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// Returns the changes on these nodes that are not in the cluster file or `genconf/`.
+  /// Returns the DC/OS configuration changes that were made on these nodes and are not in the
+  /// cluster file or `genconf/`.
   private func drift(of nodes: [NodeSpec]) -> [Drift] {
     guard !drifts.isEmpty else { return [] }
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
@@ -23,7 +24,8 @@ struct DriftReview {
       })
   }
 
-  /// Returns a loss for each outside change that an upgrade of these nodes would undo.
+  /// Returns a loss for each change that was made outside dcosforge and that an upgrade of these
+  /// nodes would undo.
   func losses(on nodes: [NodeSpec]) -> [Loss] {
     nodes.flatMap { node in
       drift(of: [node]).map { drift in
@@ -39,7 +41,7 @@ struct DriftReview {
   }
 
   /// This refusal is set if the upgrade would undo changes that were made outside dcosforge, unless
-  /// the operator accepts the risk.
+  /// the operator passes `--accept-risk`.
   var refusal: ForgeError? {
     let drift = drift(of: upgrade.nodes)
     guard !drift.isEmpty, !blueprint.request.acceptsRisk else { return nil }

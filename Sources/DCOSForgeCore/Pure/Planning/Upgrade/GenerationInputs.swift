@@ -18,7 +18,8 @@ package struct GenerationInputs: Hashable, Sendable {
     var line: String { "\(name) \(value)" }
   }
 
-  /// This constant and the next name the two inputs that are neither DC/OS parameters nor files.
+  /// `version` and `installer` name the two generator inputs that are neither DC/OS parameters nor
+  /// files.
   package static let version = "version"
   static let installer = "installer"
   /// `upgrade.sh` adds an input of this name to a node's record while it replaces DC/OS on that
@@ -31,10 +32,12 @@ package struct GenerationInputs: Hashable, Sendable {
   /// A value with more characters than this is recorded as a digest.
   static let maximumClearTextLength = 200
 
-  /// This value replaces the installer's checksum on a cluster that was installed by hand.
+  /// This value stands in for the installer's checksum if the cluster was installed by hand.
   static let unknownInstaller = "unknown"
 
-  /// This prefix marks the checksum of a recovered installer, which differs with each recovery.
+  /// This prefix marks the checksum of an installer that was recovered from a running node.
+  ///
+  /// That checksum differs with each recovery.
   private static let recovered = "recovered-"
 
   init(_ wanted: WantedCluster) {
@@ -43,15 +46,15 @@ package struct GenerationInputs: Hashable, Sendable {
       ($0.isRecovered ? Self.recovered : "") + Blueprint.short($0.sum.description)
     }
     if let missing = wanted.missing[.installer] {
-      // The recorded name is reused, because a checksum alone does not say whether the missing
-      // installer was a recovered one.
+      // The previously recorded installer value is reused, because a checksum alone does not say
+      // whether the missing installer had been recovered from a node.
       let recorded = wanted.recordedInstaller
       if missing.sum == nil || recorded == name.map({ Self.recovered + $0 }) { name = recorded }
     }
     self.init(wanted.spec.dcos.version, installer: name, wanted.genconf)
   }
 
-  /// Derives the inputs from the configuration that is active on a node.
+  /// Derives the inputs of DC/OS's generator from the configuration that is active on a node.
   ///
   /// Throws a `step` error if that configuration cannot be read.
   package init(_ active: ActiveConfiguration, of node: String) throws(ForgeError) {
@@ -109,12 +112,12 @@ package struct GenerationInputs: Hashable, Sendable {
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
-  /// Returns the `recorded` inputs with the wanted installer substituted, if the versions are equal
-  /// and either installer is unknown.
+  /// Returns the `recorded` generator inputs with their installer checksum replaced by this list's,
+  /// if the DC/OS versions are equal and either installer is unknown.
   ///
-  /// If `installed` is true, the same applies to a recovered installer. It does not apply to the
-  /// bootstrap node's generated files, because generating them again is what verifies a recovered
-  /// installer.
+  /// If `installed` is true, the checksum is also replaced if either installer was recovered from a
+  /// node. `installed` is false for the bootstrap node's generated files, because generating them
+  /// again is what verifies a recovered installer.
   func matchingInstaller(in recorded: String, installed: Bool) -> String {
     let old = GenerationInputs(text: recorded)
     guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],
@@ -199,8 +202,8 @@ package struct GenerationInputs: Hashable, Sendable {
     }
   }
 
-  /// Returns a parameter's value as record formats 1 to 3 stored it: its source text from the YAML
-  /// file, or a digest for a secret, compound or long value.
+  /// Returns a parameter's value as formats 1 to 3 of a node's installation record stored it: its
+  /// source text from the YAML file, or a digest for a secret, compound or long value.
   static func spelling(of parameter: WrittenParameter) -> String {
     let lines = parameter.lines
     let isSecret =

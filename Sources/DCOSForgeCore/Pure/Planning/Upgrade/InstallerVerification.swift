@@ -2,7 +2,8 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This contains a running node's `genconf/` files, which are used to verify a recovered installer.
+/// This contains a running node's `genconf/` files, which are used to verify an installer that was
+/// recovered from the cluster.
 ///
 /// From these files, the installer must generate the same configuration ID that the node runs. That
 /// ID is a hash of the installer's commit, packages and templates, and of all parameters.
@@ -23,7 +24,7 @@ package struct InstallerVerification: Equatable, Sendable {
     for (path, script) in genconf.originalScripts {
       if let path = Self.genconfPath(path) { files[path] = script }
     }
-    // The directory of check programs counts even if it is empty.
+    // The directory of check programs must exist for the generator, even if it is empty.
     let directory =
       node.about.packages.contains("/custom-check-bins--")
       ? Self.genconfPath(genconf.values["custom_check_bins_dir"] ?? "genconf/check_bins") : nil

@@ -2,12 +2,13 @@ import ForgeGenconf
 import ForgeModel
 package import ForgeNodeProtocol
 
-/// This describes how the configuration that is active on a node differs from the inputs that
+/// This describes how the DC/OS configuration that is active on a node differs from the one that
 /// dcosforge recorded there.
 package struct NodeDrift: Hashable, Sendable {
   /// In each change, `old` is the recorded value and `new` is the active value.
   package private(set) var changes: [GenerationInputs.Change] = []
-  /// These are the recorded inputs, corrected to match the active configuration.
+  /// These are the inputs to DC/OS's generator that the node has recorded, corrected to match its
+  /// active configuration.
   package private(set) var inputs: GenerationInputs
 
   /// A change gets this name if the configuration ID differs although no parameter or file does, as
@@ -20,7 +21,8 @@ package struct NodeDrift: Hashable, Sendable {
   /// ID differ from it.
   package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
-  /// Compares a node's active configuration with its record.
+  /// Compares a node's active DC/OS configuration with the configuration that dcosforge recorded
+  /// there.
   ///
   /// The `known` configurations are used to resolve the digests in a record of an earlier format.
   package init(_ active: ActiveConfiguration, known: [GenconfFiles]) {
@@ -49,8 +51,8 @@ package struct NodeDrift: Hashable, Sendable {
         return Self.isScriptEdit(change) || !isDigest
           || values.contains(.init(name: change.name, value: old))
       }
-      // If no ID was recorded, the changes are dismissed when DC/OS ignores all the changed
-      // parameters.
+      // If no configuration ID was recorded and DC/OS ignores all the changed parameters, the
+      // changes are not reported.
       if !isAdopted, record.recordedID.isEmpty, !changes.isEmpty, let version = active.version,
         version == inputs.version, !changes.contains(where: { $0.name.hasPrefix("genconf/") }),
         recovered.ignores(changes.map(\.name), in: version)
@@ -114,8 +116,8 @@ package struct NodeDrift: Hashable, Sendable {
     return own.contains(0x0D) && own.replacing([0x0D, 0x0A], with: [0x0A]) == installed
   }
 
-  /// Returns the changes on a node since the inputs `base` were imported, for which the local
-  /// `files` still have the old value.
+  /// Returns the configuration changes that were made on a node since it was imported with the
+  /// generator inputs `base`, and for which the local `files` still have the old value.
   package static func changes(
     on active: ActiveConfiguration, since base: String, missingFrom files: GenerationInputs
   ) -> [GenerationInputs.Change] {
@@ -125,13 +127,13 @@ package struct NodeDrift: Hashable, Sendable {
     return NodeDrift(active, known: []).changes.filter { files.has($0.old, for: $0.name) }
   }
 
-  /// Returns the changes that applying the `wanted` inputs would undo.
+  /// Returns the changes on the node that an upgrade to the `wanted` configuration would undo.
   package func changes(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes.filter { wanted[$0.name] != $0.new }
   }
 
-  /// Returns the changes that applying the `wanted` inputs would undo, except those that cannot be
-  /// expressed in the cluster file or `genconf/`.
+  /// Returns the changes on the node that an upgrade to the `wanted` configuration would undo,
+  /// except those that cannot be expressed in the cluster file or `genconf/`.
   package func edits(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes(missingFrom: wanted).filter { $0.name != Self.id && !$0.name.hasPrefix(Self.bin) }
   }

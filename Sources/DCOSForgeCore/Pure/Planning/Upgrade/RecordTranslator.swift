@@ -2,7 +2,8 @@ import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This type translates the inputs that nodes have recorded into the current record format.
+/// This type translates a node's record of the inputs to DC/OS's generator into the current record
+/// format.
 ///
 /// Formats 1 to 3 recorded a parameter's source text instead of its value. That difference must not
 /// count as a change, or `up` would start an upgrade that nobody asked for.
@@ -25,7 +26,8 @@ struct RecordTranslator {
   /// The two scripts differ only in their comments.
   private static let bundledIPDetectDigests = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
 
-  /// Creates a translator to the blueprint's inputs.
+  /// Creates a translator that converts old records for comparison with the blueprint's DC/OS
+  /// configuration.
   ///
   /// `generated` is the configuration on the bootstrap node, which is used to resolve recorded
   /// digests.
@@ -60,9 +62,10 @@ struct RecordTranslator {
     "\(parameter.name) \(GenerationInputs.spelling(of: parameter))"
   }
 
-  /// Returns the record in the current format.
+  /// Returns a node's recorded generator inputs in the current format.
   ///
-  /// If it is equivalent to the wanted inputs, the result is exactly their text.
+  /// If they are equivalent to the wanted inputs, the result is exactly the text of the wanted
+  /// inputs.
   func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in
@@ -123,8 +126,8 @@ struct RecordTranslator {
 }
 
 extension ObservedCluster {
-  /// Returns the observation with each node's recorded inputs translated to the current format and
-  /// corrected for drift.
+  /// Returns the observation with each node's recorded generator inputs translated to the current
+  /// format, and corrected to match the node's active configuration.
   func translated(for blueprint: Blueprint) -> ObservedCluster {
     let wanted = blueprint.generation.inputs
     var known = [wanted: wanted]
@@ -169,8 +172,8 @@ extension ObservedCluster {
 }
 
 extension Blueprint {
-  /// Returns true if any node has recorded inputs that differ from those of the cluster file and
-  /// `genconf/`.
+  /// Returns true if any node has recorded a DC/OS version, installer or configuration that differs
+  /// from the cluster file and `genconf/`.
   package func hasOtherInputs(_ observed: ObservedCluster) -> Bool {
     observed.translated(for: self).nodes.values.contains { node in
       guard case .facts(let facts) = node else { return false }

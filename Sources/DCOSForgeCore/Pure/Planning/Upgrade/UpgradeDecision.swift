@@ -2,16 +2,17 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This decides which nodes need an upgrade because they were installed from other inputs than the
-/// wanted ones, and whether each change is allowed.
+/// This decides which nodes need an upgrade because they were installed with another DC/OS version,
+/// installer or configuration than the wanted one, and whether each change is allowed.
 package struct UpgradeDecision: Sendable {
-  /// A verdict says whether a changed input may be applied to running nodes.
+  /// A verdict says whether a changed DC/OS version, installer, parameter or file may be applied to
+  /// running nodes.
   ///
   /// Its associated value gives the reason.
   enum Verdict: Hashable, Sendable {
     /// DC/OS documents that the change can be applied to running nodes.
     case inPlace
-    /// The change is applied only if the operator accepts the risk.
+    /// The change is applied only if the operator passes `--accept-risk`.
     case risky(String)
     /// The change affects only nodes that are installed later.
     case newNodesOnly(String)
@@ -25,8 +26,8 @@ package struct UpgradeDecision: Sendable {
   private(set) var nodes: [NodeSpec] = []
   /// The nodes that need the upgrade currently run these DC/OS versions.
   private(set) var releases: Set<DCOSVersion> = []
-  /// This is true if an earlier run has already passed the upgrade's health gate and taken its
-  /// backup.
+  /// This is true if an earlier run has already passed the health check and taken the backup that
+  /// precede the upgrade.
   private(set) var isBegun = false
   /// This node's record shows that an earlier run has already begun the upgrade.
   private(set) var witness: NodeName?
@@ -94,8 +95,8 @@ package struct UpgradeDecision: Sendable {
     let foreign = nodes.filter { !generated.contains($0.name) }
     changesForeignNodes = !foreign.isEmpty
     interruptedAgents = unfinished.filter(\.role.isAgent)
-    // Masters are upgraded first. While one still needs the upgrade, only a master's record shows
-    // that the gate and the backup can be skipped.
+    // Masters are upgraded first. So while any master still needs the upgrade, an agent's record is
+    // not enough to show that the initial health check and the backup can be skipped.
     let changesMasters = nodes.contains { $0.role == .master }
     let hasForeignMaster = foreign.contains { $0.role == .master }
     let done = finished.filter { generated.contains($0.name) && !hasForeignMaster }
@@ -103,7 +104,8 @@ package struct UpgradeDecision: Sendable {
     isBegun = witness != nil || hasBegun && !hasForeignMaster
   }
 
-  /// Returns whether one changed input may be applied to running nodes.
+  /// Returns whether one change to DC/OS's version, installer or configuration may be applied to
+  /// running nodes.
   private static func verdict(
     on change: GenerationInputs.Change, _ old: GenerationInputs, _ new: GenerationInputs,
     active: DCOSVersion?, canRollBack: Bool
@@ -166,7 +168,7 @@ package struct UpgradeDecision: Sendable {
 
   /// Each line describes a change that cannot be applied to running nodes.
   var forbidden: [String] { lines { if case .forbidden(let why) = $0 { why } else { nil } } }
-  /// Each line describes a risky change that the operator must accept.
+  /// Each line describes a change that is applied only with `--accept-risk`.
   var risks: [String] { lines { if case .risky(let why) = $0 { why } else { nil } } }
   /// Each line describes a change that applies only to newly installed nodes.
   var unaffected: [String] { lines { if case .newNodesOnly(let why) = $0 { why } else { nil } } }

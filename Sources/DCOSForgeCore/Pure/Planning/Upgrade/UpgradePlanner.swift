@@ -105,8 +105,8 @@ struct UpgradePlanner {
     return drift.unlistedRefusal.map { [$0] } ?? []
   }
 
-  /// These warnings cover changes that do not reach running nodes, accepted risks, and the known
-  /// issues of the upgrade path.
+  /// These warnings cover changes that do not reach running nodes, changes that `--accept-risk`
+  /// allowed, and the known issues of the upgrade path.
   var warnings: [String] {
     let steps = upgrade.releases.sorted().flatMap {
       UpgradePaths.warnings(from: $0, to: spec.dcos.version)
@@ -139,8 +139,8 @@ struct UpgradePlanner {
       step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
     }
     steps += ipDetectSteps
-    // An upgrade that has already begun skips the gate and the backup, because a backup should not
-    // contain partly upgraded nodes.
+    // An upgrade that has already begun skips the initial health check and the backup, because a
+    // backup should not contain partly upgraded nodes.
     if !upgrade.isBegun {
       steps += [
         step(.upgradeGate, reason: "the cluster must be healthy before an upgrade").with(
@@ -216,22 +216,23 @@ struct UpgradePlanner {
 }
 
 extension ObservedCluster {
-  /// Returns the recorded inputs and the running version of each of these nodes that has DC/OS
-  /// installed.
+  /// Returns the recorded generator inputs and the running version of each of these nodes that has
+  /// DC/OS installed.
   fileprivate func installations(on specs: [NodeSpec]) -> [(NodeSpec, String, DCOSVersion?)] {
     let reports = specs.compactMap { node -> (NodeSpec, FactsReport)? in
       if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
     }
     let records = Set(reports.compactMap(\.1.installedFrom))
-    // A node that lost its record is assumed to match the other nodes, if their records all agree.
+    // A node that lost its installation record is assumed to match the other nodes, if their
+    // records all agree.
     let common = records.count == 1 ? records.first ?? "" : ""
     return reports.filter(\.1.dcos.isFinished).map { ($0, $1.installedFrom ?? common, $1.release) }
   }
 }
 
 extension Blueprint {
-  /// Returns a node whose record shows that the upgrade has passed its health gate and backup, or
-  /// nil if there is none.
+  /// Returns a node whose installation record shows that the upgrade has passed its initial health
+  /// check and backup, or nil if there is none.
   package func nodeShowingUpgradeBegan(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)
@@ -243,7 +244,7 @@ extension Blueprint {
 }
 
 extension UpgradeDecision {
-  /// Decides the upgrade from each node's own record of its inputs.
+  /// Decides which nodes to upgrade, using each node's own record of what it was installed from.
   ///
   /// The bootstrap node's record is not a reliable source, because that node may be off or new.
   init(_ nodeStates: [NodeState], _ blueprint: Blueprint, _ observed: ObservedCluster) {
@@ -256,9 +257,9 @@ extension UpgradeDecision {
       canRollBack: Self.canRollBack(to: blueprint.spec.dcos.version, masters))
   }
 
-  /// Returns true if the upgrade has begun and a node that failed it is being recreated.
+  /// Returns true if the upgrade has begun and a node on which it failed is being recreated.
   ///
-  /// In that case, only the bootstrap node may still record the upgrade.
+  /// In that case, the bootstrap node may be the only node that still has a record of the upgrade.
   private static func isReimagingMidUpgrade(_ nodeStates: [NodeState], _ blueprint: Blueprint)
     -> Bool
   {
@@ -271,10 +272,11 @@ extension UpgradeDecision {
       }
   }
 
-  /// Returns true if the `installed` record shows an unfinished upgrade to the wanted inputs.
+  /// Returns true if the `installed` record shows an unfinished upgrade to the wanted version and
+  /// configuration.
   ///
   /// A configuration that was corrected since then counts as the same upgrade. A later DC/OS
-  /// version does not, because it needs its own health gate and backup.
+  /// version does not, because it needs its own initial health check and backup.
   static func hasBegun(_ installed: String, to wanted: String) -> Bool {
     let old = GenerationInputs(text: installed)
     let new = GenerationInputs(text: wanted)

@@ -27,7 +27,7 @@ package struct SimulatedEnsemble: Sendable {
   ///
   /// It is nil while that is not the case.
   package internal(set) var completeSince: Moment?
-  /// At this moment, every member served under a single leader for the first time.
+  /// This is the first moment at which every member was serving under a single leader.
   package internal(set) var firstComplete: Moment?
   /// This is the address of the leading Mesos master, or nil if there is none.
   package internal(set) var mesosLeader: IPv4Address?
@@ -45,13 +45,13 @@ package struct SimulatedEnsemble: Sendable {
   ///
   /// An admitted agent that is neither listed nor gone is unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
-  /// The current Mesos leader has marked these unreachable agents as gone only in its registry
-  /// (MESOS-9545).
+  /// The current Mesos leader has marked these unreachable agents as gone in its registry, but
+  /// still treats them as in transition, and rejects a second request (MESOS-9545).
   var markingGone: Set<String> = []
   /// This records the highest agent number at each address, because Mesos never reuses an agent ID.
   var agentNumbers: [IPv4Address: Int] = [:]
 
-  /// A master has been the Mesos leader with each of these DC/OS versions.
+  /// These are all the DC/OS versions that a master has run while it was the Mesos leader.
   package internal(set) var led: Set<DCOSVersion> = []
 
   var round = 0
@@ -220,7 +220,8 @@ extension SimulatedWorld {
     let serving = ensemble.serving
     let candidates = serving.filter { canWriteLog($0, replicas: serving) }
     guard !candidates.isEmpty else {
-      // Each elected master exits after `registry_fetch_timeout`, and another election follows.
+      // No master can reach a quorum of the replicated log, so each elected master exits after
+      // `registry_fetch_timeout`, and another election follows.
       return schedule(.mesosElection(round: round), after: .seconds(60))
     }
     let leader = candidates[draw.index(below: candidates.count)]

@@ -7,7 +7,7 @@ import ForgeSupport
 /// This contains every input of a simulated node's health report except the time, so it can serve
 /// as the report's cache key.
 struct SimulatedHealth: Hashable {
-  /// A fault substitutes this JSON for the node's own health records of the same kind.
+  /// An injected fault substitutes this JSON for the node's own health records of the same kind.
   private struct Override: Hashable {
     var kind: String
     var json: String

@@ -11,7 +11,8 @@ struct SimulatedProbes: Hashable {
   private var listeners: [Int] = []
   private var ages = ""
   private var listed: [IPv4Address] = []
-  /// The Mesos leader reports failed tasks on these agents, with `minute` as their time.
+  /// The Mesos leader reports failed tasks on these agents, and gives `minute` as the time of the
+  /// failures.
   private var failing: [IPv4Address] = []
   private var minute: Int64 = 0
   private(set) var leadsMesos = false
@@ -31,8 +32,8 @@ struct SimulatedProbes: Hashable {
         world.served(at: url) == nil
         ? HTTPResult(status: status, http: 0, url: url) : HTTPResult(url: url)
     }
-    // Gates read the health so often that their reports must be cacheable, so those reports include
-    // only dropped packets.
+    // Steps that wait for a healthy cluster poll so often that their health reports must be
+    // cacheable. Those reports therefore list a failed port probe only if packets are dropped.
     let isFull = !request.runsChecks
     for target in request.targets
     where node.installedRole != nil && (isFull || !world.faults.isEmpty) {

@@ -6,7 +6,8 @@ package struct SimulatedData: Hashable, Sendable {
   package var content = "initial"
   /// The epoch increases with each election, and the data with the highest epoch wins the next one.
   var epoch = 0
-  /// A restore has written these masters into the data's member lists.
+  /// These are the master addresses that a restore from a backup has written into the member lists
+  /// in the data.
   var members: [IPv4Address] = []
   /// This is true if ZooKeeper's `currentEpoch` file is empty, as after an interrupted write.
   var hasTornEpoch = false
@@ -52,8 +53,8 @@ extension SimulatedWorld {
     machines[disk]?.data = data
   }
 
-  /// This describes the violation if masters without data could form a quorum and overwrite a
-  /// surviving master's data.
+  /// This is the message of an invariant violation if masters without data could form a quorum and
+  /// overwrite a surviving master's data.
   ///
   /// Otherwise it is nil.
   var emptyQuorumViolation: String? {
@@ -112,7 +113,7 @@ extension SimulatedWorld {
   mutating func restore(_ request: RestoreRequest, on disk: String) {
     guard var node = machines[disk] else { return }
     let part = request.part
-    // The simulation uses ZooKeeper's data to represent all data stores.
+    // In the simulation, ZooKeeper's data stands for all of a master's data stores.
     guard request.stores.contains(.zooKeeper), request.rebuilds || node.rebuild == nil else {
       return
     }

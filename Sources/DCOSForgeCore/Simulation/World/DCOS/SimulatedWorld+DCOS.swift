@@ -98,7 +98,8 @@ extension SimulatedWorld {
     served(at: url).map { Self.release(in: $0.inputs) }
   }
 
-  /// Returns the time that an installation spends downloading and unpacking packages.
+  /// Returns the part of an installation's duration that is spent downloading and unpacking
+  /// packages.
   ///
   /// The share of two thirds is an assumption.
   static func unpacking(in installation: Duration) -> Duration { installation * 2 / 3 }
@@ -226,7 +227,8 @@ extension SimulatedWorld {
     machines[disk]?.runsZooKeeper = true
     violation = violation ?? emptyQuorumViolation
     machines[disk]?.electing = now
-    // The interval starts only when the previous poll has finished, which adds up to half a second.
+    // Exhibitor's polling interval does not start until the previous poll has finished, which adds
+    // up to half a second.
     let pause = exhibitorPeriod...(exhibitorPeriod + .milliseconds(500))
     schedule(.exhibitorPolls(started), within: pause, disk: disk)
     membershipChanged()

@@ -37,8 +37,10 @@ extension SimulatedWorld {
     return active
   }
 
-  /// Returns the node's active configuration if its recorded inputs may be outdated, and otherwise
-  /// nil.
+  /// Returns the node's active DC/OS configuration if it was changed outside dcosforge, so that the
+  /// node's installation record is outdated.
+  ///
+  /// Returns nil otherwise, and during an unfinished upgrade.
   func drift(on node: SimulatedNode) -> ActiveConfiguration? {
     node.staleRecord == nil || node.unfinishedChange != nil ? nil : active(on: node)
   }

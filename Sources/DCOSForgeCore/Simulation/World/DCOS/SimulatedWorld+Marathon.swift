@@ -7,13 +7,13 @@ import ForgePorts
 /// agent.
 struct SimulatedMarathon: Sendable {
   struct App: Sendable {
-    /// This is the value of the label that marks a trial app.
+    /// This is the value of the label that marks an app as one of dcosforge's test apps.
     ///
     /// It is nil for a user's app.
     var run: String?
     var hostname = ""
     var created = Moment(sinceStart: .zero)
-    /// The watchdog on a master deletes the app at this moment.
+    /// A watchdog process on a master deletes the test app at this moment.
     var expires: Moment?
   }
 
@@ -23,7 +23,8 @@ struct SimulatedMarathon: Sendable {
   var fullAgents: Set<IPv4Address> = []
   /// Mesos silently withholds the offers of these agents, as it does to enforce a quota.
   var unoffered: Set<IPv4Address> = []
-  /// This is true if the agents have persistent volumes of apps that the new masters do not know.
+  /// This is true if the agents have persistent volumes of apps that are unknown to the masters
+  /// since the masters were rebuilt.
   var hasOrphanedVolumes = false
 
   /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list,
@@ -40,13 +41,15 @@ extension SimulatedWorld {
   /// This corresponds to Marathon's `max_running_deployments` setting.
   private static let deploymentLimit = 100
 
-  /// This excludes the trial apps that have expired, which the watchdog would have deleted.
+  /// These are Marathon's apps, without dcosforge's expired test apps, which the watchdog on a
+  /// master would have deleted.
   var marathonApps: [String: SimulatedMarathon.App] {
     marathon.apps.filter { entry in entry.value.expires.map { now < $0 } ?? true }
   }
 
-  /// Applies one request of the `trial` step to Marathon, and returns the output of its node
-  /// script.
+  /// Applies one request of the `trial` step, which runs test tasks, to Marathon.
+  ///
+  /// Returns what the script that sends the request on the master would print.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {
     marathon.apps = marathonApps
     let expires = now.advanced(by: TrialRequest.inactivityTimeout)

@@ -144,7 +144,7 @@ extension SimulatedWorld {
 
   /// Returns the agents in the registry that have not yet registered with the new leader.
   ///
-  /// If `only` is not nil, only that agent is considered.
+  /// If `only` is not nil, all other agents are ignored.
   private func recovered(among only: IPv4Address?) -> [IPv4Address] {
     guard now.since(ensemble.mesosElected) <= Self.reregistration else { return [] }
     let candidates =

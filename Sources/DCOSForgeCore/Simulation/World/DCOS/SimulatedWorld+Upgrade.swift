@@ -7,7 +7,7 @@ import ForgeSupport
 /// This extension simulates the upgrade of DC/OS on running nodes.
 extension SimulatedWorld {
   /// Returns the generated files that the upgrade installs, or nil if the bootstrap node does not
-  /// serve files for the upgrade's inputs.
+  /// serve files for the upgrade's version and configuration.
   private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
     served(at: upgrade.bootstrapURL).flatMap { $0.inputs == upgrade.inputs ? $0 : nil }
   }
@@ -124,8 +124,8 @@ extension SimulatedWorld {
     return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
   }
 
-  /// Returns the DC/OS version in the first line of the generation inputs, or an empty string if
-  /// there is none.
+  /// Returns the DC/OS version from the first line of a list of the inputs to DC/OS's generator, or
+  /// an empty string if there is none.
   static func release(in inputs: String) -> String {
     guard inputs.hasPrefix("version ") else { return "" }
     return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })
@@ -157,8 +157,8 @@ extension SimulatedWorld {
     return record
   }
 
-  /// Returns the node's record of the inputs that it was installed from, or nil if it has no
-  /// record.
+  /// Returns the node's record of the DC/OS version, installer and configuration that it was
+  /// installed from, or nil if it has no record.
   func installedFrom(_ node: SimulatedNode) -> String? {
     guard node.hasRecord else { return nil }
     let record = node.staleRecord ?? node.installedFrom

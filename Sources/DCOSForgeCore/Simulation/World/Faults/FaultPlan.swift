@@ -111,8 +111,9 @@ package enum Fault: Hashable, Sendable {
   /// After the first election, Exhibitor wrongly reports one member as not serving for the given
   /// duration.
   case exhibitorDisagrees(lasting: Duration)
-  /// The ensemble loses its leader the given number of times, each time at the delay `after` from
-  /// when all members serve.
+  /// The ensemble loses its leader `times` times.
+  ///
+  /// Each loss happens once all members have been serving for the duration `after`.
   case leaderFlaps(times: Int, after: Duration)
 }
 
@@ -172,7 +173,8 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case collectEvidence = "collect-evidence"
   /// The task queries the cluster's HTTP APIs, such as those of Mesos and Marathon.
   case ask
-  /// The task seals the disk of a prepared layer.
+  /// The task removes the VM's identity from its disk, so that the disk can serve as the base of
+  /// new VMs.
   case seal
   case runScript = "run-script"
   /// The task authorizes an SSH key on the node.

@@ -9,7 +9,7 @@ import ForgeSupport
 package struct Scenario: Hashable, Sendable {
   /// An interruption specifies how and when the first command is stopped early.
   package enum Interruption: Hashable, Sendable {
-    /// The command is killed as soon as it has made this many changes.
+    /// The command is killed as soon as it has made this many changes to the hypervisors and nodes.
     case killAtChange(Int)
     /// The command is killed as soon as it has written this many journal records.
     case killAtRecord(Int)
@@ -68,13 +68,13 @@ package struct Scenario: Hashable, Sendable {
   ///
   /// If it is nil, the command runs to its end.
   package var interruption: Interruption?
-  /// The final `destroy` is killed after this many changes.
+  /// The final `destroy` is killed after this many changes to the hypervisors and nodes.
   ///
   /// If this is nil, it is not killed.
   package var destroyKillAtChange: Int?
   /// If this is true, `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
-  /// This accident happens once the cluster is healthy.
+  /// This simulated operator or host mistake happens once the cluster is healthy.
   package var accident: Accident?
 
   /// Creates a scenario with exactly these faults, and no random ones.

@@ -7,7 +7,7 @@ package enum VirshAction: String, CaseIterable, Sendable {
   case save = "is saved, then it is resized"
   /// This simulates `virsh migrate --persistent --copy-storage-all`.
   ///
-  /// It leaves no copy if the cluster has only one hypervisor.
+  /// If the cluster has only one hypervisor, no copy of the VM is left behind.
   case migrate = "is migrated and stays defined on its source, then it loses power"
   case migrateAndUndefine = "is migrated, then it is undefined"
   /// This follows the procedure in `docs/hosts.md` to move the VM to the first other hypervisor

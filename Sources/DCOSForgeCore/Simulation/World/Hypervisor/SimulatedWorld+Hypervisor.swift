@@ -356,7 +356,7 @@ extension SimulatedWorld {
       ?? SimulatedNode(
         name: definition.metadata.node, disk: disk,
         setUpBy: seed, group: machines.count + 1, seed: self.seed)
-    // A new disk inherits the content of the prepared layer that backs it.
+    // A new disk inherits the content of the prepared disk image that is its backing file.
     if node.boots == 0, let backing = volumes[definition.diskVolume]?.definition.backing,
       let layer = machines[Self.volume(backing, in: definition.pool, on: hypervisor)]
     {

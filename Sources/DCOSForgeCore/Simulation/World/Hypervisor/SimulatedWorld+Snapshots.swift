@@ -50,7 +50,8 @@ extension SimulatedWorld {
     domains[uuid] = snapshot.domain
     domains[uuid]?.record.autostarts = domain.record.autostarts
     if let disk = snapshot.domain.disk, var machine = snapshot.machine {
-      // The boot count must not decrease, or alarms from earlier boots would become valid again.
+      // The boot count must not decrease, or the events that were scheduled during earlier boots
+      // would become valid again.
       machine.boots = max(machine.boots, machines[disk]?.boots ?? 0)
       add(machine)
     }
@@ -59,7 +60,8 @@ extension SimulatedWorld {
 
   mutating func deleteSnapshot(_ name: String, uuid: String) throws(ForgeError) {
     guard let place = snapshots[uuid]?.firstIndex(where: { $0.record.name == name }) else { return }
-    // libvirt 11.3 with QEMU 10 fails in this way.
+    // libvirt 11.3 with QEMU 10 cannot delete a running VM's snapshot if the snapshot's name has
+    // unusual characters.
     if domains[uuid]?.record.state.isOn == true, name.contains(/[^A-Za-z0-9._-]/) {
       var error = Self.fault("cannot delete snapshot \(name)", on: uuid)
       error.observed = "Invalid job ID 'internal-snapshot-delete-\(name)'"

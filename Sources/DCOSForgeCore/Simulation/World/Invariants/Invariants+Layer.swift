@@ -1,9 +1,10 @@
 import ForgeModel
 
-/// This extension checks the invariants for prepared layers and other backing volumes.
+/// This extension checks the invariants for prepared layers (disk images with the prerequisites
+/// installed) and other backing volumes.
 extension InvariantState {
-  /// Returns a violation if a disk is created on a layer that is not sealed or still has its
-  /// builder VM, or if a backing volume in use is deleted or booted.
+  /// Returns a violation if a disk is created on a prepared disk image that is unfinished or still
+  /// attached to the VM that built it, or if a backing volume in use is deleted or booted.
   mutating func layer(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     switch verb {
     case "create-volume":

@@ -31,8 +31,8 @@ extension InvariantState {
     }
   }
 
-  /// Returns a violation if a blank disk replaces a lost one, although the operator did not agree
-  /// to that loss.
+  /// Returns a violation if a new, empty disk replaces a lost one, although the operator did not
+  /// agree to that loss.
   mutating func replacement(of volume: String) -> String? {
     guard lostVolumes.remove(volume) != nil else { return nil }
     bootedDisks.remove(volume)

@@ -72,7 +72,7 @@ extension InvariantState {
   }
 
   /// Returns a violation unless the modified node is a VM of the cluster, or an existing machine
-  /// that the cluster has claimed.
+  /// that the cluster has adopted.
   func ownership(of node: NodeName, _ world: SimulatedWorld) -> String? {
     if spec.node(node)?.existing != nil {
       return world.node(node)?.claim == spec.claim(of: node)
@@ -84,9 +84,9 @@ extension InvariantState {
     return nil
   }
 
-  /// The current run may change only these nodes.
+  /// These are the only nodes that the current run may change.
   ///
-  /// If this is nil, it may change every node and the shared objects.
+  /// If this is nil, the run may change every node, and the objects that the nodes share.
   private var changing: Set<NodeName>? {
     switch act {
     case .up(let nodes): nodes
@@ -101,7 +101,7 @@ extension InvariantState {
   func checkChangeAllowed(_ object: String) -> String? {
     guard let changing else { return nil }
     let name = object.split(separator: "/").last.map(String.init) ?? object
-    // A run that may change a node may also build a prepared layer for it.
+    // A run that may change a node may also build a prepared disk image for that node's VM.
     if !changing.isEmpty, PreparedLayer.owns(name) { return nil }
     if !changing.isEmpty, name == identity.probeVolume { return nil }
     let isAllowed = node(of: object).map(changing.contains) ?? false

@@ -6,13 +6,14 @@ import ForgePorts
 /// This extension checks the invariants about the order of operations, and about operations that
 /// may happen only once.
 extension InvariantState {
-  /// The whole ensemble must have been serving at most this long before the quorum gate opens.
+  /// When dcosforge declares the quorum verified, all ensemble members must have been serving no
+  /// longer ago than this.
   ///
   /// The value is one polling interval.
   static let maximumQuorumAge = Duration.seconds(5)
 
-  /// Returns a violation if an agent's installation starts before this run's quorum gate has
-  /// verified the current masters.
+  /// Returns a violation if an agent's installation starts before this run has verified the quorum
+  /// of the current masters.
   func gate(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .install(let installation) = task, installation.role.isAgent else { return nil }
     guard let proof, proof.run == world.run else {
@@ -44,8 +45,10 @@ extension InvariantState {
     return "unchecked: \(node) would run an installer that differs from the bootstrap node's"
   }
 
-  /// Records that the quorum gate has opened, and returns a violation if it opened without evidence
-  /// or while a master was not serving.
+  /// Records that the run has declared the quorum verified.
+  ///
+  /// Returns a violation if the run listed no supporting observations in `evidence`, or if a master
+  /// was not serving.
   mutating func open(_ evidence: [String], _ world: SimulatedWorld) -> String? {
     let disks = masterDisks(world)
     proof = (world.run, disks)
@@ -194,8 +197,8 @@ extension InvariantState {
       !removesAllMasters,
       !verifiedMasterDisks.isDisjoint(with: masterDisks(world).compactMap(\.self))
     else { return nil }
-    // A very recent power cut is excused, because no guard can detect a master that fails between
-    // its last response and the removal.
+    // The violation is excused if a master lost power very recently, because dcosforge cannot
+    // detect a master that fails between its last response and the removal.
     if let lastMasterPowerCut, world.now.since(lastMasterPowerCut) <= Self.maximumQuorumAge {
       return nil
     }

@@ -18,7 +18,8 @@ extension InvariantState {
       guard let domain = world.domains.named(object), let metadata = domain.record.metadata,
         reimaging.contains(metadata.node), !metadata.hasCompletedFirstBoot, let disk = domain.disk
       else { break }
-      // The old system disk is forgotten, because the new one has the same name.
+      // The invariants' history of the old system disk is cleared, because the new disk has the
+      // same name.
       defined[metadata.node] = nil
       dataVolumes[disk] = nil
       bootedDisks.remove(disk)

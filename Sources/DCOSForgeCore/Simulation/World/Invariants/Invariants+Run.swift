@@ -52,7 +52,8 @@ extension InvariantState {
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
     let preparing = Set(
       running.keys.filter { id in
-        // Waiting for an installed node to boot does not count as a preparation.
+        // Waiting for an installed node to boot does not count against the `parallel.preparations`
+        // limit.
         let metadata = id.node.flatMap { domain($0, world)?.record.metadata }
         return id.kind.row.usesPreparationSlot
           && (id.kind != .reachable || metadata?.pending.contains(.installation) != false)
@@ -68,8 +69,8 @@ extension InvariantState {
 
   /// Returns a violation if a run reports success although the cluster is not healthy.
   ///
-  /// The check is skipped within a minute of an outside disturbance, which the run may not have
-  /// seen.
+  /// The check is skipped within a minute of a boot, power-off or injected fault, which the run may
+  /// not have seen.
   private func checkReportedSuccess(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
     guard command == "up" || reportedHealthy && !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)

@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// This extension checks that no VM starts as a duplicate of a running VM, from an outdated disk,
-/// or with a stale saved size.
+/// This extension checks that no VM starts as a duplicate of a running VM or from an outdated disk,
+/// and that no VM is redefined while it has a saved state that would restore its old size.
 extension InvariantState {
   func start(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard let vm = world.domains.named(object)?.record else { return nil }

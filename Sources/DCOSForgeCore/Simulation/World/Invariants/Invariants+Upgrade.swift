@@ -24,7 +24,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if a node is rolled back to a DC/OS version older than one that a master
-  /// has led with.
+  /// has run as the Mesos leader.
   private func checkRollback(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard let inputs = world.node(name)?.upgrade?.wanted.inputs,
       let wanted = DCOSVersion(SimulatedWorld.release(in: inputs)),
@@ -45,14 +45,14 @@ extension InvariantState {
     return down.map { "upgrade: \(name) is stopped while \($0.name) is not serving" }
   }
 
-  /// Returns a violation if DC/OS is generated as for a new cluster while nodes still run the old
-  /// files.
+  /// Returns a violation if DC/OS's install files are generated as for a new cluster while nodes
+  /// still run an earlier configuration.
   ///
-  /// Such a generation deletes the files that are being served.
+  /// Generating them that way deletes the old files that the bootstrap node serves.
   func checkOldFilesStayServed(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
-    // The check is skipped after a recent disturbance, because the run may not have seen a node
-    // that was down.
+    // The check is skipped after a recent boot, power-off or injected fault, because the run may
+    // not have seen a node that was down.
     guard runBegan.since(lastDisturbance) > Self.maximumObservationAge else { return nil }
     let old = spec.nodes.compactMap { world.node($0.name) }.first {
       $0.isSettled && $0.installedRole != nil && $0.installedFrom != wanted.inputs

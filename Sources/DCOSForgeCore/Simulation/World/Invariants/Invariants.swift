@@ -25,7 +25,8 @@ package final class Invariants: Sendable {
     case power(PowerAction, Set<NodeName>)
     case destroy
 
-    /// This is true if the run's health check may leave out the nodes that it did not select.
+    /// This is true if the run's final health check may ignore the nodes that the command did not
+    /// select.
     var isPartial: Bool {
       switch self {
       case .power, .reimage: true
@@ -84,9 +85,9 @@ package final class Invariants: Sendable {
     state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
   }
 
-  /// Records an accident that has just been applied to the world.
+  /// Records a simulated operator or host mistake that has just been applied to the world.
   ///
-  /// Pass nil once the accident is repaired.
+  /// Pass nil once the mistake is corrected.
   package func note(_ accident: Accident?, on cluster: SimulatedCluster) {
     cluster.read { world in
       state.withLock { state in
@@ -154,7 +155,8 @@ package struct InvariantState: Sendable {
   ///
   /// They stay in the set until the cluster is healthy.
   private(set) var reimaging: Set<NodeName> = []
-  /// This records the agent ID that each reimaged agent had when its VM stopped.
+  /// This maps each reimaged agent to the number in the Mesos agent ID that it had when its VM
+  /// stopped.
   var agentNumbers: [NodeName: Int] = [:]
   /// The current run must hold the leases with these UUIDs whenever it makes a change.
   var leases: Set<String> = []
@@ -166,14 +168,15 @@ package struct InvariantState: Sendable {
   var changes = 0
   /// This records the metadata of every domain that was defined for each node.
   var defined: [NodeName: Set<VMMetadata>] = [:]
-  /// The metadata of the VMs on these disks records that they have responded after booting.
+  /// These are the system disks whose VMs have responded after booting, according to the VMs'
+  /// metadata.
   var bootedDisks: Set<String> = []
   /// DC/OS's installer has started on these disks, and has not failed or been undone.
   var installing: Set<String> = []
-  /// This records the run whose quorum gate has opened, and the system disks of the masters that
-  /// the gate verified.
+  /// This records the run that last verified the quorum, and the system disks of the masters that
+  /// it verified.
   var proof: (run: Int, disks: [String?])?
-  /// A quorum gate has verified the masters on these disks at some time.
+  /// These are the system disks of all masters that have ever passed dcosforge's quorum check.
   var verifiedMasterDisks: Set<String> = []
   /// At this moment, all ensemble members were last seen serving.
   var lastComplete: Moment?
@@ -198,7 +201,8 @@ package struct InvariantState: Sendable {
   var lostVolumes: Set<String> = []
   /// This maps each domain's name to the devices that were attached to it by hand.
   var devices: [String: [String]] = [:]
-  /// This accident has happened, and has not been repaired yet.
+  /// This is the simulated operator or host mistake that has happened and has not been corrected
+  /// yet.
   var accident: Accident?
   /// This agent was accidentally left out of the cluster file.
   var omitted: NodeName? { if case .missingLine(let node) = accident { node } else { nil } }

@@ -2,7 +2,8 @@ import ForgeSupport
 
 /// Simulated nodes print the same few thousand lines over and over, so their output is cached.
 package final class OutputCache: Sendable {
-  /// The entries of a key type are dropped at this count, so that memory stays bounded.
+  /// Once the cache has this many entries for one key type, they are dropped, so that memory stays
+  /// bounded.
   private static let limit = 5_000
 
   private final class Entries<Key: Hashable, Value> {
@@ -13,9 +14,10 @@ package final class OutputCache: Sendable {
 
   package init() {}
 
-  /// Calls `make` only if the key is new, so its result must depend on nothing but the key.
+  /// Returns the cached value for the key, and calls `make` only if there is none.
   ///
-  /// All callers that use the same key type and value type share their entries.
+  /// The result of `make` must therefore depend on nothing but the key. All callers that use the
+  /// same key type and value type share their entries.
   func value<Key: Hashable, Value, Failure: Error>(
     of key: Key, _ make: () throws(Failure) -> Value
   ) throws(Failure) -> Value {

@@ -54,8 +54,8 @@ package struct SimulatedNode: Sendable {
   package internal(set) var isUp = false
   /// This counts the node's boots.
   package internal(set) var boots = 0
-  /// This accumulates the text that faults have printed on the console, because libvirt appends
-  /// every boot to the same log.
+  /// This accumulates the text that injected faults have printed on the console, because libvirt
+  /// appends every boot to the same log.
   var console = ""
   /// This is true once the node's sshd accepts connections.
   package internal(set) var isListening = false
@@ -93,7 +93,8 @@ package struct SimulatedNode: Sendable {
   var isReimaged = false
   /// This is true if the agent excludes ``unreservedDisks`` from the resources that it offers.
   var withholdsDisks = false
-  /// The packages of this DC/OS version are staged on the node.
+  /// This is the DC/OS version whose packages were unpacked on the node ahead of the installation,
+  /// if any.
   package internal(set) var stage: String?
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)
@@ -123,13 +124,15 @@ package struct SimulatedNode: Sendable {
 
   /// The node's Exhibitor saw these member states at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
-  /// DC/OS was installed from these generation inputs.
+  /// This lists the version, installer and configuration that DC/OS was installed from.
   ///
-  /// This is nil on a fresh disk.
+  /// It is nil on a fresh disk.
   package internal(set) var installedFrom: String?
-  /// This is true if dcosforge has recorded the installation's inputs on the node.
+  /// This is true if dcosforge has recorded on the node which version, installer and configuration
+  /// DC/OS was installed from.
   var hasRecord = true
-  /// If DC/OS was changed outside dcosforge, the node still has this outdated record of its inputs.
+  /// If DC/OS was changed outside dcosforge, this is the node's outdated record of what DC/OS was
+  /// installed from.
   var staleRecord: String?
   /// These are the configuration files of the node's DC/OS installation.
   var genconf: [String: [UInt8]] = [:]
@@ -160,9 +163,11 @@ package struct SimulatedNode: Sendable {
   var electing = Moment(sinceStart: .zero)
   /// This is the marker that the node keeps for an unfinished upgrade.
   var unfinishedChange: String?
-  /// The node recorded this list of its tasks before the upgrade began.
+  /// This is the list of its Mesos tasks that the node saved before the upgrade began.
   var notedTasks = ""
-  /// The node has downloaded the upgrade packages for each of these generation inputs.
+  /// These are the upgrade targets for which the node has downloaded the packages.
+  ///
+  /// Each is the text of the inputs to DC/OS's generator.
   var fetched: Set<String> = []
   /// These are the addresses in the `master_list` of the node's installation.
   var masters: [IPv4Address] = []
@@ -211,7 +216,7 @@ package struct SimulatedNode: Sendable {
     dcosStarted = nil
   }
 
-  /// This is nil unless DC/OS is completely installed.
+  /// This is the role for which DC/OS is installed, or nil if the installation is not complete.
   package var installedRole: NodeRole? {
     if case .installed(let role) = dcos { role } else { nil }
   }

@@ -60,7 +60,8 @@ extension SimulatedNode {
 
 /// This extension simulates data disks.
 ///
-/// A disk's content is kept in its node while the node runs, and in its volume otherwise.
+/// A disk's content is stored in the ``SimulatedNode`` while the node runs, and in the simulated
+/// volume otherwise.
 extension SimulatedWorld {
   private func volume(of data: DataDisk, on disk: String) -> (pool: String, name: String)? {
     guard let domain = domains.on(disk: disk),
@@ -77,7 +78,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Records the blank data disks as failed mounts when the node boots.
+  /// Records the unformatted data disks as failed mounts when the node boots.
   ///
   /// DC/OS then does not start, because its units require those mounts.
   mutating func checkMounts(on disk: String) {

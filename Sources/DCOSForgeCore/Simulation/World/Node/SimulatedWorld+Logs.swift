@@ -6,7 +6,7 @@ import ForgePorts
 import ForgeSupport
 
 /// This extension simulates a node's systemd journal, and the output of the scripts that read logs
-/// and collect evidence.
+/// and collect the diagnostic bundle.
 extension SimulatedWorld {
   struct JournalLine: Sendable {
     var moment: Moment

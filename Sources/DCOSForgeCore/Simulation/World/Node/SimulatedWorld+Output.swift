@@ -89,8 +89,8 @@ extension SimulatedWorld {
 
   /// Returns a successful result with the formatted records, and caches the text.
   ///
-  /// The cache key is only the records, so all callers must format a given type of records in the
-  /// same way.
+  /// The cache key contains the records but not the formatter, so all callers must format a given
+  /// type of records in the same way.
   func printed<Records: Hashable>(_ records: Records, _ text: (Records) -> String) -> CommandResult
   {
     Self.printed(cache.value(of: records) { text(records) })

@@ -226,7 +226,8 @@ extension SimulatedWorld {
     guard node.dcos == .absent, let release = servedRelease(at: url), node.stage != release
     else { return [] }
     machines[node.disk]?.stage = nil
-    // Staging takes half the time, because two CPUs unpack the packages in parallel.
+    // Unpacking the packages ahead of the installation takes half the usual unpacking time, because
+    // two CPUs work in parallel.
     return [.work(Self.unpacking(in: drawn(timings.install, node.disk)) / 2, .stage(url: url))]
   }
 

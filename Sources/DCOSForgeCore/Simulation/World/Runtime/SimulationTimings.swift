@@ -15,7 +15,8 @@ package struct SimulationTimings: Hashable, Sendable {
   package var clockSync = Duration.seconds(3)...(.seconds(40))
   /// Installing one prerequisite takes this long.
   package var prerequisite = Duration.milliseconds(200)...(.seconds(12))
-  /// Sealing the disk of a prepared layer takes this long.
+  /// Removing a VM's identity from its disk, so that the disk can serve as the base of new VMs,
+  /// takes this long.
   package var seal = Duration.milliseconds(500)...(.seconds(5))
   /// This is the time from the start of a guest's shutdown until the VM is off.
   package var powerOff = Duration.seconds(2)...(.seconds(20))
@@ -23,7 +24,7 @@ package struct SimulationTimings: Hashable, Sendable {
   package var generate = Duration.seconds(60)...(.seconds(240))
   /// Running DC/OS's preflight checks takes this long.
   package var preflight = Duration.seconds(1)...(.seconds(6))
-  /// Running `dcos_install.sh` takes this long if no packages are staged.
+  /// Running `dcos_install.sh` takes this long if no packages were unpacked in advance.
   package var install = Duration.seconds(90)...(.seconds(300))
   /// Downloading the packages for an upgrade takes this long.
   package var fetch = Duration.seconds(5)...(.seconds(60))
