@@ -3,7 +3,8 @@ import ForgeHealth
 import ForgeModel
 import ForgeSupport
 
-/// Commands that change the cluster hold its lock, show progress, and save evidence on failure.
+/// Commands that change the cluster hold its lock, show progress, and save a diagnostic bundle on
+/// failure.
 protocol ChangingCommand: Sendable {
   var session: SessionOptions { get }
   var lock: LockOptions { get }
@@ -11,7 +12,10 @@ protocol ChangingCommand: Sendable {
 }
 
 extension ChangingCommand {
-  /// Throws the body's status as the exit code, unless it is success.
+  /// Runs `body` under the cluster lock, shows its progress, and saves a diagnostic bundle on
+  /// failure.
+  ///
+  /// Unless `body` returns success, its status is thrown as the exit code.
   func change(
     _ opened: Session, as command: String, _ confirmation: Confirmation, expected: Duration? = nil,
     _ body: @escaping @Sendable (Session, TerminalDelegate) async throws -> ExitStatus

@@ -23,9 +23,10 @@ struct ImportedFiles {
   /// This is the path of the cluster file.
   let config: String
 
-  /// This file in `genconf/` records the inputs that the last import found.
+  /// This file in `genconf/` records the DC/OS configuration that the last import found on the
+  /// cluster.
   ///
-  /// The next import compares against it to detect the operator's edits.
+  /// The next import compares the files in `genconf/` against it to detect the operator's edits.
   private static let baseName = ".imported"
 
   private var directory: FilePath { FilePath(config).removingLastComponent() }
@@ -75,7 +76,8 @@ struct ImportedFiles {
     let isSame =
       isIDUnknown ? cluster.file.nodes.contains { masters.contains($0.address) } : ids[0] == ids[1]
     guard isSame else { return nil }
-    // A user or port that works only for the first node must not become the default for all nodes.
+    // A user or port that works only for the node from which the import started must not become the
+    // default for all nodes.
     var options = options
     if cluster.file.imported.login.user == nil { options.user = nil }
     if cluster.file.imported.login.port == nil { options.port = nil }
@@ -91,10 +93,10 @@ struct ImportedFiles {
     }
   }
 
-  /// Throws a `refused` error if `genconf/` contains the record of an earlier import.
+  /// Throws a `refused` error if `genconf/` contains the `.imported` file of an earlier import.
   ///
-  /// The caller has failed to read that import's files. They may contain the operator's edits,
-  /// which a new import would replace.
+  /// Call this method after failing to read that import's files. They may contain the operator's
+  /// edits, which a new import would replace.
   func refuseUnreadable() throws(ForgeError) {
     let path = "\(genconf)/\(Self.baseName)"
     guard FileManager.default.fileExists(atPath: path) else { return }

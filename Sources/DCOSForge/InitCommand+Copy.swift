@@ -6,7 +6,8 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Implements `init --from`, which writes a practice copy of another cluster.
+/// Implements `init --from`, which writes the configuration files for a practice copy of another
+/// cluster.
 extension InitCommand {
   private struct Output {
     var path: String
@@ -38,8 +39,8 @@ extension InitCommand {
       }
       try starter.rename(name)
     }
-    // Use the original's installer if the version is the same and the copy has no installer of its
-    // own.
+    // Use the original cluster's installer if the copy has the same DC/OS version and no installer
+    // of its own.
     let own = FilePath(config).removingLastComponent().appending("dcos_generate_config.sh").string
     if dcosVersion?.version ?? source.dcos.version == source.dcos.version,
       Self.identity(of: source.dcos.installer.location) != nil, Self.identity(of: own) == nil

@@ -8,9 +8,11 @@ import ForgeState
 /// Collects the errors and warnings that `validate` finds in the cluster file and the DC/OS
 /// configuration.
 struct InputReport {
-  /// This is nil if no cluster file was read, or if the cluster file has errors.
+  /// This is the cluster that the cluster file describes, or nil if no file was read or the file
+  /// has errors.
   private(set) var spec: ClusterSpec?
-  /// Findings about the cluster file come first.
+  /// Lists the errors and warnings, with those about the cluster file before those about the DC/OS
+  /// configuration.
   private(set) var findings: [Finding] = []
   /// These records contain the same findings as ``findings``, for machine-readable output.
   private(set) var records: [FindingRecord] = []
@@ -33,8 +35,9 @@ struct InputReport {
     addUpgrade(from: installed, silenced)
     let builtIn = ClusterFileReader(environment: [:])
       .read(ClusterFileReader.emptyFile, file: "", baseDirectory: "/").cluster
-    // Parameters that `init` omits because they are derived from the cluster file must not be
-    // reported as missing.
+    // `init` leaves the parameters that are derived from the cluster file out of the DC/OS
+    // configuration. Fill them in from the built-in default cluster, so that they are not reported
+    // as missing.
     if var builtIn, ShippedGenconf.followsClusterFile(contents.config) {
       builtIn.dcos.version = version
       contents = try GenconfDirectory(of: builtIn, path: genconf).contents()

@@ -11,7 +11,7 @@ extension Session {
     Redaction(privateKeys: stateDirectory.secrets(user: user, keys))
   }
 
-  /// Collects an evidence bundle from the nodes and the hypervisors.
+  /// Collects a diagnostic bundle from the nodes and the hypervisors.
   ///
   /// Throws only if the SSH client cannot be set up at all.
   func evidence(occasion: String) async throws(ForgeError) -> EvidenceBundle {
@@ -29,10 +29,10 @@ extension Session {
       ])
   }
 
-  /// Runs a command that changes the cluster, and saves records of the result.
+  /// Runs a command that changes the cluster, and saves files that describe the result.
   ///
-  /// If the command fails because of a problem in the cluster, this saves an evidence bundle and an
-  /// HTML report. After a successful `up` that changed something, it saves only the report. A
+  /// If the command fails because of a problem in the cluster, this saves a diagnostic bundle and
+  /// an HTML report. After a successful `up` that changed something, it saves only the report. A
   /// failure to save either one does not change the command's result.
   func runSavingEvidence(
     _ command: String, _ body: () async throws -> (ExitStatus, ClusterHealth?)
@@ -47,7 +47,7 @@ extension Session {
     }
   }
 
-  /// Saves the report and the evidence bundle concurrently, because each has to wait for
+  /// Saves the HTML report and the diagnostic bundle concurrently, because each has to wait for
   /// unresponsive nodes.
   private func saveReportAndEvidence(
     of command: String, _ status: ExitStatus, _ health: ClusterHealth?

@@ -7,12 +7,12 @@ import ForgeState
 import FoundationEssentials
 
 extension Session {
-  /// Reads the input files (image, installer, genconf and site files) and returns the desired state
-  /// of the cluster.
+  /// Reads the input files (image, installer, genconf, CA certificates and scripts) and returns the
+  /// desired state of the cluster.
   ///
   /// For a new cluster, this throws a single error that lists every missing file. An existing
-  /// cluster needs its image and installer only if the plan uses them. For `repair`, which applies
-  /// no configuration changes, every input file is optional in that way.
+  /// cluster needs its image and installer only if the plan uses them. `repair` applies no
+  /// configuration changes, so it needs an input file of any kind only if the plan uses that file.
   func wanted(for command: Command = .up) async throws -> WantedCluster {
     Console.standard.print(warnings)
     let repairs = command == .repair
@@ -29,7 +29,8 @@ extension Session {
     }
     await read(due, into: &wanted, downloading: true)
     let faults = InputFile.allCases.compactMap { wanted.missing[$0]?.error }
-    // A file that exists but is invalid is an error, because it may be intended as an upgrade.
+    // An input file that exists but is invalid is an error even for an existing cluster, because
+    // the operator may have meant to upgrade with that file.
     let isInvalid = wanted.missing.keys.contains { file in
       source(of: file).map { FileManager.default.fileExists(atPath: $0.source.location) } ?? true
     }
@@ -53,7 +54,8 @@ extension Session {
     wanted.bootFileErrors = await BootFiles.faults(of: spec)
     wanted.isFromFile = !file.isBuiltIn
     wanted.workstation = await Workstation.current()
-    // A URI with an explicit socket may lead to a daemon that sees different mounts.
+    // A URI with an explicit socket may lead to a libvirt daemon that sees other mounts than this
+    // process, so its pool directory cannot be checked from here.
     for hypervisor in spec.hypervisors where !hypervisor.uri.contains("socket=") {
       let directory = DirectoryInfo(path: ClusterIdentity(spec).pool(on: hypervisor).path)
       wanted.workstation?.poolObstacles[hypervisor.name] = directory.obstacleToPool(of: hypervisor)

@@ -41,8 +41,8 @@ extension Session {
     let hasChanged = ((try? stateDirectory.history())?.runs.last?.changes ?? 0) > 0
     let isUpWithChanges = status == .success && command == "up" && hasChanged
     guard status.shouldCollectEvidence || isUpWithChanges else { return nil }
-    // With several hypervisors, read the health again, because the health gate does not assess the
-    // effect of losing one of them.
+    // With several hypervisors, read the health again, because the run's own health check does not
+    // assess the effect of losing a hypervisor.
     let health = status == .success && spec.hypervisors.count == 1 ? health : nil
     if status == .success, health == nil {
       Console.standard.printProgress("Writing the report …")

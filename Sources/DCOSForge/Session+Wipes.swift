@@ -40,7 +40,8 @@ extension Session {
   /// Commands that only plan call this method.
   func warnOfUnfinishedWipes() async { warn(of: await readKeyFindings()?.wipes ?? []) }
 
-  /// If the node has an unfinished wipe, adds the host key of its old VM to known_hosts.
+  /// If a wipe of the node was started but has not removed the old VM yet, adds that VM's host key
+  /// to known_hosts.
   func prepareKnownHosts(for node: NodeSpec) async {
     guard keys.hosts[node.name]?.generation ?? 1 > 1, let endpoint = keys.endpoint(node, spec.ssh),
       let shell = try? context(identity: user).shell

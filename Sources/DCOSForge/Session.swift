@@ -26,7 +26,8 @@ struct Session {
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
-  /// Maps the name of each hypervisor on which the run could not get a lease to the error.
+  /// Maps the name of each hypervisor on which the run could not acquire the cluster's lease to the
+  /// error that prevented it.
   ///
   /// The run avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
@@ -90,7 +91,8 @@ struct Session {
     do throws(ForgeError) {
       try await recordHypervisors()
       let session = try current
-      // Only `adopt` gives a key to an existing machine.
+      // Save no new key for a machine that already exists, because only `adopt` installs a key on
+      // such a machine.
       let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
         .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
       _ = try session.stateDirectory.keys(
@@ -114,7 +116,8 @@ struct Session {
     if ["backup", "restore"].contains(command), let error = ownership.obstacle {
       throw error.asRefusal
     }
-    // `up`, `repair` and `adopt` get no warning, because missing keys cause them to be refused.
+    // `up`, `repair` and `adopt` print no warning, because they refuse to run if the keys are
+    // missing.
     if !["up", "repair", "adopt"].contains(command), let error = ownership.missingKeys {
       Console.standard.printNote(
         "warning: \(spec.name) may be another user's cluster: \(error.summary)\n"

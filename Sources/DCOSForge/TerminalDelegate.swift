@@ -42,7 +42,8 @@ struct TerminalDelegate: RunDelegate {
     try session.stateDirectory.save(userKey: session.user)
     let before = try session.current.keys
     try session.stateDirectory.retire(generations)
-    // Until the old VMs are gone, `ssh` must accept their keys too.
+    // Until the wipe has removed the old VMs, `ssh` must accept their host keys as well as the new
+    // ones.
     let old = before.hosts.filter { generations[$0.key] != nil }.mapValues(\.key.publicBytes)
     return try session.stateDirectory.keys(
       for: session.spec, sparing: Set(session.keys.missing.keys),

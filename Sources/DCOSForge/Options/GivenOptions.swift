@@ -4,12 +4,12 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Records the `-c` and `--state-dir` options of the current command line, so that the commands
-/// suggested in advice can repeat them.
+/// Records the `-c` and `--state-dir` options of the current command line, so that the `dcosforge`
+/// commands that messages suggest can repeat them.
 struct GivenOptions {
   var config: String?
   var stateDir: String?
-  /// This is nil until the cluster file has been read.
+  /// This is the cluster that the cluster file describes, or nil until that file has been read.
   var cluster: ClusterSpec?
 
   /// Each option group stores its parsed value here from its `validate()` method.
@@ -24,7 +24,8 @@ struct GivenOptions {
   /// They ignore `$DCOSFORGE_CONFIG`, and for them `-c -` does not mean standard input.
   private static let writers = ["init", "import"]
 
-  /// Returns the options to add to each command that advice may suggest.
+  /// Returns the `-c` and `--state-dir` options to add to each `dcosforge` command that a message
+  /// may suggest.
   ///
   /// `variable` is the value of `$DCOSFORGE_CONFIG`.
   func advised(variable: String?, cluster: (@Sendable () -> ClusterSpec?)? = nil) -> AdvisedOptions

@@ -3,14 +3,14 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
-/// These options limit a run to certain stages or to certain agents.
+/// These options limit a run to certain stages of `up` or to certain agents.
 struct ExtentOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Stop after this stage.", valueName: "stage"))
   var until = Stage.health
 
   @OptionGroup var agents: AgentSelection
 
-  /// Returns the stages and nodes that the run covers.
+  /// Returns the stages of `up` and the nodes that the run covers.
   ///
   /// Throws a `configuration` error if a node name is not in the cluster file.
   func extent(of session: Session) async throws(ForgeError) -> RunExtent {

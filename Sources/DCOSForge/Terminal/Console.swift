@@ -75,10 +75,12 @@ struct Console {
 
   /// Prints a message written by dcosforge to standard error.
   ///
-  /// Any `dcosforge` command in the message gets the current `-c` and `--state-dir` options added.
+  /// The current `-c` and `--state-dir` options are added to any `dcosforge` command that the
+  /// message suggests.
   func printNote(_ text: String) { printNote(TerminalText(text.advised)) }
 
-  /// Prints a message to standard error without adding options to the commands in it.
+  /// Prints a message to standard error without adding the current `-c` and `--state-dir` options
+  /// to the `dcosforge` commands in it.
   ///
   /// Use this overload for text that quotes a node or a file.
   func printNote(_ text: TerminalText) { write(text.content, to: STDERR_FILENO) }

@@ -11,7 +11,8 @@ final class DownloadProgress: Sendable {
   private let shown = Locked<Moment?>(nil)
   private let clock: any ForgeClock
 
-  /// These are the minimum intervals between two updates.
+  /// These are the minimum intervals between two progress updates, on a terminal and in other
+  /// output.
   private static let intervals = (terminal: Duration.milliseconds(100), log: Duration.seconds(10))
 
   init(clock: any ForgeClock) { self.clock = clock }

@@ -8,12 +8,15 @@ import ForgeSupport
 
 /// Shows the progress of a run.
 ///
-/// On a terminal, it redraws the live board in place, and prints failures and gate evidence above
-/// the board as permanent lines. Otherwise, it prints events as plain lines.
+/// On a terminal, it redraws a table of the nodes' progress (the live board) in place. Failures,
+/// and the observations that ended a wait, are printed above the board as permanent lines.
+/// Otherwise, it prints events as plain lines.
 final class LiveTerminal: Sendable {
   private struct State {
     var board: LiveBoard?
-    /// If this is nil, all events are shown.
+    /// This filter selects the events to print.
+    ///
+    /// If it is nil, all events are printed.
     var filter: PlainFilter?
     var drawn = 0
     var latest = Duration.zero
@@ -25,11 +28,11 @@ final class LiveTerminal: Sendable {
   private let style: TextStyle
   private let clock: any ForgeClock
   private let expected: Duration?
-  /// This is true if the live board is redrawn in place, and false if events are printed as plain
-  /// lines.
+  /// This is true if the progress table is redrawn in place, and false if events are printed as
+  /// plain lines.
   let isLive: Bool
 
-  /// The live board is redrawn at this interval, even if no event arrives.
+  /// The progress table is redrawn at this interval, even if no event arrives.
   static let interval = Duration.milliseconds(250)
 
   init(
@@ -44,10 +47,10 @@ final class LiveTerminal: Sendable {
     state = Locked(State(filter: isVerbose ? nil : PlainFilter(spec), latestAt: clock.now))
   }
 
-  /// Starts showing the live board for a plan.
+  /// Starts showing the progress table for a plan.
   ///
   /// `expected` is the plan's estimated duration, and is used only if the operator did not specify
-  /// one.
+  /// a duration.
   func begin(_ spec: ClusterSpec, _ plan: Plan, expected: Duration? = nil) {
     guard isLive else { return }
     let expected = self.expected ?? expected
@@ -65,8 +68,8 @@ final class LiveTerminal: Sendable {
         return
       }
       state.board?.apply(event)
-      // Events arrive in bursts, so only permanent lines are drawn immediately. Everything else
-      // waits for the next tick.
+      // Events arrive in bursts, so only the lines that stay above the progress table are drawn
+      // immediately. The table itself waits for the next tick.
       var lines = Self.isPermanent(event) && sameAs == nil ? plain(event) : []
       if case .runFinished = event.kind {
         state.board = nil
@@ -76,7 +79,7 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Redraws the live board, so that its elapsed times advance.
+  /// Redraws the progress table, so that its elapsed times advance.
   ///
   /// Call this method once per ``interval``.
   ///
@@ -89,7 +92,7 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Returns true if the event is printed as a permanent line above the live board.
+  /// Returns true if the event is printed as a permanent line above the progress table.
   private static func isPermanent(_ event: Event) -> Bool {
     switch event.kind {
     case .gateOpened, .interrupted, .stepRetrying: true

@@ -18,7 +18,7 @@ private struct FastForwardClock: ForgeClock {
 }
 
 extension LiveTerminal {
-  /// Replays the events of a finished run on the live board, at 60 times the original speed.
+  /// Replays the events of a finished run on the progress table, at 60 times the original speed.
   static func play(_ events: [Event], of spec: ClusterSpec, _ plan: Plan) async throws {
     let clock = FastForwardClock()
     let terminal = LiveTerminal(
@@ -32,7 +32,7 @@ extension LiveTerminal {
     }
   }
 
-  /// Redraws the live board periodically until the task is canceled.
+  /// Redraws the progress table periodically until the task is canceled.
   func redrawUntilCancelled() async {
     let clock = SystemClock()
     while (try? await clock.sleep(for: Self.interval)) != nil { tick() }

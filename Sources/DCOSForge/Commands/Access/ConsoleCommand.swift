@@ -33,7 +33,8 @@ struct ConsoleCommand: AsyncParsableCommand {
     do throws(ForgeError) {
       try await session.checkOwnership()
     } catch {
-      // Other errors are ignored, because an unrelated hypervisor may be down.
+      // Errors other than `otherCluster` are ignored, because a hypervisor that does not run this
+      // node may be down.
       if error.code == .otherCluster { throw error }
     }
     let attach = Attach(session.spec, on: try session.context().hypervisors)

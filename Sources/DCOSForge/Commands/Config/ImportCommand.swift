@@ -142,8 +142,8 @@ struct ImportCommand: AsyncParsableCommand {
     let known = (earlier?.members ?? []).compactMap { node in
       node.existing?.login.map { (node.address, $0) }
     }
-    // If no SSH options were given, use the login that the existing cluster file records for this
-    // host.
+    // If no SSH options were given, use the login that the existing cluster file specifies for the
+    // machine being contacted.
     let isBare = given == OperatorLogin().at(given.host)
     let recorded = isBare ? known.first { $1.host == given.host }?.1 : nil
     var guess = try await LoginGuess(from: recorded ?? given)

@@ -210,8 +210,8 @@ struct InitCommand: ParsableCommand {
 
   var genconf: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
-  /// Removes the genconf files that `init` in dcosforge 0.2.0 and earlier wrote for the replaced
-  /// cluster.
+  /// Removes the genconf files that `init` in dcosforge 0.2.0 and earlier wrote for `old`, the
+  /// cluster whose file is being replaced.
   ///
   /// A file is kept if the operator has edited it, or if the new cluster needs the same contents.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {

@@ -38,8 +38,8 @@ struct EventsCommand: AsyncParsableCommand {
     let isLast = (chosen.run ?? history.runs.count) == history.runs.count
     let keepsFollowing = follow && isLast && history.isHeld
     var last = history.runs.last?.events.last
-    // A run appears in the journal only once it has a plan. When following such a run, do not print
-    // the previous one.
+    // A run appears in the journal only once it has a plan. When following a run that is still
+    // planning, do not print the events of the previous run.
     if !keepsFollowing || last?.isRunFinished == false {
       let run = try history.run(chosen.run)
       printer.show(run.events)
@@ -76,7 +76,9 @@ struct EventsCommand: AsyncParsableCommand {
 /// Prints journal events as text or as JSON lines.
 private struct Printer {
   let text: PlainText
-  /// If this is nil, all events are shown.
+  /// This filter selects the events to print.
+  ///
+  /// If it is nil, all events are printed.
   var filter: PlainFilter?
   let output: OutputFormat
 

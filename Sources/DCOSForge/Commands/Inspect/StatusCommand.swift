@@ -72,9 +72,9 @@ struct StatusCommand: AsyncParsableCommand {
     while try await report(on: session, every: watchInterval) { session = try session.current }
   }
 
-  /// Prints the cluster's health once, or repeatedly if `pause` is not nil.
+  /// Prints the cluster's health once, or repeatedly if `watchInterval` is not nil.
   ///
-  /// Returns true if another run has created new host keys in the meantime. The caller must then
+  /// Returns true if another run has created new host keys during the watch. The caller must then
   /// reload the session and continue to watch.
   private func report(on session: Session, every watchInterval: Duration?) async throws -> Bool {
     var needsKeys = false

@@ -134,8 +134,8 @@ struct RehearseCommand: AsyncParsableCommand {
         + "run `\("dcosforge validate".advised)`")
   }
 
-  /// Simulates the scenario, replays the run on the live board for `--watch`, and writes the HTML
-  /// report for `--report`.
+  /// Simulates the scenario, replays the run on the terminal's progress display for `--watch`, and
+  /// writes the HTML report for `--report`.
   private func show(
     _ rehearsal: Rehearsal, _ scenario: Scenario, _ spec: ClusterSpec
   ) async throws -> SimulationRun {

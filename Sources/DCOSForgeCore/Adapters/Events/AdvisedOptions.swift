@@ -1,9 +1,9 @@
 package import ForgeModel
 
-/// Contains the options that a command suggested in advice needs in order to act on the same
+/// Contains the options that a suggested `dcosforge` command needs in order to act on the same
 /// cluster as the running command.
 ///
-/// Messages name commands without these options, and the code that prints advice adds them with
+/// Messages name commands without these options, and the code that prints a message adds them with
 /// `advised`. Text that comes from nodes or users must never be passed through `advised`.
 package struct AdvisedOptions: Sendable {
   /// These are the options of the running command.
@@ -15,7 +15,8 @@ package struct AdvisedOptions: Sendable {
 
   /// Returns the cluster, or nil if the cluster file has not been read yet.
   ///
-  /// If the closure itself is nil, `sudo` is never added to advised commands.
+  /// If the closure itself is nil, `sudo` is never added to the `dcosforge exec` commands that
+  /// messages suggest.
   let cluster: (@Sendable () -> ClusterSpec?)?
 
   package init(_ commands: [String: [String]] = [:], cluster: (@Sendable () -> ClusterSpec?)? = nil)
@@ -26,7 +27,7 @@ package struct AdvisedOptions: Sendable {
   }
 
   /// Inserts `sudo` into the `dcosforge exec` commands in the text, because `exec` runs as the
-  /// login user and advised commands need root.
+  /// login user and the commands that messages suggest need root.
   fileprivate func addingSudo(to text: String) -> String {
     guard let cluster, text.contains("dcosforge exec ") else { return text }
     let spec = cluster()

@@ -89,8 +89,8 @@ extension EventRecord.Failure {
     guard let category = ForgeError.Category(rawValue: category),
       let disposition = ForgeError.Disposition(rawValue: disposition)
     else { return nil }
-    // The recorded advice begins with the remedies only if they are the error's own, and not if
-    // they come from its known fault.
+    // The journaled advice text begins with the remedies only if the error itself carried them, and
+    // not if they came from the catalog of known faults.
     let remedies = nextRemedies?.compactMap(\.remedy) ?? []
     let areOwn = !remedies.isEmpty && (advice + "; ").hasPrefix(remedies.text + "; ")
     return ForgeError(

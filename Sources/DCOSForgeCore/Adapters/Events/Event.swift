@@ -6,12 +6,12 @@ internal import FoundationEssentials
 
 /// Describes something that happened during a run.
 ///
-/// A single stream of events feeds the live board, the plain text output, the JSON output and the
-/// journal.
+/// A single stream of events feeds the terminal's progress display, the plain text output, the JSON
+/// output and the journal.
 package struct Event: Hashable, Sendable {
-  /// This time is measured from the start of the run.
+  /// This is the time from the start of the run to the event.
   package var elapsed: Duration
-  /// This time is in milliseconds since 1970-01-01 00:00 UTC.
+  /// This is the time of the event, in milliseconds since 1970-01-01 00:00 UTC.
   package var wallMilliseconds: Int64
   package var kind: Kind
   /// For a finished step, this is the total of the polling pauses that directly preceded a
@@ -44,7 +44,7 @@ package struct Event: Hashable, Sendable {
     /// A step failed and will be retried after `delay`.
     case stepRetrying(StepID, ForgeError, delay: Duration)
     case stepFinished(StepID, StepOutcome)
-    /// A gate's condition was met.
+    /// The condition that a waiting step (a gate) polls for was met.
     ///
     /// `evidence` lists the observations that show this.
     case gateOpened(StepID, evidence: [String])
@@ -65,7 +65,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var schema = 1
   /// The time is in ISO 8601 format, in UTC, with milliseconds.
   package var time: String
-  /// This time is measured from the start of the run.
+  /// This is the time from the start of the run to the event.
   package var elapsedMilliseconds: Int64
   /// The event type is one of `run-started`, `step-started`, `step-progress`, `step-retrying`,
   /// `step-finished`, `gate-opened`, `interrupted` and `run-finished`.
@@ -76,9 +76,10 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var steps: Int?
   /// This is the raw value of the step's `StepKind`.
   package var step: String?
-  /// This is nil for a step that applies to the whole cluster.
+  /// This is the name of the step's node, or nil for a step that applies to the whole cluster.
   package var node: String?
-  /// This is set only if the cluster has several hypervisors.
+  /// This is the name of the step's hypervisor, and is set only if the cluster has several
+  /// hypervisors.
   package var hypervisor: String?
   /// Attempts are numbered from 1.
   package var attempt: Int?
@@ -92,7 +93,8 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var detail: String?
   /// For a skipped step, this names the step that caused the skip.
   package var because: String?
-  /// For `gate-opened`, this lists the observations that satisfied the gate.
+  /// For `gate-opened`, this lists the observations that satisfied the condition that the step
+  /// waited for.
   package var evidence: [String]?
   package var error: Failure?
   /// For `step-retrying`, this is the delay before the next attempt.
@@ -115,10 +117,13 @@ package struct EventRecord: Codable, Hashable, Sendable {
     package var advice: String
     /// This is the raw value of the error's ``FaultCode``, or nil if the error has none.
     package var code: String?
-    /// This ID can be passed to `dcosforge explain`.
+    /// This is the ID of the entry in the catalog of known faults that matches the error, or nil if
+    /// none does.
     ///
-    /// It is nil if no known fault matches the error.
+    /// It can be passed to `dcosforge explain`.
     package var knownFault: String?
+    /// Lists the actions that the operator can take to resolve the error.
+    ///
     /// This is nil in journals that earlier releases wrote.
     package var nextRemedies: [RemedyRecord]?
 

@@ -22,12 +22,12 @@ package struct EvidenceBundle: Sendable {
 
   /// This is the name of the archive's top-level directory.
   package let name: String
-  /// The manifest is not among these files.
+  /// Lists the collected files, which do not include the generated MANIFEST.txt.
   package private(set) var files: [File] = []
   package private(set) var gaps: [Gap] = []
   private var paths: Set<String> = []
-  /// The total size of all files is limited, because they stay in memory until the archive is
-  /// written.
+  /// All files together may have at most this many bytes, because they stay in memory until the
+  /// archive is written.
   static let byteLimit = 256 << 20
   private var bytes = 0
   /// Maps each path that was requested more than once to the last number used to make it unique.

@@ -55,7 +55,8 @@ package final class Journal: Sendable {
   /// Progress events are not synced, because they arrive every second and nothing depends on them.
   package func append(_ event: Event) {
     let isProgress = if case .stepProgress = event.kind { true } else { false }
-    // Record advice without this run's options, because a later reader adds its own.
+    // Record the suggested commands without this run's `-c` and `--state-dir` options, because the
+    // command that later reads the journal adds its own.
     let line = AdvisedOptions.$current.withValue(.init()) { EventRecord(event).json + "\n" }
     failure.withLock { failure in
       guard failure == nil else { return }

@@ -18,7 +18,7 @@ package struct JournalReader: Sendable {
   /// ``limit``.
   package private(set) var isTruncated = false
 
-  /// The journal file does not need to exist.
+  /// Creates a reader for the journal at `path`, which does not need to exist.
   package init(path: String) { self.path = path }
 
   /// Returns the events in the complete lines that were written since the last call.
@@ -53,7 +53,7 @@ package struct JournalReader: Sendable {
 package struct PastRun: Sendable {
   /// Runs are numbered from 1, in the order of the journal.
   package let number: Int
-  /// The first event is always `runStarted`.
+  /// Lists the run's events, of which the first is always `runStarted`.
   package private(set) var events: [Event]
   /// This is the name of the command that started the run, such as `up`.
   package let command: String
@@ -85,7 +85,7 @@ package struct PastRun: Sendable {
   /// Returns the time from the start of the run to its last recorded event.
   package var elapsed: Duration { events.last?.elapsed ?? .zero }
 
-  /// This is nil if the run was killed or is still in progress.
+  /// This is the run's exit status, or nil if the run was killed or is still in progress.
   package var status: ExitStatus? {
     if case .runFinished(let status, _)? = events.last?.kind { status } else { nil }
   }

@@ -8,7 +8,8 @@ import ForgePlanning
 package struct RemedyRecord: Codable, Hashable, Sendable {
   /// The action is one of `run`, `retry`, `revert`, `edit`, `external` and `fix`.
   package var action: String
-  /// This ID of an external action or a known fault can be passed to `dcosforge explain`.
+  /// This ID identifies an action outside dcosforge or an entry in the catalog of known faults, and
+  /// can be passed to `dcosforge explain`.
   package var id: String?
   /// This is a shell command line that carries out the remedy.
   package var command: String?
@@ -43,7 +44,7 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
 
   /// Returns the error's own remedies.
   ///
-  /// If it has none, returns the remedies of the known fault that matches the error.
+  /// If it has none, returns those of the matching entry in the catalog of known faults.
   package static func all(of error: ForgeError) -> [RemedyRecord] {
     guard error.next.isEmpty, let fault = KnownFaults.of(error) else {
       return error.next.map(RemedyRecord.init)
@@ -51,7 +52,8 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     guard let spec = AdvisedOptions.current.cluster?(),
       let node = NodeName(error.subject).flatMap(spec.node)
     else { return fault.nextWithoutNode.map(RemedyRecord.init) }
-    // The URI is a placeholder, because only `diagnose` looks up the node's hypervisor.
+    // The libvirt URI in the suggested commands is a placeholder, because only `diagnose` looks up
+    // the node's hypervisor.
     return fault.addressed(
       to: node, domain: ClusterIdentity(spec).domainName(node.name), uri: "URI"
     )

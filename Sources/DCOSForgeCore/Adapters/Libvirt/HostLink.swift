@@ -18,10 +18,12 @@ package actor HostLink {
   ///
   /// It must be short, because the kernel limits a socket path to 107 bytes.
   private let socketPrefix: String
-  /// Concurrent callers share the login that is in progress, because sshd refuses many simultaneous
-  /// logins.
+  /// This is the SSH login that is in progress, if any.
+  ///
+  /// Concurrent callers share it, because sshd refuses many simultaneous logins.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
-  /// After a refused login, no new login is attempted until `expiry`.
+  /// Contains the error output of a refused login, and the time until which no new login is
+  /// attempted.
   ///
   /// See ``SSHPenalty``.
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
@@ -38,9 +40,7 @@ package actor HostLink {
   /// An unused connection stays open for this many seconds.
   private static let idleLimit = 60
 
-  /// Creates a link.
-  ///
-  /// The connection is not opened until the link is first used.
+  /// The SSH connection is not opened until the link is first used.
   package init(
     to host: HypervisorHost, directory: String = "/tmp/dcosforge-\(getuid())",
     refusalPause: Duration = SSHPenalty.pause
@@ -87,8 +87,8 @@ package actor HostLink {
   ///
   /// An existing forwarding is reused.
   private func forward(_ path: String, to target: String) async throws(ForgeError) {
-    // The directory must be private, because another user's directory could contain that user's
-    // connection.
+    // The socket directory must be private. If another user controlled it, its control socket could
+    // lead to that user's SSH connection.
     try PrivateFile.makeDirectory(directory)
     if try await control("forward", path, target).isSuccess {
       if FileManager.default.fileExists(atPath: path) { return }

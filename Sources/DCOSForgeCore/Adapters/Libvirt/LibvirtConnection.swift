@@ -11,12 +11,14 @@ actor LibvirtConnection {
   private let executor = QueueExecutor()
   private var connection: ConnectHandle?
   private let daemon: DaemonHistory
-  /// This is set if the connection is dedicated to the serial console of `consoleDomain`.
+  /// This is the stream of a domain's serial console, and is set only if the connection is
+  /// dedicated to that console.
   private var console: StreamHandle?
   private var hasConsole = false
   private var consoleDomain = ""
 
-  /// If `link` is nil, libvirt connects to the URI directly.
+  /// Reaches libvirt through the SSH connection `link`, or connects to the URI directly if `link`
+  /// is nil.
   init(uri: String, link: HostLink?, daemon: DaemonHistory = DaemonHistory()) {
     self.daemon = daemon
     self.uri = uri

@@ -12,7 +12,8 @@ struct LibvirtError: Error {
   let message: String
   /// This is true if the failed call tried to define or create an object.
   var isFromDefineCall = false
-  /// If set, this more specific action replaces the caller's action in the error message.
+  /// If set, this text names the specific operation that failed, and replaces the caller's general
+  /// one in the error message "cannot …".
   private var part: String?
 
   init(_ error: clv_error) {
@@ -76,6 +77,8 @@ struct LibvirtError: Error {
         && message.contains(/\s[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)
   }
 
+  /// This is true if the call failed because a bridge does not exist.
+  ///
   /// A missing bridge appears as an MTU error, because libvirt first queries the bridge's MTU
   /// (virNetDevTapCreateInBridgePort).
   private var isBridgeMissing: Bool {

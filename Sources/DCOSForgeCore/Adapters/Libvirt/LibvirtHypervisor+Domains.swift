@@ -6,7 +6,7 @@ import ForgePorts
 extension LibvirtHypervisor {
   /// Lists the domains with their ownership metadata, sorted by name.
   ///
-  /// Domains that represent leases are omitted.
+  /// Domains that exist only to store a cluster's lease (its lock) are omitted.
   package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
       // Filtered listings give the state of most domains in one call. libvirt has no such bulk call
@@ -128,8 +128,8 @@ extension LibvirtHypervisor {
       case .paused: try domain.resume()
       case .asleep: try domain.wake()
       case .shutoff, .crashed:
-        // Ignore a failure here: a host whose disk is full cannot store a definition, but may still
-        // start the VM.
+        // Ignore a failure to redefine the domain: a hypervisor whose disk is full cannot store a
+        // definition, but may still start the VM.
         if let xml = DomainXML.migratable(try domain.xmlWithSecrets()) {
           _ = try? connection.defineDomain(xml)
         }

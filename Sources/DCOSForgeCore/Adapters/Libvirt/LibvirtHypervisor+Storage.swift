@@ -46,7 +46,8 @@ extension LibvirtHypervisor {
         var record = PoolRecord(
           name: pool.name, uuid: try pool.uuid(), isActive: isActive && stays,
           path: PoolXML.path(in: try pool.xml()))
-        // A URI with an explicit socket may lead to a daemon that sees different mounts.
+        // A URI with an explicit socket may lead to a libvirt daemon that sees other mounts than
+        // this process, so its pool directory cannot be checked from here.
         if !isActive, let path = record.path, !self.uri.contains("socket=") {
           record.isKnownEmpty = self.kernel?.isEmptyOrMissing(directory: path) ?? false
         }
@@ -101,7 +102,8 @@ extension LibvirtHypervisor {
   package func scanDirectory(
     of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
   ) async throws(ForgeError) -> PoolDirectory? {
-    // The test driver has no files, and all its connections would share the transient pool.
+    // Skip the scan on libvirt's test driver, which has no files, and whose connections would all
+    // share the transient pool.
     guard !uri.hasPrefix("test:") else { return nil }
     return try await perform("read the directory", on: definition.path) { connection in
       if case .some = try Self.ownPool(definition.uuid, connection) { return nil }
@@ -136,7 +138,8 @@ extension LibvirtHypervisor {
       let pool = try connection.openPool(PoolXML.render(definition))
       let result: Result<Value, any Error>
       do { result = .success(try body(pool)) } catch { result = .failure(error) }
-      // `plan` holds no lease, so another run may have defined or stopped the pool in the meantime.
+      // The `plan` command does not lock the cluster, so another run may have defined or stopped
+      // the pool in the meantime.
       if try !pool.isPersistent() { try pool.stop() }
       switch result {
       case .failure(let fault as LibvirtError) where fault.isMissingFile:
@@ -168,7 +171,8 @@ extension LibvirtHypervisor {
       do throws(LibvirtError) {
         try Self.start(pool)
       } catch {
-        // The definition would bind the cluster to a directory that cannot be used.
+        // Undefine a new pool that cannot start, because its definition would bind the cluster to
+        // an unusable directory.
         if isNew { try? pool.undefine() }
         throw error
       }
@@ -273,7 +277,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Creates an empty volume or an overlay.
+  /// Creates an empty volume or a qcow2 overlay.
   ///
   /// Throws if an overlay would be smaller than its backing volume.
   package func createVolume(
@@ -334,7 +338,8 @@ extension LibvirtHypervisor {
         let handle = try pool.createVolume(VolumeXML.render(volume, backing: nil))
         try Self.send(content, to: handle, connection, progress)
       } catch {
-        // If the volume cannot be deleted, keep its marker, so that the volume stays unlisted.
+        // If the incomplete volume cannot be deleted, keep its `.partial` marker, so that listings
+        // continue to omit the volume.
         if (try? Self.deleteVolume(volume.name, in: pool)) != nil {
           _ = try? Self.deleteVolume(partialMarker(of: volume.name), in: pool)
         }

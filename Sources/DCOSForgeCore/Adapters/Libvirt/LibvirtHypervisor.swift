@@ -25,7 +25,8 @@ package final class LibvirtHypervisor: Hypervisor {
   private let sharesUploads: Bool
   private let link: HostLink?
   private let daemon = DaemonHistory()
-  /// This is nil unless the libvirt daemon runs on the workstation.
+  /// Reads `/proc` and `/sys` of the hypervisor, and is nil unless the libvirt daemon runs on the
+  /// workstation.
   let kernel: LocalKernel?
   private let callLimit: Duration
 
@@ -151,7 +152,8 @@ package final class LibvirtHypervisor: Hypervisor {
       let capabilities = try? connection.capabilities()
       host.emulator = capabilities.flatMap(HostXML.emulator)
       host.confinement = capabilities.flatMap(HostXML.confinement)
-      // The test driver lists only i686 guests.
+      // Read the domain types only from the QEMU driver, because libvirt's test driver lists only
+      // i686 guests.
       if host.version.hasPrefix("QEMU") {
         host.domainTypes = capabilities.flatMap(HostXML.domainTypes)
       }

@@ -27,8 +27,8 @@ struct LocalKernel: Sendable {
     else { return nil }
     let master = try? FileManager.default.destinationOfSymbolicLink(
       atPath: root + "/sys/class/net/\(tap)/master")
-    // The master's name is not compared, because every Open vSwitch port has the master
-    // `ovs-system`, whatever its bridge.
+    // The name of the tap's master device is not compared with the expected bridge, because every
+    // Open vSwitch port has the master `ovs-system`, whatever its bridge.
     var device = DomainRecord.TapDevice(
       isAttached: master != nil, isBridgeUp: isUp(bridge),
       mtu: text("/sys/class/net/\(tap)/mtu").flatMap { Int($0) })
@@ -36,7 +36,7 @@ struct LocalKernel: Sendable {
     return device
   }
 
-  /// Returns nil if the device does not exist.
+  /// Returns whether the network device is up, or nil if it does not exist.
   private func isUp(_ device: String) -> Bool? {
     let flags = text("/sys/class/net/\(device)/flags").flatMap { Int($0.dropFirst(2), radix: 16) }
     return flags.map { $0 & Int(IFF_UP) != 0 }
@@ -58,7 +58,9 @@ struct LocalKernel: Sendable {
     return line.flatMap { Int64($0.1) }.map { ByteCount(bytes: $0 * 1024) }
   }
 
-  /// Returns false if the current user is not permitted to read the directory.
+  /// Returns true if the directory is empty or does not exist.
+  ///
+  /// Returns false if the current user is not permitted to read it.
   func isEmptyOrMissing(directory path: String) -> Bool {
     do {
       return try FileManager.default.contentsOfDirectory(atPath: root + path).isEmpty

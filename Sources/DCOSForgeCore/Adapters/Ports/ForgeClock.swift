@@ -20,7 +20,7 @@ package struct Moment: Hashable, Comparable, Sendable {
 ///
 /// ``SystemClock`` is the real implementation, and `VirtualClock` is the simulated one.
 package protocol ForgeClock: Sendable {
-  /// This time is monotonic.
+  /// This is the current time on a monotonic clock.
   var now: Moment { get }
   /// The calendar time is in milliseconds since 1970-01-01 00:00 UTC.
   ///

@@ -67,7 +67,7 @@ package protocol Hypervisor: LeaseStore {
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError)
 
-  /// Creates an empty volume or an overlay.
+  /// Creates an empty volume or a qcow2 overlay.
   ///
   /// Throws if an overlay would be smaller than its backing volume.
   func createVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)

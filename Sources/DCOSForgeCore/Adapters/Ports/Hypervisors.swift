@@ -2,10 +2,10 @@ package import ForgeModel
 
 /// Contains the hypervisors of a cluster, keyed by their names in the cluster file.
 package struct Hypervisors: Sendable {
-  /// The names are in the order of the cluster file.
+  /// Lists the hypervisors' names, in the order of the cluster file.
   package let names: [String]
   private let byName: [String: any Hypervisor]
-  /// Maps each hypervisor that the run skips to the error that made it unreachable.
+  /// Maps each hypervisor that the run skips to the error from the attempt to reach it.
   package private(set) var excluded: [String: ForgeError] = [:]
 
   /// Creates the collection for a cluster with a single hypervisor, whose name is the empty string.

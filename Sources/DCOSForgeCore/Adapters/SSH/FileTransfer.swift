@@ -168,7 +168,8 @@ struct IncomingFile: ~Copyable {
   }
 
   private static let standardErrorLimit = 4096
-  /// The header line contains only the size, the mode and a newline.
+  /// The header line, which contains only the file's size, its mode and a newline, may have at most
+  /// this many bytes.
   private static let headLimit = 64
   /// This byte limit applies to a file that reports a size of 0, as files in `/proc` and `/sys` do.
   static let unsizedLimit: Int64 = 16 << 20

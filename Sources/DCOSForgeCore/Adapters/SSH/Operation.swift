@@ -11,8 +11,8 @@ struct CommandRequest: Sendable {
   var hasInput = false
   /// If this is true, all output is kept and returned in the outcome.
   var collectsOutput = true
-  /// If this is true, error messages quote the end of the output, even though the output is not
-  /// otherwise kept.
+  /// If this is true, error messages quote the end of the command's output, even if
+  /// `collectsOutput` is false.
   var includesTailInErrors = false
   /// If this is true, output is passed to the caller in chunks as it arrives.
   var streams = false
@@ -24,8 +24,9 @@ struct CommandRequest: Sendable {
   var limit: Int?
   /// This is true if killing the command requires `sudo`.
   var isPrivileged = false
-  /// This is true for an internal command, such as a hang-up, which must not wait behind other
-  /// commands.
+  /// This is true for an internal command, such as one that sends SIGHUP to another command.
+  ///
+  /// An internal command must not wait behind other commands.
   var isControl = false
   var timeout: Duration
 }
@@ -69,14 +70,14 @@ final class Operation {
   static let readSize = 32 * 1024
   /// Each step reads a stream at most this many times, so that other sessions get their turn.
   private static let readsPerStep = 16
-  /// After a hang-up, a command's output is still read for this long, unless its streams end
-  /// earlier.
+  /// After SIGHUP is sent to a command, its output is still read for this long, unless its streams
+  /// end earlier.
   ///
   /// Bash prints a message when a child receives SIGHUP. If the stream were already closed, that
   /// write would kill bash before its traps had run.
   static let hangUpGracePeriod: Duration = .seconds(2)
-  /// A command that was terminated for printing too much gets only this long to run its traps after
-  /// the hang-up.
+  /// A command that is terminated for printing too much gets only this long to run its traps after
+  /// SIGHUP.
   private static let floodGracePeriod: Duration = .milliseconds(200)
 
   let id: UInt64
@@ -109,7 +110,7 @@ final class Operation {
   private(set) var isDelivered: Bool
   /// This is true if the caller has stopped waiting, although the command may still be running.
   private(set) var isAbandoned = false
-  /// This is the time at which the hang-up was sent, or nil if none has been sent.
+  /// This is the time at which SIGHUP was sent to the remote command, or nil if none has been sent.
   var hungUpAt: ContinuousClock.Instant?
   private var gracePeriod = hangUpGracePeriod
 
@@ -128,7 +129,8 @@ final class Operation {
     self.errors = FrameReader(nonce: request.nonce)
   }
 
-  /// This is nil until the command's start marker has arrived.
+  /// This is the remote command's process group ID, or nil until its start marker has arrived in
+  /// the output.
   var processGroup: Int32? { output.processID ?? errors.processID }
   /// This is true while reading is paused until the caller fetches the pending output.
   var isPaused: Bool {
@@ -268,7 +270,8 @@ final class Operation {
     guard received > limit else { return }
     gracePeriod = Self.floodGracePeriod
     abandon(.tooMuchOutput(limit, on: endpoint.node))
-    // A hang-up command is never hung up itself, so close its channel directly.
+    // An internal command that sends SIGHUP to another command never gets a SIGHUP itself, so close
+    // its channel directly.
     if request.isControl { phase = .closing }
   }
 

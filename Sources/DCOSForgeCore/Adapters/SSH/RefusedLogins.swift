@@ -3,7 +3,7 @@ import ForgeSupport
 
 /// Remembers refused logins, and repeats the error for a while without connecting.
 ///
-/// This prevents polling from triggering an ``SSHPenalty``.
+/// This prevents polling from making sshd block the workstation's address (see ``SSHPenalty``).
 final class RefusedLogins: Sendable {
   private enum Target: Hashable {
     case node(place: String, user: String, login: OperatorLogin?)
@@ -72,7 +72,8 @@ final class RefusedLogins: Sendable {
   /// `said` is the error output of `ssh`.
   func noteJumpHost(of endpoint: NodeEndpoint, said: String) {
     let jumpHost = endpoint.login?.jumpHost
-    // The pause is doubled, because finding the cause took a second failed login.
+    // The refusal is remembered for twice as long, because finding its cause took a second failed
+    // login.
     let refusal = Refusal(expiry: .now + pause * 2) { OpenSSH.error(said, $0) }
     refusals.withLock { $0[jumpHost.map(Target.jumpHost) ?? Target(endpoint)] = refusal }
     if let jumpHost { openings.withLock { $0[jumpHost] = nil } }

@@ -6,7 +6,9 @@ package import ForgeModel
 /// keys.
 package struct SSHClientConfig: Sendable {
   private let spec: ClusterSpec
-  /// This path and `knownHosts` are already quoted for ssh_config.
+  /// This is the path of the private key for logging in.
+  ///
+  /// It and `knownHosts` are already quoted for ssh_config.
   private let userKey: String
   private let knownHosts: String
 

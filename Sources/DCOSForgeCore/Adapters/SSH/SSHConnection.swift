@@ -25,7 +25,8 @@ package final class SSHConnection: CommandChannel {
   ///
   /// Any calls that are still running throw.
   ///
-  /// Abandoned commands are hung up first, and get at most two seconds to exit.
+  /// Before the connection closes, commands whose callers have stopped waiting receive SIGHUP, and
+  /// get at most two seconds to exit.
   package func close() async {
     await reactor.waitForAbandonedCommands(session)
     await reactor.close(session)

@@ -16,9 +16,10 @@ actor SSHReactor {
   private(set) var sessions: [UInt64: Session] = [:]
   /// These sessions have work to do before the thread sleeps.
   private var scheduled: [Session] = []
-  /// Contains the IDs of the connections that occupy a handshake slot.
+  /// Contains the IDs of the connections that count toward the limit on concurrent SSH handshakes.
   private var slots: Set<UInt64> = []
-  /// Contains the IDs of the connections that are waiting for a handshake slot.
+  /// Contains the IDs of the connections that are waiting because too many SSH handshakes are in
+  /// progress.
   ///
   /// The lowest ID has waited longest.
   private var queue = Heap<UInt64>()
@@ -71,7 +72,8 @@ actor SSHReactor {
     }
   }
 
-  /// Waits for a handshake slot, or until the caller is canceled.
+  /// Waits until the limit on concurrent SSH handshakes allows another one, or until the caller is
+  /// canceled.
   ///
   /// No socket is open during the wait. sshd's listen queue takes only 128 connections, and those
   /// that it has accepted count against `MaxStartups` and `LoginGraceTime`.
@@ -93,7 +95,8 @@ actor SSHReactor {
     }
   }
 
-  /// Waits at most two seconds for the session's abandoned commands to exit.
+  /// Waits at most two seconds for the exit of the session's commands whose callers have stopped
+  /// waiting.
   func waitForAbandonedCommands(_ id: UInt64) async {
     let limit = ContinuousClock.now + Operation.hangUpGracePeriod
     while let session = sessions[id], session.hasAbandonedCommands, ContinuousClock.now < limit {
@@ -172,7 +175,8 @@ actor SSHReactor {
     let now = ContinuousClock.now
     for id in ready {
       guard let session = sessions[id] else { continue }
-      // A slow host that has lost its handshake slot occupies one again when it responds.
+      // A connection that was too slow to keep its place among the concurrent handshakes counts
+      // toward their limit again when the node responds.
       if session.phase == .connecting { slots.insert(id) }
       session.socketIsReady()
       schedule(session)
@@ -199,7 +203,8 @@ actor SSHReactor {
     for session in sessions.values.sorted(by: { $0.id < $1.id }) {
       if let deadline = session.nextDeadline, now >= deadline {
         session.tick(now)
-        // Release the slot, so that hosts that are off do not delay other connections.
+        // Stop counting this connection toward the limit on concurrent handshakes, so that nodes
+        // that are off do not delay other connections.
         if session.phase == .connecting { releaseSlot(session.id) }
         schedule(session)
       }

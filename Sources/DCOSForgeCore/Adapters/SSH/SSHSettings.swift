@@ -21,7 +21,8 @@ package struct SSHSettings: Hashable, Sendable {
   ///
   /// Others wait.
   package var commandLimit = 8
-  /// At most this many channels are open on one connection, including the spare one.
+  /// At most this many channels are open on one connection, including the one that is opened in
+  /// advance for the next command.
   ///
   /// The default matches OpenSSH's `MaxSessions`.
   package var channelLimit = 10

@@ -15,12 +15,13 @@ final class Session {
   /// turn.
   private static let budget = 1 << 20
   private static let roundLimit = 64
-  /// A key exchange and login take about 4 KiB.
+  /// A peer that sends more than this many bytes without finishing the key exchange and login is
+  /// not an sshd.
   ///
-  /// A peer that sends more than this limit without finishing is not an sshd.
+  /// A key exchange and login take about 4 KiB.
   private static let handshakeBytesLimit = 256 << 10
-  /// A session gives up its handshake slot if its TCP connection is not established within this
-  /// time.
+  /// A session stops counting toward the limit on concurrent handshakes if its TCP connection is
+  /// not established within this time.
   private static let slotTimeout = Duration.milliseconds(200)
 
   let id: UInt64
@@ -30,7 +31,8 @@ final class Session {
   private let signer: SigningKey
   private let connectTimeout: Duration
   private let connectDeadline: ContinuousClock.Instant
-  /// If the session is still connecting at this time, it gives up its handshake slot.
+  /// If the session is still connecting at this time, it stops counting toward the limit on
+  /// concurrent handshakes.
   ///
   /// This is nil once that time has passed.
   private var slotDeadline: ContinuousClock.Instant?

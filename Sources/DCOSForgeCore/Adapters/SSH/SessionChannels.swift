@@ -120,7 +120,8 @@ extension Session {
     return moved
   }
 
-  /// Sends SIGHUP to each abandoned command, once its process group is known.
+  /// Sends SIGHUP to each command whose caller has stopped waiting, once the command's process
+  /// group is known.
   private func hangUpAbandoned(_ now: ContinuousClock.Instant) -> Bool {
     var moved = false
     for operation in operations
@@ -146,8 +147,8 @@ extension Session {
     return moved
   }
 
-  /// This is true while an abandoned command is still running, or while a hang-up has not been
-  /// completed.
+  /// This is true while a command whose caller has stopped waiting is still running, or while
+  /// SIGHUP is still being sent to one.
   var hasAbandonedCommands: Bool {
     phase == .open
       && operations.contains {
@@ -157,7 +158,7 @@ extension Session {
   }
 
   private static let hangUpTimeout: Duration = .seconds(30)
-  /// A hang-up command may print at most this many bytes.
+  /// The internal command that sends SIGHUP to another command may print at most this many bytes.
   ///
   /// Its only output is error messages from `kill`.
   private static let hangUpOutputLimit = 64 << 10

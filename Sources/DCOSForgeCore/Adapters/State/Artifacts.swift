@@ -35,7 +35,7 @@ package struct Artifacts: Sendable {
 
   /// Identifies the version of a file whose checksum is cached.
   ///
-  /// Any change to the file invalidates the record.
+  /// Any change to the file invalidates the cached checksum.
   ///
   /// The ctime is included because a program can set back the mtime, but not the ctime.
   private struct Stamp: Codable, Hashable {
@@ -126,9 +126,10 @@ package struct Artifacts: Sendable {
     DirectoryInfo(path: FilePath(cache).removingLastComponent().string)
   }
 
-  /// Results are cached only in an existing state directory of the current user.
+  /// This is true if checksums and inspection results may be cached, which requires a state
+  /// directory that exists and belongs to the current user.
   ///
-  /// Saving time does not justify creating one, or writing into another user's.
+  /// Saving time does not justify creating a state directory, or writing into another user's.
   private var canCacheResults: Bool { !isReadOnly && stateDirectory.isOwn }
 
   private var recordPath: String { cache + "/checksums.json" }
@@ -287,7 +288,8 @@ package struct Artifacts: Sendable {
 
   /// Installers are kept in this directory instead of the cache.
   ///
-  /// Unlike an image, an installer has no copy in the pool, and its server may have disappeared.
+  /// Unlike a disk image, an installer has no copy in the libvirt storage pool, and the server that
+  /// it came from may have disappeared.
   private var downloads: String {
     FilePath(cache).removingLastComponent().appending("downloads").string
   }

@@ -17,7 +17,8 @@ extension BackupArchive {
   ///
   /// `path` may also be a backup directory that `up` wrote before an upgrade, in which case the
   /// archive with ZooKeeper's data is used. Throws a `configuration` error if the archive is
-  /// corrupt or is not a backup. If `only` is not empty, damage to the other stores is ignored.
+  /// corrupt or is not a backup. If `only` is not empty, damage to the data stores that it does not
+  /// list is ignored.
   package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
     -> BackupArchive
   {

@@ -6,7 +6,9 @@ import ForgeSupport
 ///
 /// The first lists its members, and the second computes their checksums and checks the databases.
 final class BackupContents {
-  /// These limits are documented in `docs/backup.md`.
+  /// A backup archive may have at most this many members.
+  ///
+  /// This limit and the two size limits are documented in `docs/backup.md`.
   private static let memberLimit = 10_000
   private static let fileLimit = ByteCount.gibibytes(16)
   private static let totalLimit = ByteCount.gibibytes(128)

@@ -57,7 +57,8 @@ package enum BootFiles {
     } catch Errno.noSuchFileOrDirectory where mustExist {
       return fault("was not found")
     } catch {
-      // libvirt may be able to read a file that the current user cannot.
+      // Other errors are not reported, because libvirt may be able to read a file that the current
+      // user cannot.
       return nil
     }
   }

@@ -13,7 +13,7 @@ internal import SystemPackage
 /// At most one run on the workstation can hold the lock, and the kernel releases it when that
 /// process dies.
 package struct ClusterLock: ~Copyable {
-  /// Identifies this lock.
+  /// Identifies this local lock, and is stored in the lease that the run takes on the cluster.
   ///
   /// If a run finds a lease with its own origin, the run that took the lease must be dead, because
   /// both cannot hold the same lock.
@@ -52,8 +52,8 @@ package struct ClusterLock: ~Copyable {
       _ = ftruncate(file.rawValue, 0)
       try file.writeAll(toAbsoluteOffset: 0, "\(holder)\n".utf8)
     } catch {
-      // The lock works without the holder's description. Only another run's error message loses
-      // detail.
+      // A failure to write the holder's description is ignored, because the lock works without it.
+      // Another run's `locked` error merely loses detail.
     }
   }
 
@@ -83,7 +83,8 @@ package struct ClusterLock: ~Copyable {
       let boot = try? String(contentsOfFile: "/proc/sys/kernel/random/boot_id", encoding: .utf8),
       unsafe fstat(file.rawValue, &facts) == 0
     else {
-      // A random origin matches no lease, so a leftover lease is watched until it expires.
+      // Fall back on a random identifier for this lock. It matches no existing lease, so the run
+      // has to wait for a dead run's lease to expire.
       return UUID().uuidString.lowercased()
     }
     return ClusterIdentity.uuid("lock", boot, "\(facts.st_dev)", "\(facts.st_ino)")

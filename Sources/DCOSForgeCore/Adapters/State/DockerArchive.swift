@@ -25,17 +25,20 @@ struct DockerArchive: Codable {
   private enum Member {
     case content(Data)
     case absent
-    /// The damage is nil if tar's output does not show why the member could not be read.
+    /// The archive member could not be read.
+    ///
+    /// The value is nil if tar's output does not show why.
     case unreadable(FileStructure.Damage?)
   }
 
   private var damage: FileStructure.Damage?
   private var hasImages = true
-  /// This is nil unless the archive contains exactly one image.
+  /// This is the CPU architecture of the archive's image, or nil unless the archive contains
+  /// exactly one image.
   private var architecture: String?
-  /// This is nil if the archive has no manifest.
+  /// Lists the tags of the archive's images, or is nil if the archive has no manifest.
   ///
-  /// Docker 1.10 and later writes one.
+  /// Docker 1.10 and later writes a manifest.
   private(set) var tags: [String]?
 
   /// Inspects the archive at `path`.

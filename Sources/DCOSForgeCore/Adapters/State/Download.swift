@@ -91,8 +91,8 @@ struct Download: Sendable {
     var most = size(of: file)
     var attemptsWithoutProgress = 0
     while true {
-      // Start over if there is no validator and no checksum, because the partial file may not match
-      // what the server has now.
+      // Start over if there is no ETag or Last-Modified date for `If-Range` and no checksum,
+      // because the partial file may not match what the server has now.
       if validator == nil, source.sha256 == nil { try file.resize(to: 0) }
       let offset = try file.seek(offset: 0, from: .end)
       let length = header("content-length").flatMap { Int64($0) }

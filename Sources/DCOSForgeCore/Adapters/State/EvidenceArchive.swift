@@ -5,7 +5,7 @@ internal import FoundationEssentials
 internal import Subprocess
 internal import SystemPackage
 
-/// Packs an evidence bundle into a compressed archive with the local `tar`.
+/// Packs a diagnostic bundle into a compressed archive with the local `tar`.
 package enum EvidenceArchive {
   /// Writes the archive atomically with mode 0600, and replaces any existing file.
   ///
@@ -60,17 +60,17 @@ package enum EvidenceArchive {
 }
 
 extension StateDirectory {
-  /// The evidence archives of this many failed runs are kept.
+  /// The diagnostic bundles of this many failed runs are kept.
   static let keptEvidence = 5
 
   /// The last run is searched for in this many bytes at the end of the journal.
   private static let lastRunLimit = 16 << 20
 
-  /// The evidence archives of failed runs are stored in this directory.
+  /// The diagnostic bundles of failed runs are stored in this directory.
   package var evidencePath: String { path + "/evidence" }
 
-  /// Saves the evidence of a failed run, deletes the oldest archives, and returns the new archive's
-  /// path.
+  /// Saves the diagnostic bundle of a failed run as an archive, deletes the oldest archives, and
+  /// returns the new archive's path.
   package func keep(_ bundle: EvidenceBundle) async throws(ForgeError) -> String {
     let files = FileManager.default
     try PrivateFile.makeDirectory(evidencePath)

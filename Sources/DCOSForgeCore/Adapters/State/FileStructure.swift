@@ -157,8 +157,8 @@ struct FileStructure {
       guard let length = UInt64(String(decoding: digits, as: UTF8.self), radix: 8) else {
         return nil
       }
-      // Only a plain, nonempty file must be followed by a header. A sparse file, or one whose size
-      // is in a pax header, is longer than its header says.
+      // Expect another header at the computed offset only after a plain, nonempty file. A sparse
+      // file, or one whose size is in a pax header, is longer than its header says.
       expectsHeader = header[156] == UInt8(ascii: "0") && length > 0
       offset += 512 + (length + 511) / 512 * 512
     } while !lacks(512, at: offset)

@@ -147,9 +147,9 @@ package struct GenconfDirectory: Sendable {
     }
   }
 
-  /// Returns the starter files that the directory lacks.
+  /// Returns the files that `init` writes to a new genconf directory and that this directory lacks.
   ///
-  /// A configuration file under either name counts as present.
+  /// Either `cluster.yaml` or `config.yaml` counts as the configuration file.
   package var missing: [ShippedGenconf.File] {
     ShippedGenconf.starter.filter { file in
       let names = Self.configNames.contains(file.name) ? Self.configNames : [file.name]
@@ -181,8 +181,8 @@ package struct GenconfDirectory: Sendable {
   /// Returns the names of additional files that the configuration refers to.
   ///
   /// These are the scripts that its parameters name, and any file that its text mentions as
-  /// `genconf/NAME`. The latter are included because they are among the inputs that nodes have
-  /// recorded.
+  /// `genconf/NAME`. The latter are included because the nodes have recorded them among the inputs
+  /// to their DC/OS configuration.
   private func named(in config: [UInt8]) -> [String] {
     let text = String(decoding: config, as: UTF8.self)
     let mentioned = ((try? names(under: "")) ?? []).filter { text.contains("genconf/\($0)") }

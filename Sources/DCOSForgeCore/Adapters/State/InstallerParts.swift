@@ -6,8 +6,8 @@ import Glibc
 import Subprocess
 import SystemPackage
 
-/// Stores the packages of an installer that is being recovered, in a directory next to the future
-/// installer file.
+/// Stores the packages from which `recover-installer` rebuilds a DC/OS installer, in a directory
+/// next to the future installer file.
 ///
 /// Each `ID.tar.xz` has an `ID.tar.xz.done` file with the digest of the package's files and the
 /// archive's checksum. A later run therefore reuses exactly the packages that are complete and

@@ -60,8 +60,8 @@ package struct RunHistory: Sendable {
 }
 
 extension RunHistory {
-  /// Estimates use only this many recent runs, because older ones may belong to a different
-  /// cluster.
+  /// Duration estimates use no more than this many recent runs, because older ones may belong to a
+  /// different cluster.
   private static let estimateRunCount = 10
 
   /// Estimates the plan's duration from recent runs.

@@ -4,12 +4,12 @@ internal import FoundationEssentials
 
 /// These methods distinguish clusters that have the same name on different hypervisors.
 ///
-/// Such clusters share a state directory, but each has its own generations, so that a wipe of one
-/// does not affect the other.
+/// Such clusters share a state directory. Each has its own node generations (the counters that a
+/// wipe increments), so that a wipe of one cluster does not affect the other.
 extension StateDirectory {
   /// Records a hypervisor on which a cluster with this name has been changed.
   private struct Entry {
-    /// Clusters with the same name are numbered from 1.
+    /// This number, starting at 1, distinguishes the cluster from others with the same name.
     var cluster: Int
     var uri: String
     /// Identifies the hypervisor independently of the URI that is used to reach it.
@@ -31,7 +31,8 @@ extension StateDirectory {
 
   /// Returns the state directory for the cluster on the hypervisors of `spec`.
   ///
-  /// If none of them is recorded, returns that of the first cluster.
+  /// If the directory lists none of those hypervisors, returns the state directory of the first
+  /// cluster with this name.
   package func selecting(_ spec: ClusterSpec) throws(ForgeError) -> StateDirectory {
     var directory = self
     let uris = spec.hypervisors.map(\.uri)
@@ -39,18 +40,18 @@ extension StateDirectory {
     return directory
   }
 
-  /// Returns the cluster's hypervisor URIs that have not been recorded yet.
+  /// Returns the cluster's hypervisor URIs that the state directory does not list yet.
   package func unrecorded(of spec: ClusterSpec) throws(ForgeError) -> [String] {
     let known = Set(try entries().map(\.uri))
     return spec.hypervisors.map(\.uri).filter { !known.contains($0) }
   }
 
-  /// Records the cluster's new hypervisors.
+  /// Adds the cluster's new hypervisors to the list in the state directory.
   ///
-  /// `hostNames` maps each URI to its host's name.
+  /// `hostNames` maps each URI to its hypervisor's host name.
   ///
-  /// A cluster that shares no hypervisor with a recorded one gets a copy of the first cluster's
-  /// generations, because it has been using those so far.
+  /// A cluster that shares no hypervisor with a listed cluster of the same name gets a copy of the
+  /// first such cluster's node generations (wipe counters), because it has been using those so far.
   package func record(_ hostNames: [String: String], of spec: ClusterSpec) throws(ForgeError) {
     guard !hostNames.isEmpty else { return }
     let old = try entries()

@@ -6,9 +6,9 @@ internal import FoundationEssentials
 extension StateDirectory {
   /// Returns the cluster's keys, and creates and saves any that are missing.
   ///
-  /// No key is saved in place of one that a node in `sparing` may already have. `oldHostKeys`
-  /// contains the keys of VMs that a wipe has not removed yet, which are also written to
-  /// known_hosts.
+  /// The nodes in `sparing` may already have keys, so no new host key is saved for them, and no new
+  /// user key is saved unless `sparing` is empty. `oldHostKeys` contains the keys of VMs that a
+  /// wipe has not removed yet, which are also written to known_hosts.
   package func keys(
     for spec: ClusterSpec, sparing: Set<NodeName> = [], oldHostKeys: [NodeName: [UInt8]] = [:]
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -124,7 +124,9 @@ extension StateDirectory {
     }
   }
 
-  /// Advances each node to a generation beyond that of its existing VM, which `standing` gives.
+  /// Gives each node a new host key and a generation (wipe counter) beyond that of its existing VM.
+  ///
+  /// `standing` maps each node to the generation of that VM.
   ///
   /// The change is atomic across all nodes. The new host keys are saved first. Renaming a single
   /// file with all new generations then commits the change, after which each node's own generation
@@ -133,7 +135,8 @@ extension StateDirectory {
     try Self.deciding.withLock { (_) throws(ForgeError) in try commitGenerations(standing) }
   }
 
-  /// This lock serializes generation changes, because `adopt` retires several nodes concurrently.
+  /// This lock serializes changes to the nodes' generations (wipe counters), because `adopt`
+  /// advances those of several nodes concurrently.
   private static let deciding = Locked(())
 
   private func commitGenerations(_ standing: [NodeName: Int]) throws(ForgeError) {

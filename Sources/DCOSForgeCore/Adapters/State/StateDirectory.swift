@@ -15,7 +15,7 @@ package struct StateDirectory: Sendable {
   /// They are numbered from 1.
   var cluster = 1
 
-  /// The nodes' generation files are stored in this directory.
+  /// The files that contain each node's generation (its wipe counter) are stored in this directory.
   var generationsPath: String { path + (cluster == 1 ? "/hosts" : "/generations-\(cluster)") }
 
   /// Refers to the cluster's directory under `root`, which does not need to exist.
@@ -49,8 +49,8 @@ package struct StateDirectory: Sendable {
         advice: "correct that, run as its owner, or choose another directory with --state-dir")
     }
     try PrivateFile.checkParent(directory.nearest)
-    // Prefer to test a file, because NFS grants a lock on a directory without contacting the
-    // server.
+    // Prefer to test `flock` on a file, because NFS grants a lock on a directory without contacting
+    // the server.
     let hasKey = FileManager.default.fileExists(atPath: userKeyPath)
     try ClusterLock.checkSupport(at: hasKey ? userKeyPath : directory.nearest)
   }

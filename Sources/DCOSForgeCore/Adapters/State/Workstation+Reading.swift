@@ -191,8 +191,9 @@ package struct DirectoryInfo {
     return nil
   }
 
-  /// Returns nil unless the file exists and its mode denies reading or writing to the account.
+  /// Checks whether the file's mode denies reading or writing to the account.
   ///
+  /// Returns nil if the file does not exist, or if the account may both read and write it.
   /// Otherwise, returns whether the file has an access control list, which may grant access anyway.
   package func deniesReadingOrWriting(to account: HostFacts.Account) -> Bool? {
     var facts = stat()

@@ -21,8 +21,8 @@ struct AgentListCache: Sendable {
 
   private let state = Locked(State())
 
-  /// Returns the latest list that was requested at or after `earliest`, or nil if there is none
-  /// yet.
+  /// Returns the latest agent list that was requested at or after `earliest`, or nil if there is
+  /// none yet.
   ///
   /// Calls `fetch`, unless the cached list satisfies `isEnough`, the last request is too recent, or
   /// a fetch is already in progress.

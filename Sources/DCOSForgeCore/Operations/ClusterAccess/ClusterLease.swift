@@ -20,7 +20,7 @@ package struct ClusterLease: Sendable {
   ///
   /// This is longer than ``holdLimit``, so its holder has stopped by then.
   package static let takeoverDelay = Duration.seconds(65)
-  /// A heartbeat still counts as fresh if its timestamp is at most this far in the future.
+  /// A lease's heartbeat still counts as fresh if its timestamp is at most this far in the future.
   package static let clockTolerance = Duration.seconds(5)
   /// Another run's lease is polled at this interval, and a failed renewal is retried at the same
   /// interval.
@@ -69,8 +69,8 @@ package struct ClusterLease: Sendable {
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    // Clear the fences, so that an overdue lease on another hypervisor does not block the calls for
-    // this lease.
+    // Clear the fences, which block calls while a lease renewal is overdue, so that an overdue
+    // lease on another hypervisor does not block the calls for this lease.
     let fences = LeaseFence.all
     return try await LeaseFence.$all.withValue([]) {
       let start = try await acquire(until: deadline)
@@ -165,8 +165,8 @@ package struct ClusterLease: Sendable {
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
     var isHolderRunning = false
-    // Measure from when each query was sent, because a delayed response says nothing about the time
-    // after that.
+    // Measure how long the lease has gone unrenewed up to when each query was sent, because a
+    // delayed response says nothing about the time after that.
     var asked = clock.now
     while let found = try await read() {
       if found.origin == mine.origin { return found }
@@ -175,8 +175,8 @@ package struct ClusterLease: Sendable {
       {
         if asked.since(last.at) >= Self.takeoverDelay { return found }
       } else {
-        // A changed heartbeat count shows that the holder is running. On the first read, only the
-        // timestamp can show this.
+        // A changed renewal count shows that the lease's holder is running. On the first read, only
+        // the lease's timestamp can show this.
         let wasSeen = seen != nil
         isHolderRunning = wasSeen || looksFresh(found)
         seen = (found, clock.now)
@@ -281,8 +281,9 @@ package struct ClusterLease: Sendable {
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         exists = try await save(lease, exists: exists)
-        // After a longer gap, another run may be taking the lease over. Only the next renewal can
-        // rule that out, so this one does not count.
+        // If the previous renewal was `earliestTakeover` ago or more, another run may be taking the
+        // lease over. Only the next renewal can rule that out, so this one is not recorded as
+        // successful.
         if clock.now.since(previous) < Self.earliestTakeover {
           last.withLock { $0 = Renewal(at: start, exists: exists) }
         }

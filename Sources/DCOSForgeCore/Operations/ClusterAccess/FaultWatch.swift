@@ -6,7 +6,8 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// Ends a wait early if a node shows a known fault that waiting cannot fix.
+/// Ends a wait early if a node shows a failure from the catalog of known faults that waiting cannot
+/// fix.
 package struct FaultWatch {
   private let spec: ClusterSpec
   private let connections: NodeConnections
@@ -15,11 +16,13 @@ package struct FaultWatch {
   private var lastCode: FaultCode?
   /// These components have logged a fatal error once.
   ///
-  /// A second one is required, because the first may come from a start that preceded a repair.
+  /// The wait ends only after a second error, because the first may come from a start that preceded
+  /// a repair.
   private var failedOnce: Set<HealthCause> = []
 
   private static let interval = Duration.seconds(30)
-  /// This limit bounds the cost of a check while many agents are starting.
+  /// Each check reads the journals of at most this many components, which bounds its cost while
+  /// many agents are starting.
   private static let journalsPerCheck = 5
   /// These faults end the wait if they appear in two consecutive checks.
   private static let persistentFaults: Set<FaultCode> = [
@@ -64,8 +67,8 @@ package struct FaultWatch {
       else { continue }
       return .failed(Self.error(fault, on: suspect.node.description, observed: timeout.observed))
     }
-    // Update the time again, so that a line that was logged while the journals were being read does
-    // not count twice.
+    // Update the time of the last check again, so that a line that was logged while the journals
+    // were being read does not count in two checks.
     lastCheck = clock.now
     return .pending(status, timeout)
   }
@@ -82,7 +85,8 @@ package struct FaultWatch {
       let result = try? await connections.run(.readLogs(request), on: node, timeout: .seconds(10))
     else { return nil }
     return LogReport.entries(in: result.standardOutput, of: node.name).0.lazy
-      // After a reboot, Mesos quotes the error that it recovers from (slave.cpp, `Slave::recover`).
+      // After a reboot, Mesos quotes an error from which it recovers (slave.cpp, `Slave::recover`),
+      // so that line does not show a fatal fault.
       .filter { !$0.message.contains("Falling back to recover as a new agent") }
       .compactMap { KnownFaults.of(suspect.component, journal: $0.message) }
       .first { Self.fatal.contains($0.id) }

@@ -29,8 +29,9 @@ extension HealthReader {
       health.isNew = true
       health.obstacle = notCreated(beside: domains)
     }
-    // The health gate clears the pending installation in the agents' metadata, and the quorum gate
-    // clears it in the masters'.
+    // The agents' metadata marks the installation as pending until `up` has seen a healthy cluster,
+    // and the masters' metadata only until it has seen a quorum. The agents are therefore checked
+    // if there are any.
     let members = metadata.filter { $0.role != .bootstrap }
     let last = members.contains(where: \.role.isAgent) ? members.filter(\.role.isAgent) : members
     if Set(metadata.map(\.generation)).count == 1 {

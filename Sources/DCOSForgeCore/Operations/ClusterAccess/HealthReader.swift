@@ -14,15 +14,18 @@ package struct HealthReader: Sendable {
   package let connections: NodeConnections
   /// This timeout covers both connecting to one node and receiving its response.
   private var nodeTimeout: Duration
-  /// If this is true, DC/OS's own checks are run again on each node, as gates require.
+  /// If this is true, DC/OS's own checks are run again on each node, as required by the steps that
+  /// wait for a healthy cluster.
   ///
-  /// Gates do not read host capacity.
+  /// Those steps do not read host capacity.
   private let runsChecks: Bool
   /// If this is true, the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
   /// This is true if there is no cluster file and the built-in default cluster is used.
   package var isBuiltIn = false
-  /// This is nil in a reader for gates, because the run has already verified the keys.
+  /// These are the cluster's SSH keys.
+  ///
+  /// They are nil in a reader for a run's waiting steps, because the run has already verified them.
   private var keys: ClusterKeys?
   /// Caches the last domain listing and the lookups derived from it, because the listing seldom
   /// changes.
@@ -38,7 +41,8 @@ package struct HealthReader: Sendable {
   private static let probeShare: Int64 = 75
   /// A healthy node's observation is reused while its age in milliseconds is in this range.
   private static let reusableAges: ClosedRange<Int64> = 0...120_000
-  /// A gate allows each node at least this much time, which includes DC/OS's own checks.
+  /// A step that waits for a healthy cluster allows each node at least this much time to respond,
+  /// which includes DC/OS's own checks.
   private static let gateTimeout = Duration.seconds(45)
 
   /// Creates a reader with its own connections, for the commands that report health.
@@ -53,7 +57,7 @@ package struct HealthReader: Sendable {
     self.keys = keys
   }
 
-  /// Creates a reader for the gates of a run.
+  /// Creates a reader for the steps of a run that wait for nodes to become healthy.
   ///
   /// By default, it also runs DC/OS's own checks.
   package init(
@@ -110,7 +114,8 @@ package struct HealthReader: Sendable {
     return health
   }
 
-  /// Reads the replicas on the masters that responded in `round`.
+  /// Reads the state of the Mesos log, CockroachDB and etcd replicas on the masters that responded
+  /// in `round`.
   ///
   /// The result is empty if all of those masters are being removed.
   package func replicas(
@@ -169,7 +174,8 @@ package struct HealthReader: Sendable {
     } else if health.obstacle == nil, let keys,
       spec.nodes.allSatisfy({ keys.missing[$0.name] != nil })
     {
-      // A user without the keys often has no access to libvirt either.
+      // Report both problems together, because a user without the cluster's SSH keys often has no
+      // access to libvirt either.
       health.obstacle = ForgeError(
         .hypervisor, "libvirt is unreachable, and the state directory has no SSH keys",
         observed: errors + "\n" + keys.missingUserKey(on: spec.name).observed,
@@ -267,7 +273,8 @@ package struct HealthReader: Sendable {
 
   /// Returns the state of each hypervisor's network and pool, keyed by hypervisor name.
   ///
-  /// A hypervisor whose VMs all respond is queried only if it is expected to forward their packets.
+  /// A hypervisor whose VMs all respond is queried only if it is local and forwards their packets
+  /// through NAT.
   private func reviewHosts<Reading>(
     _ vms: [DomainRecord], after outcomes: [NodeName: Result<Reading, ForgeError>]
   ) async -> [String: HostReview] {
@@ -306,7 +313,8 @@ package struct HealthReader: Sendable {
     }.compactMapValues { try? $0.get() }
     guard hosts.count == spec.hypervisors.count else { return nil }
     let own = ClusterIdentity(spec).owned(among: domains)
-    // With a subset of the nodes, the free capacity would be overstated.
+    // Give no result if `spec` lists only some of the cluster's VMs, because the hypervisors' free
+    // capacity would be overstated.
     guard own.allSatisfy({ spec.node($0.metadata.node) != nil }) else { return nil }
     let placed = Dictionary(own.map { ($0.metadata.node, $0.record.hypervisor) }) { one, _ in one }
     return Placement(

@@ -30,8 +30,8 @@ package struct HypervisorInventory: Sendable {
     return domains[node, default: []]
   }
 
-  /// Returns the contents of the cluster's pool on a hypervisor, including all changes to this
-  /// node.
+  /// Returns the contents of the cluster's pool on a hypervisor, from a listing that is newer than
+  /// the last change to `node`.
   ///
   /// Returns nil while the pool is inactive.
   package func pool(
@@ -56,9 +56,10 @@ package struct HypervisorInventory: Sendable {
 
 /// Lists the volumes in the cluster's pool on one hypervisor.
 package struct PoolListing: Sendable {
-  /// Partially uploaded volumes are not included.
+  /// Contains the names of the pool's volumes, except for partially uploaded ones.
   package let volumes: Set<String>
-  /// This subset of ``volumes`` contains the prepared layers.
+  /// This subset of ``volumes`` contains the prepared disk images (layers) that replace the base
+  /// image as the backing file of system disks.
   package let layers: Set<String>
 
   package init(_ volumes: [String]) {

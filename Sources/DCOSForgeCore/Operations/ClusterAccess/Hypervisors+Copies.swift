@@ -3,15 +3,16 @@ import ForgePlanning
 import ForgePorts
 
 extension Hypervisors {
-  /// Sets `supersededOn` for each kept disk that is a stale copy left by a VM migration.
+  /// Sets `supersededOn` for each unattached disk of the cluster that is a stale copy left by a VM
+  /// migration.
   ///
   /// Such a copy must be distinguished from the VM's own disk, which a shared pool also lists on
-  /// the other host, but libvirt does not report a file's identity. The kept disk is therefore read
-  /// before and after the VM's disk. If it is unchanged and yet differs from the VM's disk, it
-  /// appears to be a separate file.
+  /// the other hypervisor, but libvirt does not report a file's identity. The unattached disk is
+  /// therefore read before and after the VM's disk. If it is unchanged and yet differs from the
+  /// VM's disk, it appears to be a separate file.
   ///
-  /// NFS caches timestamps, so the loss gate still requires a ``PoolProbe`` before it touches such
-  /// a disk.
+  /// NFS caches timestamps, so ``LossGate`` still requires a ``PoolProbe`` before it touches such a
+  /// disk.
   func markingStaleCopies(
     in all: [String: Result<ObservedHypervisor, ForgeError>], of identity: ClusterIdentity
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
@@ -55,8 +56,9 @@ private struct AttachedDisks {
       vm.metadata?.node == disk.node, vm.hypervisor != disk.id.hypervisor,
       let own = file?.modified, let copy = disk.volume.modified
     else { return nil }
-    // If the VM is running, a newer copy comes from an aborted migration. If the VM is off, a newer
-    // copy may contain the node's current data.
+    // A copy that is older than the VM's own disk is stale. A newer copy is stale only if the VM is
+    // running, in which case it comes from an aborted migration. If the VM is off, a newer copy may
+    // contain the node's current data.
     return copy < own || copy > own && vm.state.isOn ? vm.hypervisor : nil
   }
 }

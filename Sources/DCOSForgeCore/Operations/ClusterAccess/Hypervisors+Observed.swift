@@ -38,8 +38,8 @@ extension Hypervisor {
           storage = try await self.storage(as: name, of: identity, forRemoval: true)
         }
         let networks = try await networks()
-        // Read the host after the domains, so that the memory of a VM that powers off in between
-        // counts as free.
+        // Read the hypervisor's free memory after the domains, so that the memory of a VM that
+        // powers off in between counts as free.
         var found = ObservedHypervisor(
           host: try await host(), networks: networks, pools: storage.pools,
           poolContents: storage.contents,
@@ -62,8 +62,8 @@ extension Hypervisor {
   /// Reads the cluster's pools, and all domains with their backing chains.
   ///
   /// The chains of the cluster's own disks are read only if `forRemoval` is true. They contain only
-  /// its images and layers, which matter only for a removal, and skipping them saves one call per
-  /// disk.
+  /// the cluster's base and prepared images, which matter only for a removal, and skipping them
+  /// saves one call per disk.
   func storage(
     as name: String, of identity: ClusterIdentity, forRemoval: Bool
   ) async throws(ForgeError) -> HypervisorStorage {
@@ -166,7 +166,8 @@ struct HypervisorStorage {
   var domains: [DomainRecord]
   var dataPools: [String: Set<String>] = [:]
   var files: [String: VolumeRecord] = [:]
-  /// This is set only if the cluster's pool has a directory but no definition.
+  /// Describes the directory of the cluster's pool, and is set only if that pool has a directory
+  /// but no libvirt definition.
   var directory: PoolDirectory?
   var foreignFiles: [String] = []
 

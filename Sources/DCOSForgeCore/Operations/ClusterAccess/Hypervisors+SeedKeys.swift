@@ -17,8 +17,8 @@ extension Hypervisors {
         let seed = try? await named(vm.record.hypervisor).downloadVolume(
           identity.volumes(of: vm).seed, in: identity.poolName, limit: PoolDirectory.downloadLimit)
       else { continue }
-      // Store the list under its own digest and not the VM's, because a lost seed image is rebuilt
-      // from a later cluster file.
+      // Store the key list under its own digest and not under the digest in the VM's metadata. They
+      // can differ, because a lost seed image is rebuilt from a later cluster file.
       let keys = Self.listedKeys(in: seed)
       lists[Blueprint.loginPart(ssh, keys: keys)] = keys
     }

@@ -22,6 +22,8 @@ package actor KeyCheckingShell: RemoteShell {
   private let report: @Sendable (UnfinishedWipe) -> Void
   private let lookUp: @Sendable () async -> Findings
   private var findings: Findings?
+  /// These callers are waiting for the result of the hypervisor lookup.
+  ///
   /// This is nil until the first lookup starts.
   private var waiters: [CheckedContinuation<Findings, Never>]?
   private var reported: Set<NodeName> = []

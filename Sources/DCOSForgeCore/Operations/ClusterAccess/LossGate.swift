@@ -4,11 +4,11 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Guards every destructive call, and refuses the call unless the plan declares the loss that it
-/// causes.
+/// Guards every destructive call, and refuses the call unless the plan declares what the call
+/// destroys or interrupts (its loss).
 ///
-/// Seed images, logs, base images and unsealed layers are exempt, because they can be created
-/// again. So are VMs that have never completed their first boot.
+/// Seed images, logs, base images and unfinished prepared images (unsealed layers) are exempt,
+/// because they can be created again. So are VMs that have never completed their first boot.
 package final class LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
@@ -18,7 +18,7 @@ package final class LossGate: Sendable {
   let usage: UsageCache
   let probe: PoolProbe
   private let erasedDiskNames: Set<String>
-  /// Each entry lists the persistent volumes that are lost when the node's disks are erased.
+  /// Maps each node to the Mesos persistent volumes that are lost when its disks are erased.
   private let contents: [NodeName?: [Loss]]
   private let incurredKeys = Locked<Set<Loss.Key>>([])
 
@@ -37,7 +37,7 @@ package final class LossGate: Sendable {
       grouping: losses.filter { $0.erasesDiskData && $0.erasedDisk == nil }, by: \.key.node)
   }
 
-  /// Returns the declared losses that have occurred so far in the run.
+  /// Returns the losses that the plan declares and that have occurred so far in the run.
   package var incurred: [Loss] {
     let incurredKeys = incurredKeys.withLock(\.self)
     return declared.filter { incurredKeys.contains($0.key) }
@@ -87,8 +87,8 @@ package final class LossGate: Sendable {
   }
 
   package func powerOff(_ vm: DomainRecord) async throws(ForgeError) {
-    // The VM may have been started since `vm` was read, so a VM that was off is powered off only if
-    // the plan allows that loss.
+    // The VM may have been started since `vm` was read. A VM that was off then is therefore sent a
+    // power-off only if it has no data worth keeping, or if the plan declares the power-off.
     let mayStop = vm.isBlank || keys.contains(Loss.Key(.powerOff, .vm, of: vm.metadata?.node))
     guard vm.state != .shutoff || mayStop else { return }
     try await incur(lossesOfStopping(vm)) { () async throws(ForgeError) in
@@ -118,8 +118,8 @@ package final class LossGate: Sendable {
       throw Self.undeclared("erase its system disk", on: vm.metadata?.node)
     }
     let disk = identity.volumes(of: (vm, metadata)).disk
-    // A VM that builds a prepared layer boots from that layer, so the system disk that has the
-    // node's name does not belong to that VM.
+    // A VM that builds a prepared disk image (a layer) boots from that image, so the system disk
+    // that has the node's name does not belong to that VM.
     guard vm.diskName == disk else { return }
     try await delete(VolumeID(disk, in: identity.poolName, on: vm.hypervisor), besides: [vm.uuid])
   }
@@ -128,8 +128,8 @@ package final class LossGate: Sendable {
 
   /// Deletes a volume of the cluster.
   ///
-  /// The deletion of a disk or layer is refused if a domain whose UUID is not in `own` uses the
-  /// volume.
+  /// The deletion of a disk or a prepared image is refused if a domain whose UUID is not in `own`
+  /// uses the volume.
   package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
     if PreparedLayer.owns(volume.name), disks[volume] == nil {
       return try await delete(volume, besides: own)
@@ -156,7 +156,7 @@ package final class LossGate: Sendable {
 
   /// Deletes the cluster's volumes whose creation was interrupted.
   ///
-  /// No VM can have used such a volume, so this is not a loss.
+  /// No VM can have used such a volume, so the plan does not need to declare a loss.
   package func discardPartialVolumes(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     let partialVolumes =
@@ -196,7 +196,7 @@ package final class LossGate: Sendable {
 
 extension DomainRecord {
   /// This is true for a dcosforge VM that has no data worth keeping, because the VM has never been
-  /// reachable or only builds a prepared layer.
+  /// reachable or exists only to build a prepared disk image.
   fileprivate var isBlank: Bool {
     metadata.map { !$0.hasCompletedFirstBoot || $0.isLayerBuilder } ?? false
   }

@@ -45,7 +45,7 @@ package struct MesosClient: Sendable {
 
   /// Sends a call to the Mesos operator API, and throws if the master rejects the call.
   ///
-  /// Returns false if the call marks an agent gone that is not in the Mesos registry.
+  /// Returns false for a `MARK_AGENT_GONE` call whose agent is not in the Mesos registry.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)

@@ -105,7 +105,7 @@ package struct NodeBackup: Sendable {
 
   /// Saves an archive that includes a master's data to `path`, and verifies the archive.
   ///
-  /// If `isPartial` is true, a database that is down is omitted.
+  /// If `isPartial` is true, a database that is down is left out of the archive.
   package func saveVerified(
     _ master: NodeSpec, isPartial: Bool = false, to path: String,
     progress: (String) -> Void = { _ in }

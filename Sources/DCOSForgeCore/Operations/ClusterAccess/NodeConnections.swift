@@ -192,8 +192,8 @@ package actor NodeConnections {
           disposition: .final)
     }
     let missing = keys.missing[node.name]
-    // An existing machine's host key is in the cluster file, so everything except the login can be
-    // checked even when the cluster's keys are missing.
+    // A machine that dcosforge did not create has its host key in the cluster file, so everything
+    // except the login can be checked even when the cluster's keys are missing.
     if let missing, node.existing == nil { throw missing }
     let connection: any NodeConnection
     do throws(ForgeError) {

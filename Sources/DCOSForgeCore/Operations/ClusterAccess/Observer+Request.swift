@@ -29,8 +29,8 @@ extension Observer {
     case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
     case .repair(.insideNodes): break
     case .restore(let restoration):
-      // If no hypervisor is excluded, the run holds every lease, including the leases of the
-      // masters' hypervisors, so the masters need not be located.
+      // Find the masters' VMs only if the run skips a hypervisor. Otherwise, it holds the lease on
+      // every hypervisor, and so on those of the masters.
       if !context.hypervisors.excluded.isEmpty {
         observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
       }
@@ -109,7 +109,8 @@ extension Observer {
     return observed
   }
 
-  /// Returns the quorum guard for a request that wipes a master, or that reboots one for `repair`.
+  /// Returns the check that protects the masters' quorum, for a request that wipes a master or that
+  /// reboots one for `repair`.
   ///
   /// Returns nil for any other request.
   private func quorumGuard(_ observed: ObservedCluster) async -> QuorumGuard? {

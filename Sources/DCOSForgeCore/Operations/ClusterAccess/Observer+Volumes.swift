@@ -44,7 +44,8 @@ extension Observer {
     guard isIncomplete else { return }
     for master in spec.nodes(.master).filter(mayBeReachable)
     where (try? await connections.connection(to: master, timeout: Self.volumeLoginTimeout)) != nil {
-      // Every master forwards to the same leader.
+      // One master's response is enough, because every master forwards the query to the same Mesos
+      // leader.
       let list = try? await mesos.agents(via: master)
       if list?.agents != nil { observed.listedAgents = list }
       if list?.isFromMaster == true { return }

@@ -116,12 +116,12 @@ package struct Observer: Sendable {
     return nil
   }
 
-  /// Returns the nodes that respond although they have no VM, as happens after a migration to
-  /// another hypervisor.
+  /// Returns the nodes that respond although no hypervisor lists a VM for them, as happens after a
+  /// migration to another hypervisor.
   ///
-  /// The check is skipped before the first quorum, when most VMs have yet to be created. On a
-  /// bridged network it always runs, because the whole cluster may be running on a hypervisor that
-  /// the cluster file does not list.
+  /// The check is skipped until the masters have formed their first quorum, because most VMs have
+  /// yet to be created before then. On a bridged network it always runs, because the whole cluster
+  /// may be running on a hypervisor that the cluster file does not list.
   func nodesRespondingWithoutVM(among missing: [NodeSpec], _ observed: ObservedCluster) async
     -> Set<NodeName>
   {
@@ -149,11 +149,13 @@ package struct Observer: Sendable {
     return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
   }
 
-  /// Returns the DC/OS configuration on the bootstrap node if the digest recorded on a node differs
-  /// from the local configuration, and nil otherwise.
+  /// Downloads the DC/OS configuration from the bootstrap node if a node has recorded a
+  /// configuration digest that does not match the local configuration.
   ///
-  /// A configuration that an earlier release recorded may differ only in formatting, which a digest
-  /// cannot show.
+  /// Returns nil otherwise.
+  ///
+  /// The text is needed because a configuration from an earlier dcosforge release may differ only
+  /// in formatting, which a digest cannot show.
   private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
     guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
       blueprint.hasOtherInputs(observed)
@@ -193,7 +195,7 @@ package struct Observer: Sendable {
         observed.hypervisors[name] = try answers[name]?.get()
       }
       // If hypervisors share a data pool, each one also sees the disks that are attached to VMs on
-      // the others. Those are not kept disks.
+      // the others. Those must not be listed as kept disks, which are disks that no VM uses.
       let identity = blueprint.identity
       let attached = Set(
         identity.owned(among: observed.domains).flatMap(identity.disks).map(\.id.name))
@@ -214,10 +216,11 @@ package struct Observer: Sendable {
     }
   }
 
-  /// Returns the quorum guard for stopping the masters in `stopping`, and the order in which all
-  /// masters should be shut down.
+  /// Returns the check of whether the masters keep their quorum without those in `stopping`, and
+  /// the order in which all masters should be shut down.
   ///
-  /// If `stopping` is empty, `checksPaths` still reads which ports are blocked between the masters.
+  /// Even if `stopping` is empty, `checksPaths` makes this read which ports are blocked between the
+  /// masters.
   func readMasters(
     stopping: [NodeName], checksPaths: Bool = false
   ) async -> (quorum: QuorumGuard, order: [NodeName]) {

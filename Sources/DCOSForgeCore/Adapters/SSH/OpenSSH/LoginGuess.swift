@@ -6,11 +6,11 @@ package import ForgeModel
 /// not apply to the others. Those settings, and the user and port from the command line, are only a
 /// guess. Settings that the operator's ssh_config has for a node take precedence.
 package struct LoginGuess: Sendable {
-  /// This login contains all of the guessed settings.
+  /// This is the SSH login with all settings that were guessed from the first node's login.
   ///
   /// Its host is empty.
   package private(set) var common: OperatorLogin
-  /// This login contains none of the guessed settings.
+  /// This is the SSH login without the settings that were guessed from the first node's login.
   private var plain: OperatorLogin
   /// Contains the settings that the ssh_config applies to every host.
   private let general: [String: [String]]
@@ -21,6 +21,8 @@ package struct LoginGuess: Sendable {
   /// At most this many `ssh -G` processes run concurrently.
   private static let maxConcurrentQueries = 8
 
+  /// Derives the guess from the login to the first node.
+  ///
   /// Throws a `configuration` error if `ssh` rejects its configuration.
   package init(from login: OperatorLogin) async throws(ForgeError) {
     var common = login
@@ -44,7 +46,7 @@ package struct LoginGuess: Sendable {
         common.identityFile = keys.first
         otherKeys = Array(keys.dropFirst())
       }
-      // `ssh -G` puts every address in brackets.
+      // `ssh -G` puts every jump host address in brackets, so remove them from IPv4 addresses.
       common.jumpHost =
         login.jumpHost ?? particular("proxyjump")?.replacing(/\[([0-9.]+)\]/) { $0.1 }
     }

@@ -14,9 +14,10 @@ actor LoginQueue {
   /// This is a moving average of the duration of successful logins.
   private var average = Duration.zero
 
-  /// Waits for a free slot, and returns the longest time for which the caller should keep it.
+  /// Waits until another concurrent login is allowed, and returns the longest time for which the
+  /// caller should keep its slot.
   ///
-  /// The limit prevents a node that is down from blocking other logins.
+  /// That time limit prevents a node that is down from blocking other logins.
   func enter() async -> Duration {
     if running < limit {
       running += 1

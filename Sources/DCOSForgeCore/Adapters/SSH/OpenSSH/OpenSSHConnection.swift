@@ -78,9 +78,9 @@ final class OpenSSHConnection: CommandChannel {
       guard let said = command.diagnostics, said.isEmpty || OpenSSH.isConnectionDrop(said) else {
         throw failure(command.diagnostics)
       }
-      // Probe for the cause without multiplexing. With ControlPersist, ssh discards the messages of
-      // its jump host or ProxyCommand. OpenSSH 9.5 and later reports the drop itself only at level
-      // INFO.
+      // Find out why the connection dropped by running `ssh` again without multiplexing. With
+      // ControlPersist, ssh discards the messages of its jump host or ProxyCommand. OpenSSH 9.5 and
+      // later reports the drop itself only at level INFO.
       let verbose = ["-S", "none", "-o", "LogLevel=INFO"]
       let probe = try await run(
         .framing("true", timeout: connectTimeout), verbose, nil, nil)
@@ -119,8 +119,8 @@ final class OpenSSHConnection: CommandChannel {
     starting: () -> Void = {}
   ) async throws(ForgeError) -> FramedCommand {
     var platform = OpenSSH.platformOptions
-    // On cancellation, delay the teardown so that there is time to hang up the remote command.
-    // SIGCONT is sent because it has no effect.
+    // On cancellation, delay killing `ssh`, so that there is time to send SIGHUP to the remote
+    // command. The teardown step sends SIGCONT because that signal has no effect.
     platform.teardownSequence = [
       .send(signal: .resume, allowedDurationToNextStep: Self.hangUpTimeout * 2)
     ]
@@ -227,7 +227,8 @@ final class OpenSSHConnection: CommandChannel {
         command.result = .failure(error)
         await hangUp(command)
       }
-      // A child of the command may keep the streams open.
+      // Terminate `ssh` if its streams are still open, because a child of the remote command may
+      // keep them open.
       if openStreams > 0 { try? process.send(signal: .terminate) }
       group.cancelAll()
     }

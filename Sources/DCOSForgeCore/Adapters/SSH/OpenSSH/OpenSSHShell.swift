@@ -25,8 +25,8 @@ package struct OpenSSHShell: RemoteShell {
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
-    // The directory must be private, because another user's directory could contain that user's
-    // connection.
+    // The socket directory must be private. If another user controlled it, its control socket could
+    // lead to that user's SSH connection.
     try PrivateFile.makeDirectory(directory)
     return OpenSSHConnection(
       endpoint, socketsIn: directory, connectTimeout: timeout, queue: queue, refused: refused)
