@@ -69,7 +69,7 @@ import Testing
         faults: FaultPlan([.hypervisorSilent("hv1")]), interruption: interruptedBy))
   }
 
-  @Test func masterWhoseFirstInstallFailsIsReplacedDespiteAnExistingMaster() {
+  @Test func masterThatFailsToInstallIsReplacedEvenIfAnotherMasterIsAPreexistingMachine() {
     var spec = Samples.cluster(masters: 3, agents: 1, publicAgents: 0)
     spec.nodes[1].existing = ExistingMachine(
       hostKey: SimulatedKeys(spec).current.hosts[spec.nodes[1].name]?.key.publicBytes ?? [])
@@ -112,9 +112,9 @@ extension ClusterSpec {
     DCOSVersion(2, 0, 6), DCOSVersion(2, 1, 0), DCOSVersion(2, 1, 1), DCOSVersion(2, 2, 1),
   ]
 
-  /// Returns the random cluster for `number`.
+  /// Returns the random cluster that `number` seeds.
   ///
-  /// Counts that the cluster file does not limit are at most ten.
+  /// Where the cluster file format sets no upper limit on a count, the count is at most ten.
   fileprivate static func drawn(_ number: UInt64) -> ClusterSpec {
     var draw = SeededGenerator(seed: number, stream: "cluster")
     func one<Value>(of values: [Value], _ draw: inout SeededGenerator) -> Value {

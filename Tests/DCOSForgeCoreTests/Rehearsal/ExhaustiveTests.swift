@@ -24,8 +24,8 @@ import Testing
   private static let rehearsal: Rehearsal = {
     var spec = Samples.spec
     spec.nodes.removeAll { $0.name.description > "lxb001" && $0.role == .agent }
-    // With a different disk size, the layer that `up` builds for the agent does not fit a master,
-    // so wiping a master builds another layer.
+    // The agent gets a different disk size, so the prepared disk image that `up` builds for it does
+    // not fit a master. Wiping a master therefore has to build another image.
     spec.nodes[4].size.disk = .gibibytes(99)
     return Rehearsal(spec)
   }()
@@ -66,7 +66,11 @@ import Testing
       return scenario
     }
 
-    /// The fault-free run must reach these counts, so that no set of cases shrinks unnoticed.
+    /// The fault-free run must have at least this many hypervisor calls, mutations, journal records
+    /// and awaits.
+    ///
+    /// Faults are injected at those points, so a drop would silently reduce the number of test
+    /// cases.
     var minimumCounts: (calls: Int, changes: Int, records: Int, awaits: Int) {
       switch self {
       case .up: (200, 50, 40, 1800)
@@ -77,7 +81,8 @@ import Testing
       }
     }
 
-    /// This is the fault-free run, which determines the size of each set of cases.
+    /// This is the command's run without faults, which determines at how many points a fault can be
+    /// injected.
     var reference: SimulationDriver {
       var driver = ExhaustiveTests.driver(scenario())
       driver.runScenarioCommand()
@@ -93,7 +98,8 @@ import Testing
     _ set: String, _ scenarios: [Scenario], _ location: SourceLocation = #_sourceLocation
   ) {
     let step = TestSize.isExhaustive ? 1 : max(1, scenarios.count / Self.sample)
-    // Each set starts at a different offset, so that the samples do not all hit the same points.
+    // Each set of faults is sampled from a different offset, so that the samples do not all hit the
+    // same points in the run.
     let first = set.utf8.reduce(0) { $0 + Int($1) } % step
     let chosen = stride(from: first, to: scenarios.count, by: step).map { scenarios[$0] }
     for scenario in chosen {
@@ -152,8 +158,8 @@ import Testing
       (1...volumes).map { subject.scenario(faults: [.diskFull(atVolume: $0)]) })
   }
 
-  /// Both commands build a prepared layer and stage packages, so the power cuts also hit those
-  /// steps.
+  /// Both commands build a prepared disk image and pre-unpack DC/OS packages, so the power cuts
+  /// also hit those steps.
   @Test(arguments: Subject.creatingVolumes, ["lxzk01", "lxzk02", "lxb001"])
   func clusterRecoversAfterANodeLosesPowerAtAnyTime(subject: Subject, node: String) throws {
     let run = try #require(subject.reference.simulationRun.commandRuns.first)
@@ -166,7 +172,7 @@ import Testing
       })
   }
 
-  @Test func wipeRecoversWhenAnotherMasterLosesPowerAroundTheQuorumGuard() {
+  @Test func wipeOfAMasterRecoversWhenAnotherMasterLosesPowerAroundTheQuorumCheck() {
     expectRecovery(
       "wipe: a master loses its power around the guard",
       stride(from: 8000, to: 16_000, by: 250).map {
@@ -174,7 +180,7 @@ import Testing
       })
   }
 
-  @Test(arguments: Subject.allCases) func clusterRecoversAfterARunIsKilledAtAnyChange(
+  @Test(arguments: Subject.allCases) func clusterRecoversWhenARunIsKilledAfterAnyOfItsMutations(
     subject: Subject
   ) throws {
     let changes = try #require(subject.reference.simulationRun.commandRuns.first?.changes)

@@ -15,7 +15,7 @@ import Testing
 
 /// These regression tests replay scenarios that have exposed invariant violations.
 @Suite(.limited(.cpu)) struct RehearsalSeedTests {
-  /// The wipe is canceled after it is recorded but before its first step.
+  /// The wipe is canceled after it is recorded as pending but before its first step.
   ///
   /// The `up` that resumes it takes down every master, which the invariants must allow.
   @Test func upResumesAWipeOfAllNodesThatWasCanceledBeforeItsFirstStep() {
@@ -65,8 +65,9 @@ import Testing
     }
   }
 
-  /// The quorum guard refuses to resize a saved master while the others elect a leader.
-  @Test func rehearsalWaitsForALeaderElectionAfterAMasterIsSaved() {
+  /// After `virsh save` suspends a master, dcosforge refuses to resize that master while the others
+  /// elect a leader, because they have no quorum.
+  @Test func simulationWaitsForALeaderElectionAfterVirshSaveOfAMaster() {
     let runs = Samples.spec.nodes(.master).map { master in
       var scenario = Scenario(seed: 5157, of: .healthy)
       scenario.accident = .virsh(.save, master.name)
@@ -89,9 +90,9 @@ import Testing
     }
   }
 
-  /// The next `up` may make changes only after a late power cut.
+  /// The first `up` must itself handle a power cut that precedes its health check.
   ///
-  /// An early one must be handled by the first run.
+  /// Only a later power cut may leave changes for the next `up`.
   @Test func firstUpHandlesAPowerCutThatPrecedesTheHealthCheck() {
     let run = Simulated.rehearsal.trial(
       Scenario(seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: .zero)]))
@@ -99,11 +100,11 @@ import Testing
   }
 
   @Test(arguments: ["1.11.13", "2.2.1"])
-  func reimageRecoversAfterBeingKilledAtAnyChange(version: String) {
+  func reimageRecoversWhenKilledAfterAnyOfItsMutations(version: String) {
     var spec = Samples.spec
     spec.dcos.version = Samples.must(DCOSVersion(version))
     let rehearsal = Rehearsal(spec)
-    // The first 24 changes are sampled separately, because most later changes only install
+    // The first 24 mutations are sampled separately, because most later ones only install
     // prerequisites.
     for change in TestSize.sample(1...24) + TestSize.sample(25...70) {
       let run = rehearsal.simulate(
@@ -116,7 +117,7 @@ import Testing
   }
 
   /// A random scenario must not choose to wipe all agents when there are none.
-  @Test func rehearsalOfAClusterWithoutAgentsViolatesNoInvariant() {
+  @Test func simulationOfAClusterWithoutAgentsViolatesNoInvariant() {
     let rehearsal = Rehearsal(Samples.cluster(masters: 3, agents: 0, publicAgents: 0))
     for seed in TestSize.every(20, of: 11...70 as ClosedRange<UInt64>) {
       #expect(rehearsal.simulate(seed: seed).violation == nil)
@@ -125,9 +126,9 @@ import Testing
 
   /// Two of three masters fail to install in the first `up`.
   ///
-  /// No ensemble has ever formed, so the quorum guard must not block later runs from replacing
-  /// them.
-  @Test func quorumGuardDoesNotProtectAnEnsembleThatNeverFormed() {
+  /// No ZooKeeper ensemble has ever formed, so the check that protects the quorum must not block
+  /// later runs from replacing them.
+  @Test func majorityOfMastersCanBeReplacedIfTheirEnsembleNeverFormed() {
     let wide = Rehearsal(Samples.cluster(masters: 3, agents: 3, publicAgents: 2))
 
     var spec = Samples.spec
@@ -148,8 +149,9 @@ import Testing
 
   /// An agent is off when an upgrade starts.
   ///
-  /// With only one step running at a time, the gate must not run before the agent is started.
-  @Test func upgradeGateRunsAfterAPoweredOffAgentIsStarted() {
+  /// Even with only one step running at a time, the check that precedes the upgrade must not run
+  /// before the agent is started.
+  @Test func preUpgradeCheckRunsAfterAPoweredOffAgentIsStarted() {
     var spec = Samples.cluster(masters: 3, agents: 3, publicAgents: 0)
     spec.name = "mm"
     spec.parallel.steps = 1
@@ -176,7 +178,7 @@ import Testing
   ///
   /// Otherwise the next `up` would recreate a disk that has already booted, with the old host key.
   @Test(arguments: ["lxb002", "lxzk01"])
-  func wipeRecoversAfterBeingKilledAtAnyChange(node: String) {
+  func wipeRecoversWhenKilledAfterAnyOfItsMutations(node: String) {
     var kills = 0
     for change in 1...9 {
       let scenario = Scenario(

@@ -34,7 +34,7 @@ import Testing
 
   /// The digest must not depend on hash seeds, threads or the time of day, so it is also compared
   /// with that of another process.
-  @Test func sameSeedProducesTheSameDigestInEveryProcess() async throws {
+  @Test func sameSeedProducesTheSameSimulationDigestInEveryProcess() async throws {
     let simulationRun = Simulated.rehearsal.simulate(seed: 4711)
     #expect(Simulated.rehearsal.simulate(seed: 4711).digest == simulationRun.digest)
     #expect(Simulated.rehearsal.simulate(seed: 4712).digest != simulationRun.digest)
@@ -94,7 +94,7 @@ import Testing
     #expect(error.category == .refused && error.observed.contains("only master"))
   }
 
-  @Test func repairOnlyStartsAVMThatIsOff() throws {
+  @Test func repairStartsAPoweredOffVMAndChangesNothingElse() throws {
     let fault = Fault.powersOff(Samples.name("lxzk03"), at: .zero)
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(seed: 5, .repair, of: .healthy, faults: [fault]))
@@ -103,7 +103,7 @@ import Testing
     #expect(simulationRun.commandRuns.first?.changes == 1, "started, nothing else")
   }
 
-  @Test func secondUpRecoversAMasterThatLostPowerDuringTheFirst() throws {
+  @Test func secondUpRecoversAMasterThatLostPowerDuringTheFirstUp() throws {
     let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)
     let simulationRun = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault]))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
@@ -113,7 +113,7 @@ import Testing
   }
 
   @Test(arguments: ["lxzk02@9m", "lxb002@100s", "lxb002@20s"])
-  func stepThatLosesItsNodeReportsThatTheVMIsOff(_ when: String) throws {
+  func stepWhoseNodeLosesPowerReportsThatTheVMIsOff(_ when: String) throws {
     let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
     let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first
     let error = try #require(run?.report?.records.compactMap(\.failure).first)
@@ -134,7 +134,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.succeeded == true)
   }
 
-  @Test func rehearsalReportsAViolationWhenTheClusterNeverConverges() throws {
+  @Test func simulationReportsAViolationWhenTheClusterNeverConverges() throws {
     var driver = SimulationDriver(
       Simulated.rehearsal, Scenario(seed: 1, faults: [.neverBoots(Samples.name("lxb001"))]))
     driver.runWholeScenario()
@@ -167,7 +167,7 @@ import Testing
     }
   }
 
-  @Test func rehearsalReportFitsIn80ColumnsAnd80Lines() throws {
+  @Test func simulationReportFitsIn80ColumnsAnd80Lines() throws {
     let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)
     let simulationRuns = [
       Simulated.rehearsal.trial(Scenario(seed: 1)),
@@ -189,7 +189,7 @@ import Testing
     #expect(lines.allSatisfy { $0.count <= 80 }, "\(lines.filter { $0.count > 80 })")
   }
 
-  @Test func seedSummaryCountsRunsAndReportsTimeToHealthyPercentiles() async throws {
+  @Test func summaryOfManySeedsCountsRunsAndReportsPercentilesOfTheTimeToHealthy() async throws {
     let summary = await Simulated.rehearsal.simulate(seeds: 1...3)
     let command: @Sendable (UInt64) -> String = { "dcosforge rehearse --seed \($0)" }
     let record = SeedSummaryRecord(summary, command: command)

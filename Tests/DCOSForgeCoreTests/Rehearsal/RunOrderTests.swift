@@ -42,7 +42,7 @@ import Testing
     #expect(install.waits.allSatisfy { $0.node.flatMap(spec.node)?.role == .master })
   }
 
-  @Test func criticalPathPlusSlotWaitsEqualsTheRunsDuration() throws {
+  @Test func runDurationEqualsTheCriticalPathPlusWaitsCausedByParallelismLimits() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 1
     let report = try up(spec, seed: 1)
@@ -52,12 +52,12 @@ import Testing
     #expect(path.text.contains("wait for a slot ("))
   }
 
-  /// Preparations are limited, as they are for emulated VMs.
+  /// The number of nodes that are prepared at once is limited, as it is for emulated VMs.
   ///
   /// All other parallelism limits have their defaults.
   ///
-  /// With `DCOSFORGE_TEST_LARGE`, the test tries 200 orders for each cluster, and clusters of up to
-  /// 200 nodes.
+  /// With `DCOSFORGE_TEST_LARGE`, the test tries 200 step orders for each cluster, and clusters of
+  /// up to 200 nodes.
   @Test(
     arguments: TestSize.isLarge
       ? [(7, 2, 200), (50, 4, 200), (200, 16, 200)] : [(7, 2, 50), (20, 4, 10)])
@@ -79,9 +79,9 @@ import Testing
 
   /// The bootstrap node is prepared first.
   ///
-  /// Only generating and serving the configuration, and masters that boot from a prepared layer,
-  /// may exceed the limit.
-  @Test func withoutKVMConcurrentPreparationsAreLimitedToTheProcessorCount() throws {
+  /// The only steps that may exceed the limit are generating the configuration, serving it, and
+  /// booting masters from a prepared disk image.
+  @Test func withoutKVMNoMoreNodesArePreparedAtOnceThanTheHypervisorHasProcessors() throws {
     let host = HostFacts(
       name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)
     let report = try Simulated.up(on: SimulatedCluster(seed: 1, host: host)).report

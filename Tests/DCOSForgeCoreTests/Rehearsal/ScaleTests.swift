@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func seedImageInALargeClusterListsNoOtherAgents() throws {
+  @Test func cloudInitDataOfAnAgentInALargeClusterListsNoOtherAgents() throws {
     let wanted = Samples.wanted(Samples.cluster(of: 300))
     let node = wanted.spec.nodes(.agent)[9]
     let text = try CloudInit(wanted.spec, keys: wanted.keys).files(for: node)["user-data"] ?? ""

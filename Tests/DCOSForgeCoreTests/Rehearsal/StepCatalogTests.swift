@@ -16,7 +16,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests check the step catalog, and that every plan follows it.
+/// These tests check the step catalog, which declares each kind of step and its dependencies, and
+/// that every plan follows the catalog.
 @Suite(.limited(.cpu)) struct StepCatalogTests {
   @Test func catalogHasOneRowPerStepKindInStageOrder() {
     #expect(StepCatalog.rows.map(\.kind) == StepKind.allCases)
@@ -27,7 +28,7 @@ import Testing
 
   /// This order rules out dependency cycles among one node's steps, and among the cluster-wide
   /// steps.
-  @Test func everyRowComesAfterTheRowsItWaitsForOnTheSameNode() {
+  @Test func everyCatalogRowFollowsTheRowsThatItDependsOnForTheSameNode() {
     for (index, row) in StepCatalog.rows.enumerated() {
       let earlier = Set(StepCatalog.rows[..<index].map(\.kind))
       for case .step(let kind) in row.requires + row.after {
@@ -185,8 +186,10 @@ import Testing
     ]
   }
 
-  /// These plans build layers that wait for the DC/OS packages, in a first `up` and in a wipe, and
-  /// a layer on two hypervisors.
+  /// These plans build prepared disk images.
+  ///
+  /// Two images wait for the DC/OS packages, one in a first `up` and one in a wipe, and another is
+  /// built on two hypervisors.
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
     let wipedNodes = ["lxcm02", "lxb001"].map(Samples.name)
@@ -253,7 +256,8 @@ import Testing
     return (spec, Planner(wanted, observed: observed, Request(.repair())).plan())
   }
 
-  /// These plans cover snapshots, kept disks, `destroy`, `restore`, a reboot and a failed resize.
+  /// These plans cover snapshots, disks left after their VM was removed, `destroy`, `restore`, a
+  /// reboot and a failed resize.
   private var removalPlans: [(spec: ClusterSpec, plan: Plan)] {
     let id = VolumeID("kept.qcow2", in: "pool", on: "")
     let kept = KeptDisk(
@@ -299,7 +303,7 @@ import Testing
     return (plans + actions.map { Samples.plan($0, on: full) }).map { (Samples.spec, $0) }
   }
 
-  @Test func stepsHaveOnlyTheLossKindsTheirRowDeclares() {
+  @Test func stepsCauseOnlyTheKindsOfLossThatTheirCatalogRowDeclares() {
     let steps = plans.flatMap(\.plan.steps).filter { !$0.losses.isEmpty }
     #expect(Set(steps.map(\.id.kind)).count > 10)
     for step in steps {
@@ -358,12 +362,12 @@ import Testing
       ])
   }
 
-  @Test func everySamplePlanHasTheDependenciesInTheCatalog() {
+  @Test func everySamplePlanHasTheDependenciesThatTheCatalogDeclares() {
     for (spec, plan) in plans { #expect(deviations(plan, spec) == []) }
   }
 
   @Test(arguments: TestSize.sample(1...12 as ClosedRange<UInt64>))
-  func rehearsalPlansHaveTheDependenciesInTheCatalog(_ seed: UInt64) {
+  func plansOfSimulatedRunsHaveTheDependenciesThatTheCatalogDeclares(_ seed: UInt64) {
     let simulationRun = Simulated.rehearsal.simulate(seed: seed)
     let plans = simulationRun.commandRuns.compactMap { $0.report?.plan }
     #expect(!plans.isEmpty)
@@ -392,7 +396,7 @@ import Testing
     #expect(unused.isEmpty, "\(unused)")
   }
 
-  @Test func catalogCheckDetectsAPlanThatDeviatesFromIt() throws {
+  @Test func comparisonWithTheCatalogDetectsADeviatingPlan() throws {
     var plan = Planner(Samples.wanted(), observed: Samples.empty).plan()
     let agent = try #require(plan.steps.firstIndex { $0.id.kind == .installAgent })
     plan.steps[agent].requires.removeAll { $0.kind == .quorum }
@@ -435,7 +439,7 @@ import Testing
     #expect(itself.refusals.first?.observed == "pool → pool")
   }
 
-  @Test func orderingIsStableAndDropsDependenciesOnUnplannedSteps() {
+  @Test func stepSortingIsStableAndDropsDependenciesOnStepsOutsideThePlan() {
     let node = Samples.name("lxb001")
     let plan = plan([
       (StepID(.health), [StepID(.machine, node)], [StepID(.machine, node), StepID(.drain, node)]),

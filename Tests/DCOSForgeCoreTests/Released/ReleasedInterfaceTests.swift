@@ -18,7 +18,7 @@ import Testing
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
   /// No command prints these fields unless an invariant is violated, so the test builds the record
   /// itself.
-  @Test func failedSeedRecordHasBothTheLawAndInvariantFields() throws {
+  @Test func jsonForAFailedSeedHasBothTheLawFieldAndTheInvariantField() throws {
     var entry = SeedSummary.Entry(Simulated.rehearsal.simulate(seed: 3))
     entry.violation = "order"
     let summary = SeedSummary("x", [entry])

@@ -279,7 +279,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func retiredAgentFromAnEarlierReleaseRejoinsWithItsKeptDisks(_ release: Release) throws {
+  func removedAgentFromAnEarlierReleaseReusesItsOldDisksWhenAddedBack(_ release: Release) throws {
     var stored = try StoredCluster(release)
     let agent = stored.agent
     let line = stored.spec.nodes.removeLast()
@@ -307,11 +307,12 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.withOverlayLog)
-  func overlayLogIsFoundInABackupFromAnEarlierRelease(_ release: Release) async throws {
+  func overlayNetworkLogIsFoundInABackupFromAnEarlierRelease(_ release: Release) async throws {
     #expect(try await BackupArchive.read(release.url("backup.tar.gz").path).hasOverlay)
   }
 
-  /// Each pair is a configuration and the lines that commit 96dbb5d recorded for it.
+  /// Each pair is a `config.yaml` and the lines that commit 96dbb5d recorded for it as inputs to
+  /// DC/OS's configuration generator.
   @Test(arguments: [
     ("rexray_config: {a: b}\n", "rexray_config {a: b}"),
     ("\"cluster_name\": x\n", "\"cluster_name\" x"),
@@ -320,7 +321,9 @@ private struct StoredCluster: Sendable {
     ),
     ("{cluster_name: x, dns_search: y}\n", "{cluster_name x, dns_search: y}"),
   ])
-  func generationInputsInFormat1ShowNoChanges(_ config: String, _ lines: String) {
+  func genconfInputsRecordedInFormat1AreNotMistakenForAConfigurationChange(
+    _ config: String, _ lines: String
+  ) {
     var wanted = Samples.wanted()
     let script = String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self)
     wanted.genconf = GenconfFiles(config: Array(config.utf8), ipDetect: script)

@@ -40,7 +40,7 @@ import Testing
     Set(page.split(separator: "<").dropFirst().map { $0.prefix { $0.isLetter || $0 == "/" } })
   }
 
-  @Test func pageOfAHealthyClusterShowsEveryNodeAndTheVerdict() throws {
+  @Test func pageOfAHealthyClusterShowsEveryNodeAndTheOverallHealth() throws {
     let (run, diagnosis) = try Self.trial()
     let page = Self.page(diagnosis, run.events)
     for node in Samples.spec.nodes {

@@ -102,7 +102,7 @@ import Testing
   /// The expanded size is counted during substitution, both within one value and across many
   /// values.
   @Test(arguments: [("cluster: '", ""), ("nodes:\n", "- names: '")])
-  func environmentReferencesShareOneExpansionLimit(_ head: String, _ item: String) {
+  func environmentVariableExpansionsShareOneSizeLimit(_ head: String, _ item: String) {
     let reader = ClusterFileReader(environment: ["A": String(repeating: "x", count: 1000)])
     func findings(_ count: Int) -> [Finding] {
       let value = item + String(repeating: "${env:A}", count: 100) + (item.isEmpty ? "" : "'\n")

@@ -14,8 +14,9 @@ import Testing
 
 /// These tests cover the status board that is redrawn on the terminal during a run.
 @Suite(.limited(.cpu)) struct LiveBoardTests {
-  /// Returns a board for seven nodes and the cluster, in which a step has failed on the last master
-  /// and a step is running on the last agent.
+  /// Returns a board with rows for seven nodes and for the cluster as a whole.
+  ///
+  /// A step has failed on the last master, and a step is running on the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
@@ -66,7 +67,7 @@ import Testing
     #expect(try !Self.lines(1)[0].contains("left"))
   }
 
-  @Test func shortBoardShowsFailedAndRunningNodesFirst() throws {
+  @Test func boardWithTooFewLinesShowsFailedAndRunningNodesFirst() throws {
     #expect(try Self.lines(2)[1].contains("✗"))
     let four = try Self.lines(4)
     #expect(four[1].contains("lxzk03") && four[1].contains("it broke"))
@@ -104,7 +105,7 @@ import Testing
     #expect(!lines.contains { $0.contains(" more") })
   }
 
-  @Test func plainOutputShowsProgressOncePerMinuteAndAllOtherEvents() throws {
+  @Test func plainOutputLimitsProgressEventsToOnePerMinuteButShowsEveryOtherEvent() throws {
     let id = StepID(.installMaster, Samples.name("lxzk01"))
     var filter = PlainFilter(Samples.spec)
     func shows(_ second: Int, _ kind: Event.Kind) -> Bool {

@@ -32,7 +32,7 @@ import Testing
     #expect(try Self.metrics(in: text) == Self.metrics(in: Self.printed()))
   }
 
-  @Test func everyVerdictUsedInAlertsIsExported() throws {
+  @Test func everyHealthVerdictThatTheAlertsQueryIsExportedAsAMetricLabel() throws {
     let alerts = try String(contentsOfFile: Self.directory + "alerts.yaml", encoding: .utf8)
     let printed = try Self.printed()
     let asked = alerts.matches(of: /verdict="[a-z]+"/).map { String($0.output) }

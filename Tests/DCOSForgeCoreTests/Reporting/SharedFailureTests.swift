@@ -27,7 +27,7 @@ import Testing
     #expect(try NodeSet(text).names.reversed().nodeSet == text)
   }
 
-  @Test func sharedFailureIsPrintedOnceButRecordedInJSONForEachNode() throws {
+  @Test func failureOnSeveralNodesIsPrintedOnceButRecordedInJSONForEachNode() throws {
     let cluster = SimulatedCluster(seed: 6)
     for agent in Self.agents { cluster.plant(.clockNeverSyncs(agent)) }
     let (report, events) = try Simulated.up(on: cluster)
@@ -62,7 +62,7 @@ import Testing
         == "lxb0011 NODE 10.1.1.130 ADDRESS:22")
   }
 
-  @Test func planAndRepairPrintASharedProblemOnce() throws {
+  @Test func planAndRepairPrintAProblemCommonToSeveralNodesOnce() throws {
     var plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value

@@ -37,7 +37,7 @@ import Testing
     #expect(reader.status == 7)
   }
 
-  @Test func frameDoesNotEndUntilTheClosingMarkerIsComplete() {
+  @Test func outputFrameDoesNotEndUntilItsClosingMarkerIsComplete() {
     let bytes = frame("body")
     for count in 0..<(bytes.count - "late".utf8.count) {
       var reader = FrameReader(nonce: nonce)
@@ -76,7 +76,7 @@ import Testing
     return offer.mismatch?.observed
   }
 
-  @Test func mismatchNamesTheAlgorithmTypeTheServerLacks() {
+  @Test func algorithmMismatchErrorNamesTheKindOfAlgorithmThatTheSSHServerLacks() {
     #expect(mismatch(greeting()) == nil)
     #expect(mismatch(greeting(before: "Notice\r\n")) == nil)
     let rsa = mismatch(greeting(hostKeys: ["rsa-sha2-512", "ssh-rsa"]))

@@ -92,7 +92,7 @@ import Testing
 
   // MARK: gate
 
-  @Test func installingAnAgentBeforeTheQuorumGateOpensIsAViolation() throws {
+  @Test func installingAnAgentBeforeTheQuorumCheckPassesIsAViolation() throws {
     let stage = empty()
     let text = try violation(on: stage) {
       try await up(stage) { if case .gateOpened = $0.kind { false } else { true } }
@@ -101,7 +101,7 @@ import Testing
     #expect(text?.contains("before this run's quorum gate opened") == true)
   }
 
-  @Test func openingTheQuorumGateBeforeAllMastersServeIsAViolation() throws {
+  @Test func passingTheQuorumCheckBeforeAllMastersServeIsAViolation() throws {
     let stage = empty()
     let text = try violation(on: stage) {
       report(stage, .gateOpened(StepID(.quorum), evidence: ["all well"]))
@@ -110,7 +110,7 @@ import Testing
     #expect(text == "gate: the quorum gate opened although not every master was serving")
   }
 
-  @Test func openingTheQuorumGateWithoutEvidenceIsAViolation() throws {
+  @Test func passingTheQuorumCheckWithoutSupportingObservationsIsAViolation() throws {
     let stage = try complete()
     let text = try violation(on: stage) {
       report(stage, .gateOpened(StepID(.quorum), evidence: []))
@@ -128,7 +128,7 @@ import Testing
       moment: world.now, kind: .taskStarted(node.name, .install(installation)))
   }
 
-  @Test func installingAnAgentAfterAMasterWasReplacedSinceTheGateIsAViolation() throws {
+  @Test func installingAnAgentIfAMasterWasReplacedSinceTheQuorumCheckIsAViolation() throws {
     let world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let event = try Self.agentInstallation(world)
@@ -140,7 +140,7 @@ import Testing
     #expect(state.evaluate(event, world)?.hasPrefix("gate: ") == true)
   }
 
-  @Test func downgradingAfterANewerVersionHasLedIsAViolation() throws {
+  @Test func downgradingAfterAMasterWithANewerVersionWasLeaderIsAViolation() throws {
     var world = try complete().cluster.state
     let state = InvariantState(Self.spec, secret: Self.secret)
     let master = try #require(Self.spec.nodes(.master).first)
@@ -174,7 +174,7 @@ import Testing
     #expect(violation(Samples.sum)?.hasPrefix("unchecked: ") == true)
   }
 
-  @Test func installingAnAgentWhileAMasterIsUnverifiedIsAViolation() throws {
+  @Test func installingAnAgentWhileAMasterAwaitsQuorumVerificationIsAViolation() throws {
     var world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let event = try Self.agentInstallation(world)
@@ -224,7 +224,7 @@ import Testing
     #expect(stage.invariants.inspect(stage.cluster) == "foreign: pool foreign-pool was changed")
   }
 
-  @Test func changesByAnotherClustersRunAreAViolation() throws {
+  @Test func creatingResourcesMarkedWithAnotherClustersNameIsAViolation() throws {
     let stage = empty()
     var spec = Self.spec
     spec.name = "other"
@@ -330,7 +330,7 @@ import Testing
     #expect(text?.contains("boots from the backing volume of lxb003-2.qcow2") == true)
   }
 
-  @Test func lossThatWasNotShownToTheOperatorIsAViolation() throws {
+  @Test func powerOffOrErasureThatWasNotShownToTheOperatorIsAViolation() throws {
     let uuid = try uuid("lxb003")
     let first = try complete()
     let stop = try violation(on: first, isAgreed: false) {
@@ -362,7 +362,7 @@ import Testing
   }
 
   @Test(arguments: ["ZooKeeper", "Mesos's log"])
-  func erasingTheLastReplicaOfAMasterStoreIsAViolation(store: String) throws {
+  func erasingTheLastReplicaOfTheMastersDataIsAViolation(store: String) throws {
     let stage = try complete()
     let masters = Self.spec.nodes(.master)
     for name in masters.dropFirst().map(\.name) {
@@ -387,7 +387,7 @@ import Testing
       } == nil)
   }
 
-  @Test func stoppingMastersIsAViolationOnlyAfterTheQuorumGateHasOpened() throws {
+  @Test func stoppingAMajorityOfMastersIsAViolationOnlyAfterTheQuorumCheckHasPassed() throws {
     let stage = try complete()
     stage.cluster.powerOff(Samples.name("lxzk01"))
     let world = stage.cluster.state

@@ -129,7 +129,7 @@ import Testing
         == nil)
   }
 
-  @Test func privateKeyInAVolumeOtherThanTheSeedImageIsAViolation() throws {
+  @Test func privateKeyInAVolumeOtherThanTheCloudInitSeedImageIsAViolation() throws {
     let blueprint = Blueprint(Samples.wanted())
     for (name, isSeed) in [("lxb001-1.qcow2", false), ("lxb001-1-seed.iso", true)] {
       let text = try violation { cluster, _ in
@@ -198,7 +198,7 @@ import Testing
     return text
   }
 
-  @Test func unnecessaryChangeIsAViolation() throws {
+  @Test func changingAResourceThatNeedsNoChangeIsAViolation() throws {
     let body: @Sendable (SimulatedCluster, Invariants) async throws -> Void = {
       cluster, invariants in
       let context = cluster.context()
@@ -214,7 +214,7 @@ import Testing
     #expect(try violation(Samples.spec, .up(changing: nil), [], { _, _ in }) == nil)
   }
 
-  @Test func changingWithoutTheLeaseOrNotReleasingItIsAViolation() throws {
+  @Test func mutatingWithoutTheClusterLeaseOrNotReleasingTheLeaseIsAViolation() throws {
     let cluster = SimulatedCluster(seed: 6)
     let invariants = Invariants(Samples.spec, secret: Self.secret)
     invariants.watch(cluster)

@@ -31,7 +31,7 @@ import Testing
     }
   }
 
-  @Test func twoOfThreeMastersServeButTheEnsembleStaysIncomplete() throws {
+  @Test func withTwoOfThreeMastersInstalledBothServeButTheEnsembleStaysIncomplete() throws {
     let cluster = SimulatedCluster(seed: 5)
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallDCOS.up(cluster, masters: 2...3)

@@ -21,12 +21,12 @@ import Testing
     #expect(cluster.state.changes == 3 + 4 * 4)
   }
 
-  @Test func digestIsStableForOneSeedAndDiffersBetweenSeeds() throws {
+  @Test func simulationDigestIsStableForOneSeedAndDiffersBetweenSeeds() throws {
     #expect(try SmallWorld.digest(seed: 1) == SmallWorld.digest(seed: 1))
     #expect(try SmallWorld.digest(seed: 1) != SmallWorld.digest(seed: 2))
   }
 
-  @Test func simulatedStateSurvivesAKillAtAnyChange() throws {
+  @Test func simulatedStateSurvivesWhenTheRunIsKilledAfterAnyMutation() throws {
     for changes in 1...18 {
       let cluster = SimulatedCluster(seed: 4)
       let failure = #expect(throws: Simulation.Failure.self) {
@@ -102,7 +102,7 @@ import Testing
     #expect(failure?.lastEvents.last?.contains("boots") == true)
   }
 
-  @Test func everySeedProducesADifferentDigest() throws {
+  @Test func everySeedProducesADifferentSimulationDigest() throws {
     let digests = try TestSize.every(10, of: 1...100).map { try SmallWorld.digest(seed: $0) }
     #expect(Set(digests).count == digests.count)
   }

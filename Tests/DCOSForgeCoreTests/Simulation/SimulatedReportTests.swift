@@ -53,9 +53,9 @@ import Testing
     return QuorumRound(readings)
   }
 
-  /// Feeds the quorum gate for at most `rounds` rounds.
+  /// Feeds the masters' reports to the quorum check for at most `rounds` rounds.
   ///
-  /// Returns the leader once the gate opens, or nil if it stays closed.
+  /// Returns the leader once the check passes, or nil if it never does.
   private static func gate(
     _ cluster: SimulatedCluster, rounds: Int = 400
   ) async throws -> NodeName? {
@@ -138,7 +138,7 @@ import Testing
   }
 
   @Test(arguments: TestSize.sample(1...20))
-  func quorumGateStaysClosedWhileAMastersPortsAreBlocked(seed: UInt64) throws {
+  func quorumCheckDoesNotPassWhileAMastersPortsAreBlocked(seed: UInt64) throws {
     let blocked = masters[1].name
     let cluster = SimulatedCluster(seed: seed, faults: [.portsBlocked(blocked)])
     let leader = try Simulation.run(on: cluster) { cluster in
@@ -187,7 +187,7 @@ import Testing
     }
   }
 
-  @Test func simulatedGeneratorRejectsAConfigurationWithoutMasterList() throws {
+  @Test func simulatedGenconfRejectsAConfigurationWithoutMasterList() throws {
     let one = SmallWorld.node(1).name
     let report = try Simulation.run(on: SimulatedCluster(seed: 4)) { cluster in
       try await SmallWorld.up(cluster, count: 1)

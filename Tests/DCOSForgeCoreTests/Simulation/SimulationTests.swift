@@ -46,7 +46,7 @@ import Testing
 
   /// Swift seeds its hashing per process, so only a second process can show that nothing depends on
   /// hash order.
-  @Test func sameSeedProducesTheSameDigestInAnotherProcess() async throws {
+  @Test func sameSeedProducesTheSameSimulationDigestInAnotherProcess() async throws {
     let digest = try SmallWorld.digest(seed: 1)
     // This value changes with the simulated behavior, with the calls that the VMs make, and with
     // how the Swift runtime splits tasks into jobs.

@@ -50,7 +50,7 @@ import Testing
     ("http://h/i.qcow2?token=S&sig=S", "http://h/i.qcow2?…"), ("http://h/a#key@b", "http://h/a?…"),
     ("https://host/a@b", "https://host/a@b"), ("/a/b@c", "/a/b@c"),
   ])
-  func displayedLocationOmitsCredentialsQueryAndFragment(_ location: String, _ place: String) {
+  func displayedURLOmitsCredentialsQueryAndFragment(_ location: String, _ place: String) {
     #expect(ArtifactSource(location).place == place)
   }
 
@@ -73,7 +73,7 @@ import Testing
   /// Any query parameter may be a signature, whatever its name.
   ///
   /// A YAML comment is not a URL fragment, and stays.
-  @Test func queriesAndFragmentsOfHTTPURLsAreRemovedFromEvidence() {
+  @Test func queriesAndFragmentsOfHTTPURLsAreRemovedForTheDiagnosticBundle() {
     let file = """
       image: {source: "http://h/i.qcow2?a=1&sig=S3cr3tS", sha256: ab} # http://h/b
       installer: https://h/x#S3cr3tS

@@ -56,10 +56,11 @@ import Testing
     }
   }
 
-  /// This applies only to lock files that exist at the same time.
+  /// A lock's origin is a digest of the boot ID and the lock file's device and inode.
   ///
-  /// A deleted lock file may share its origin with a later one, but nobody holds its lock.
-  @Test func lockOriginIsStablePerDirectoryAndDiffersBetweenDirectories() async throws {
+  /// It is unique only among lock files that exist at the same time. A deleted lock file may share
+  /// its origin with a later one, but nobody holds its lock.
+  @Test func lockIdentityIsStablePerStateDirectoryAndDiffersBetweenDirectories() async throws {
     try await inDirectory { one in
       try await inDirectory { other in
         var origins: [String] = []
@@ -74,8 +75,8 @@ import Testing
     }
   }
 
-  /// The holder is read from a file or a hypervisor that others can write to, so it must not be
-  /// able to control the terminal.
+  /// The description of the lock's holder is read from a file or a hypervisor that others can write
+  /// to, so it must not be able to control the terminal.
   @Test func holderDescriptionContainsNoTerminalControlCharacters() {
     var hostile = holder
     hostile.user = "\u{1B}[2Jroot\n"

@@ -85,8 +85,9 @@ import Testing
   }
 
   @Test(arguments: wrong)
-  func fileOfTheWrongFormatIsRejectedWithItsFormatAndARemedy(_ wrong: WrongFormatCase) async throws
-  {
+  func fileOfTheWrongFormatIsRejectedWithAnErrorThatNamesItsFormatAndARemedy(
+    _ wrong: WrongFormatCase
+  ) async throws {
     let error = await #expect(throws: ForgeError.self) {
       _ = try await fetch(wrong.artifact, wrong.content)
     }

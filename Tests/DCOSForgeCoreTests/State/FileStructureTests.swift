@@ -211,7 +211,7 @@ import Testing
       ])
   }
 
-  @Test func kernelAndInitrdAreCheckedOnlyForALocalHypervisor() async throws {
+  @Test func kernelAndInitrdAreCheckedOnlyWhenTheHypervisorIsLocal() async throws {
     var kernel = Self.kernel
     kernel[0x1F5] = 1
     try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))

@@ -30,7 +30,7 @@ import Testing
     for other in spec.nodes.dropFirst() { #expect(before[other.name] == after[other.name]) }
   }
 
-  @Test func sameNamedClustersShareGenerationsOnlyOnTheSameHypervisor() throws {
+  @Test func sameNamedClustersShareNodeGenerationsOnlyIfTheyAreOnTheSameHypervisor() throws {
     let scratch = try Scratch()
     func open(_ uri: String, host: String) throws -> StateDirectory {
       var spec = spec
@@ -59,7 +59,7 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + ".~1~") == Data([1]))
   }
 
-  @Test func backupCopyOfACheckProgramIsStoredOutsideCheckBins() throws {
+  @Test func backupCopyOfACheckProgramIsStoredOutsideTheCheckBinsDirectory() throws {
     let scratch = try Scratch()
     let directory = scratch.file("check_bins")
     let path = scratch.file("check_bins/disk")
@@ -71,14 +71,15 @@ import Testing
   /// A VM may exist that was created from another state directory.
   ///
   /// The next generation must still be higher than that VM's.
-  @Test func retireAdvancesTheGenerationPastThatOfTheExistingVM() throws {
+  @Test func renewingANodeAdvancesItsGenerationPastThatOfItsExistingVM() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     try directory.retire([node: 6])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 7)
   }
 
-  /// `adopt` writes the same files as `retire`, and it also writes the generation last.
+  /// Like `retire`, which renews a node's host key for a wipe, `adopt` writes the generation file
+  /// last.
   @Test func adoptWritesTheHostKeyBeforeTheGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
@@ -156,7 +157,7 @@ import Testing
     }
   }
 
-  @Test func readKeysCreatesNoFiles() throws {
+  @Test func readKeysCreatesNoFilesInAnEmptyStateDirectory() throws {
     let scratch = try Scratch()
     let keys = try directory(scratch).readKeys(for: spec).all
     #expect(keys.hosts.count == spec.nodes.count)
@@ -185,7 +186,7 @@ import Testing
     #expect(try directory.keys(for: spec).all.hosts == before)
   }
 
-  @Test func retireRefusesToExceedTheMaximumGeneration() throws {
+  @Test func renewingANodeIsRefusedAtTheMaximumGeneration() throws {
     let scratch = try Scratch()
     let error = #expect(throws: ForgeError.self) {
       try directory(scratch).retire([node: VMMetadata.generations.upperBound])
@@ -193,7 +194,7 @@ import Testing
     #expect(error?.category == .refused)
   }
 
-  @Test func defaultRootRequiresHomeOrTheStateDirVariable() throws {
+  @Test func defaultStateDirectoryRequiresTheHomeOrStateDirEnvironmentVariable() throws {
     #expect(throws: ForgeError.self) { try StateDirectory.defaultRoot(environment: [:]) }
     #expect(throws: ForgeError.self) {
       try StateDirectory.defaultRoot(environment: ["HOME": "", "DCOSFORGE_STATE_DIR": ""])
@@ -209,7 +210,7 @@ import Testing
   /// The old generation must stay valid until the new key is on disk.
   ///
   /// A directory at the key's path makes the write fail.
-  @Test func retireWritesTheNewKeyBeforeTheGeneration() throws {
+  @Test func renewingANodeWritesItsNewHostKeyBeforeItsGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -222,7 +223,7 @@ import Testing
     try directory.retire([node: 0])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 2)
   }
-  @Test func retiringSeveralNodesIsAtomic() throws {
+  @Test func advancingTheGenerationsOfSeveralNodesIsAtomic() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -239,14 +240,15 @@ import Testing
     try FileManager.default.removeItem(atPath: decision)
     #expect(try directory.keys(for: spec).all.hosts == before)
 
-    // This is the state that a kill leaves right after the `decided` file is written.
+    // This is the state that a kill leaves right after the `decided` file, which commits the new
+    // generations, is written.
     try PrivateFile.write("\(names[0]) 2\n\(names[1]) 2\n".utf8, to: decision)
     #expect(try generations() == [2, 2, 1])
     try directory.retire([names[2]: 4])
     #expect(try generations() == [2, 2, 5])
     #expect(!FileManager.default.fileExists(atPath: decision))
   }
-  @Test func concurrentRetiresOfDifferentNodesAreAllRecorded() async throws {
+  @Test func concurrentGenerationIncrementsOfDifferentNodesAreAllRecorded() async throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let names = spec.nodes.map(\.name)

@@ -11,7 +11,7 @@ import Testing
 
 /// These tests check the advice for nodes whose traffic the hypervisor's firewall may be blocking.
 @Suite(.limited(.cpu)) struct HostFirewallTests {
-  @Test func upAdvisesCheckingHostFirewallWhenClockNeverSynchronizes() throws {
+  @Test func upAdvisesCheckingHypervisorFirewallWhenNodeClockNeverSynchronizes() throws {
     let fault = Fault.clockNeverSyncs(Samples.name("lxcm02"))
     let report = try Bench(seed: 1, faults: [fault]).up(until: .prerequisites)
     let error = try #require(report.records.compactMap(\.failure).first)

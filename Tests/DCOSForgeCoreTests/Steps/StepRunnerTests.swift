@@ -45,7 +45,8 @@ import Testing
     return step
   }
 
-  /// Such a step must fail rather than pass as a step that had nothing to do.
+  /// A step for an unknown node or hypervisor must fail rather than pass as a step that had nothing
+  /// to do.
   @Test func stepForUnknownNodeOrHypervisorThrowsInternalError() throws {
     var ids = [StepID(.adopt, Samples.name("lxb001"))]
     for row in StepCatalog.rows where row.extent != .once {
@@ -98,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func readingInputBeforeOutputIsSetThrowsInternalError() throws {
+  @Test func readingStepInputBeforeEarlierStepProducesItThrowsInternalError() throws {
     let output = StepOutput<Int>(.installerChecksum)
     let input = output.input
     #expect(try #require(throws: ForgeError.self) { try input.get() }.category == .internalFault)

@@ -150,7 +150,8 @@ extension ForbiddenCode {
         because: "the exit itself")
     ])
 
-  /// Destructive hypervisor calls must go through `LossGate`, which checks them against the plan.
+  /// Destructive hypervisor calls must go through `LossGate`, which allows only those that the plan
+  /// announces.
   static let destructive = ForbiddenCode(
     code: [
       ".destroyDomain(", ".shutDownDomain(", ".undefineDomain(", ".revertDomain(",

@@ -1,6 +1,7 @@
-/// This rule allows only one directory to import each C library.
+/// This rule allows each C library to be imported in only one directory.
 ///
-/// A direct call from elsewhere would bypass the rules for pure code and for the loss gate.
+/// A direct call from elsewhere would bypass the rules that keep pure code free of side effects and
+/// that route destructive calls through `LossGate`.
 enum LibraryRule {
   private static let importers = [
     "CLibvirt": "Libvirt", "CSSH2": "SSH", "CYAML": "Configuration", "CKeys": "Keys",

@@ -1,7 +1,7 @@
 /// This rule finds broken links in Markdown files.
 enum LinkRule {
   struct Link {
-    /// The target's path is relative to the repository root.
+    /// This is the path of the link's target, relative to the repository root.
     ///
     /// It is nil if the link leads outside the repository.
     var path: String?

@@ -13,7 +13,7 @@ enum RemedyRule {
     }
   }
 
-  /// Reports each call that lacks the argument `label` although a token of its first argument
+  /// Reports each call that has no argument named `label`, if a token in the call's first argument
   /// satisfies `needs`.
   private static func calls(
     of code: String, in file: SourceFile, lacking label: String, needs: (Token) -> Bool

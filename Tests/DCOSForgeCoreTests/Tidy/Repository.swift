@@ -15,7 +15,7 @@ struct SourceFile: Sendable {
   /// The path is relative to the repository root.
   let path: String
   let lines: [Substring]
-  /// This is empty unless the file is a Swift file.
+  /// These are the file's Swift tokens, and are empty for a file in another language.
   let tokens: [Token]
   /// This maps each word to its indices in `tokens`.
   let words: [String: [Int]]
@@ -62,9 +62,9 @@ struct SourceFile: Sendable {
 
 /// A repository contains the files that the source code rules check.
 struct Repository: Sendable {
-  /// The files are sorted by path.
+  /// These are the files that the rules read, sorted by path.
   let files: [SourceFile]
-  /// The set contains every file and directory, including those that no rule reads.
+  /// These are the paths of every file and directory, including those that no rule reads.
   let paths: Set<String>
 
   init(_ texts: [String: String]) {

@@ -32,7 +32,7 @@ import Testing
     #expect(file.matches(of: ".init").isEmpty)
   }
 
-  @Test func finderReportsEachDeclarationWithItsBodyAndOwner() {
+  @Test func declarationFinderReportsEachDeclarationWithItsBodyAndEnclosingScope() {
     let code = """
       struct A: Codable {
         static let table = [1, 2]

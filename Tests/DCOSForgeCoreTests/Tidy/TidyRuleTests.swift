@@ -30,7 +30,7 @@ struct TidySample: Sendable, CustomTestStringConvertible {
     #expect(TidySample.all.allSatisfy { !$0.found.isEmpty })
   }
 
-  @Test func forbiddenCodeRuleReportsUnneededException() {
+  @Test func forbiddenCodeRuleReportsExceptionThatNoFileNeeds() {
     let rule = ForbiddenCode(
       code: ["usleep", "Date()"], covers: { _ in true },
       exceptions: [.init("A.swift", "usleep", "Date()", because: "reason")])
@@ -39,7 +39,7 @@ struct TidySample: Sendable, CustomTestStringConvertible {
         == ["A.swift:1: no Date() to excuse: reason"])
   }
 
-  @Test func unusedRuleReportsExceptionForDeclarationThatIsUsed() {
+  @Test func unusedDeclarationRuleReportsNeedlessExceptionForUsedDeclaration() {
     let repository = Repository([
       "Sources/A.swift": "func suspend() {}\nlet validate = 1\nsuspend()\n_ = validate",
       "Tests/A.swift": "suspend()",

@@ -18,9 +18,9 @@ import Testing
     #expect(repository.files.contains { $0.path == "docs/architecture.md" })
   }
 
-  /// Without this test, moving or renaming the directory would silently exempt its files from the
-  /// rule.
-  @Test func purityRuleCoversPlanningDirectory() throws {
+  /// Without this test, moving or renaming the planning directory would silently exempt its files
+  /// from the rule that forbids side effects.
+  @Test func ruleAgainstSideEffectsCoversPlanningDirectory() throws {
     let files = try Repository.here.get().swift(under: ForbiddenCode.pureDirectory)
     #expect(files.contains { $0.directory == "Planning" })
   }

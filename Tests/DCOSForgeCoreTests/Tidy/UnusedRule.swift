@@ -3,7 +3,7 @@
 /// It compares only names, so everything that it reports is unused, but it can miss unused
 /// declarations.
 enum UnusedRule {
-  /// This maps each name that only the compiler or a library uses to a description of that user.
+  /// This maps each name that only the compiler or a library uses to a description of what uses it.
   static let usedElsewhere = [
     "callAsFunction": "the compiler",
     "intValue": "Codable", "checkIsolated": "the concurrency runtime",

@@ -10,7 +10,9 @@ import Testing
 
 /// These tests check which files the commands read, without network access.
 @Suite(.limited(.io)) struct FileLookupTests {
-  @Test(.needs(.namespaces)) func execWithoutClusterFileSaysItUsesBuiltInCluster() async throws {
+  @Test(.needs(.namespaces)) func execWithoutClusterFileSaysItUsesBuiltInClusterDefinition()
+    async throws
+  {
     try await Executable.inDirectory { tool in
       let result = try await tool.runWithoutNetwork(
         "exec", "--state-dir", "state", "--all", "--", "true")

@@ -21,8 +21,9 @@ struct HostileNodeCommandTests {
   /// Its libraries account for 30 MiB.
   private static let memoryLimit = 100 << 10
 
-  /// A silent node is excluded because `logs` would wait for its whole timeout.
+  /// These are the hostile responses with which `logs` is tested.
   ///
+  /// A silent node is excluded because `logs` would wait for its whole timeout.
   /// `HostileJournalTests` covers that case with a virtual clock.
   private static let journals = HostileResponse.allCases.filter { $0 != .silence }
 
@@ -117,7 +118,9 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? journals : [.endless])
-  func logsShowsHealthyNodeAndReportsHostileNode(_ answer: HostileResponse) async throws {
+  func logsShowsHealthyNodesJournalAndReportsNodeWithMalformedOutput(_ answer: HostileResponse)
+    async throws
+  {
     let run = try await run(["logs", "lxb00[1-2]"], answer.script)
     #expect(run.result.standardOutput.contains("all is well"), "\(run.result.standardError)")
     #expect(run.result.standardError.contains("lxb001"), "\(run.result.standardError)")
@@ -135,7 +138,9 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? HostileResponse.allCases : [.manyRecords])
-  func statusStillReportsWhenNodeSendsHostileResponse(_ answer: HostileResponse) async throws {
+  func statusStillPrintsReportWhenNodeSendsMalformedOrExcessiveOutput(_ answer: HostileResponse)
+    async throws
+  {
     let run = try await run(["status", "-o", "json"], answer.script)
     #expect(run.result.standardOutput.contains("lxb001"), "\(run.result)")
     #expect([.exited(11), .exited(12)].contains(run.result.status), "\(run.result.status)")
@@ -158,13 +163,15 @@ struct HostileNodeCommandTests {
   }
 
   @Test(arguments: TestSize.isLarge ? journals : [.manyRecords])
-  func logsBundleIsCreatedDespiteHostileNode(_ answer: HostileResponse) async throws {
+  func diagnosticBundleIsCreatedWhenNodeSendsMalformedOrExcessiveOutput(_ answer: HostileResponse)
+    async throws
+  {
     let run = try await run(["logs", "--bundle", "e.tar.gz"], answer.script)
     #expect(run.result.succeeded, "\(run.result.standardError)")
     #expect(run.files.contains("e.tar.gz"))
   }
 
-  /// Decoding such a listing would need many times as much memory as its text.
+  /// Decoding an oversized listing would need many times as much memory as its text.
   @Test func nodesCommandRejectsOversizedListingFromMaster() async throws {
     let answer = """
       for name in summary hosts master; do

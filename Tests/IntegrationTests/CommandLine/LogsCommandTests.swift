@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run `logs` and create evidence archives without network access.
+/// These tests run `logs` and create diagnostic bundles without network access.
 @Suite(.limited(.io)) struct LogsCommandTests {
   @Test(.needs(.isolatedState))
   func logsReportsUnreachableNodesAndExitsWith5() async throws {
@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test(.needs(.isolatedState))
-  func bundleIsCreatedAndRedactedEvenIfNothingIsReachable() async throws {
+  func diagnosticBundleIsCreatedAndRedactedEvenIfNothingIsReachable() async throws {
     try await Executable.withUnreachableCluster { tool in
       try tool.write(
         SampleFiles.unreachableCluster + "# password: hunter2\n# http://h/i?sig=hunter3\n",
@@ -46,7 +46,7 @@ import Testing
   }
 
   @Test(.needs(.namespaces))
-  func bundleFailsCleanlyWhenTMPDIRIsNotADirectory() async throws {
+  func creatingDiagnosticBundleFailsCleanlyWhenTMPDIRIsNotADirectory() async throws {
     try await Executable.withUnreachableCluster { tool in
       let words = ["/usr/bin/env", "TMPDIR=\(tool.directory.path)/dcosforge.yaml", Executable.path]
       let result = try await LocalProgram.run(
@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test(.needs(.isolatedState))
-  func upSavesEvidenceAfterHypervisorErrorButNotAfterInputError() async throws {
+  func upSavesDiagnosticBundleAfterHypervisorErrorButNotAfterInputError() async throws {
     try await Executable.withUnreachableCluster { tool in
       try FileManager.default.createDirectory(
         at: tool.directory.appending(path: "g"), withIntermediateDirectories: true)

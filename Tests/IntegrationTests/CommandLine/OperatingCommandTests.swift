@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(.needs(.root, .namespaces))
-  func destroyAndDisksDeleteWorkWhenStateFileSystemIsFull() async throws {
+  func destroyAndDisksDeleteCommandsWorkWhenStateDirectorysFileSystemIsFull() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let script = """

@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test(.enabled(if: TestSize.isLarge, "64 MB of input: make test-long"))
-  func exceedingSizeLimitWithJobsStillExportsApps() async throws {
+  func appsAreStillExportedWhenJobDefinitionsExceedResponseSizeLimit() async throws {
     let result = try await sandbox.readWorkloads(
       apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
       jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))

@@ -35,7 +35,7 @@ import Testing
     return try NodeReport(result, of: "", on: "").record(AttributeRecord.kind, of: "", on: "")
   }
 
-  @Test func replacingAttributesShutsDownAgentAndRemovesOnlyItsID() async throws {
+  @Test func replacingAttributesShutsDownAgentAndRemovesItsIDButKeepsItsResources() async throws {
     let domain = "etc/systemd/system/dcos-mesos-slave.service.d/fault-domain.conf"
     try node.write(domain, #"{"region":{"name":"a"},"zone":{"name":"a"}}"#)
     try node.write("data/meta/resources/resources.info", "volumes")
@@ -53,7 +53,7 @@ import Testing
     #expect(node.read("data/meta/resources/resources.info") == "volumes")
   }
 
-  @Test func attributesStayUnchangedIfRemovalOfAgentIDCannotBeSynced() async throws {
+  @Test func attributesStayUnchangedIfRemovalOfAgentIDCannotBeSyncedToDisk() async throws {
     try node.program("usr/local/sbin/sync", "exit 1")
     #expect(try await !run(.replace, "rack:r2"))
     #expect(node.read(latest) == nil && node.read(file) == old)
@@ -89,7 +89,7 @@ import Testing
     #expect(try node.takeCalls() == ["stop \(units)", "start --no-block \(units)"])
   }
 
-  @Test func attributeChangeIsReportedAsPendingBetweenBeginAndEnd() async throws {
+  @Test func attributeChangeIsReportedAsPendingAfterBeginRequestUntilEndRequest() async throws {
     var expected = AttributeRecord()
     expected.configured = "rack:r1"
     expected.pending = "rack"
@@ -101,7 +101,7 @@ import Testing
     #expect(try await record() == expected)
   }
 
-  @Test func scriptFailsWithoutStoppingAgentIfCurrentValueIsUnparsable() async throws {
+  @Test func scriptFailsWithoutStoppingAgentIfCurrentAttributesAreUnparsable() async throws {
     try node.write(file, "MESOS_ATTRIBUTES=a:b;\\\nc:d\n")
     #expect(try await !run(.replace, "rack:r2"))
     #expect(try node.takeCalls().isEmpty)

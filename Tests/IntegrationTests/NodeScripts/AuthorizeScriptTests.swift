@@ -58,14 +58,15 @@ import Testing
     #expect(sandbox.read(Self.file) == text)
   }
 
-  @Test func machineThatBelongsToAnotherClusterIsReportedAsClaimed() async throws {
+  @Test func scriptReportsThatMachineIsAlreadyClaimedByAnotherCluster() async throws {
     let sandbox = try sandbox()
     let claim = "one metal1 10.1.1.49"
     #expect(try await authorize(sandbox, claim: claim) == "added")
     #expect(sandbox.read("var/lib/dcosforge/claim") == claim + "\n")
     #expect(try await authorize(sandbox, claim: claim) == "present")
     #expect(try await authorize(sandbox, claim: "two metal1 10.1.1.49") == "claimed")
-    // A machine that has DC/OS but no claim file belongs to some other cluster.
+    // A machine that has DC/OS but no `/var/lib/dcosforge/claim` file, which would name its
+    // cluster, belongs to some other cluster.
     let other = try self.sandbox()
     try other.makeDirectory("opt/mesosphere/active/dcos-config")
     #expect(try await authorize(other, claim: claim) == "claimed")
@@ -79,7 +80,7 @@ import Testing
     #expect(sandbox.read(Self.file) == "ssh-rsa AAAA other\n\(Self.key)\n")
   }
 
-  @Test func keyIsAddedIfPresentOnlyCommentedOutOrWithRestrictions() async throws {
+  @Test func keyIsAddedIfExistingEntryIsCommentedOutOrHasRestrictions() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "#\(Self.key)\ncommand=\"false\" \(Self.key)\n")
     #expect(try await authorize(sandbox) == "added")

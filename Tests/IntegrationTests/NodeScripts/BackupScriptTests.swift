@@ -100,7 +100,7 @@ import Testing
     #expect(try await BackupArchive.read(path).stores == [.zooKeeper, .users])
   }
 
-  @Test func backupTriesPeerForUnavailableDatabaseOrReportsDatabaseMissing() async throws {
+  @Test func backupTriesAnotherMasterForUnavailableDatabaseOrReportsItMissing() async throws {
     func report(down: String, isPartial: Bool = false) async throws -> BackupReport {
       try node.write("var/stub/down", down)
       let result = try await box.backUp {
@@ -174,13 +174,13 @@ import Testing
     #expect(try await refusal(after: change)?.summary == "exceeds the limits of a backup")
   }
 
-  @Test func intactStoresOfDamagedArchiveCanStillBeRead() async throws {
+  @Test func intactDatabasesInDamagedArchiveCanStillBeRead() async throws {
     let path = try #require(try await refusal(after: "printf INSERT >>iam.sql; pack")).subject
     #expect(try await BackupArchive.read(path, only: [.zooKeeper]).unverified == [])
     await #expect(throws: ForgeError.self) { try await BackupArchive.read(path, only: [.users]) }
   }
 
-  @Test func corruptDownloadIsKeptWithCorruptSuffix() async throws {
+  @Test func corruptBackupDownloadIsKeptUnderNameWithCorruptSuffix() async throws {
     try await box.shell("flip $l/log.200000014 50")
     let path = try await box.archive()
     let error = await #expect(throws: ForgeError.self) {

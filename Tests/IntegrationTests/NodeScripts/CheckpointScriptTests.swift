@@ -6,6 +6,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
+/// These tests cover the scripts that save and restore a Mesos agent's checkpoint.
+///
 /// `lab/run previous-release` also runs these scripts against real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct CheckpointScriptTests {
   private static let work = "var/lib/mesos/slave"
@@ -54,7 +56,7 @@ import Testing
     #expect(node.read(Self.preservedPaths[1]) == "newer")
   }
 
-  @Test func resumeRestartsAgentThatWasStoppedForSaving() async throws {
+  @Test func resumeRestartsAgentThatWasStoppedToSaveItsCheckpoint() async throws {
     #expect(try await run(.saveAgent(.agent)).succeeded)
     #expect(try await run(.resumeAgent(.agent)).succeeded)
     #expect(node.read("etc/systemd/system/dcos-mesos-slave.service.d/reimage.conf") == nil)

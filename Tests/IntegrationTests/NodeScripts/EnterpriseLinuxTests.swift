@@ -19,7 +19,7 @@ import Testing
   }
 
   @Test(arguments: [#"\0"#, #"\377"#])
-  func captureReadsLogPastNULOrInvalidByte(_ byte: String) async throws {
+  func outputCaptureReadsLogFilePastNULOrInvalidByte(_ byte: String) async throws {
     let sandbox = try InstallSandbox()
     let result = try await sandbox.node.run(
       NodeScript(files: [PackageResources.capture_sh]).text
@@ -156,7 +156,7 @@ import Testing
     """,
   ]
 
-  @Test func prepareListsNoFallbackMirrorsOnCentOS7WhileVaultWorks() async throws {
+  @Test func prepareAddsNoFallbackMirrorsOnCentOS7WhileCentOSVaultIsReachable() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let own = "[site]\nbaseurl=http://mirror.example.com/centos/7/\n"
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
@@ -245,7 +245,7 @@ import Testing
     #expect(sandbox.read(Self.dockerKey) != nil)
   }
 
-  @Test func repositoriesNeedNoFixWhenAllPackagesAreInstalled() async throws {
+  @Test func yumRepositoriesAreNotReportedAsNeedingFixWhenAllPackagesAreInstalled() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     _ = try await PrepareFixtures.prepare(sandbox, Self.preparation(""))
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
@@ -260,7 +260,7 @@ import Testing
     ("dcos: {version: 2.2.1}\npackages: {docker: {version: 18.09.9}}", "/centos/7/", "18.09.9"),
     ("dcos: {version: 2.2.1}\npackages: {docker: {version: 20.10.24}}", "/centos/8/", "20.10.24"),
   ])
-  func rocky8UsesDockerRepositoryThatContainsRequiredVersion(
+  func prepareOnRocky8UsesDockerRepositoryThatContainsRequiredVersion(
     _ file: String, _ path: String, _ version: String
   )
     async throws
@@ -273,7 +273,7 @@ import Testing
     #expect(sandbox.read("var/stub/rpm/docker-ce")?.hasPrefix(version) == true)
   }
 
-  @Test func rocky8AcceptsInstalledDocker1809WhenNoVersionIsPinned() async throws {
+  @Test func prepareOnRocky8AcceptsInstalledDocker1809WhenNoVersionIsPinned() async throws {
     let sandbox = try Self.sandbox("rocky", "8.10")
     for name in ["docker-ce", "docker-ce-cli"] { try sandbox.package(name, "18.09.9-3.el7") }
     let facts = try await PrepareFixtures.facts(sandbox, Self.preparation("dcos: {version: 2.2.1}"))

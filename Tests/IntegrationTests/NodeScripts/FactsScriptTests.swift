@@ -9,7 +9,7 @@ import Testing
 
 /// These tests run the `facts` script in a sandbox and check what it reports about a node.
 @Suite(.limited(.cpu), .needs(.sandbox)) struct FactsScriptTests {
-  @Test func factsNameMissingKernelModules() async throws {
+  @Test func factsScriptNamesMissingKernelModules() async throws {
     let sandbox = try PrepareFixtures.sandbox()
     let release = String(
       decoding: try Data(contentsOf: URL(fileURLWithPath: "/proc/sys/kernel/osrelease")),
@@ -141,7 +141,7 @@ import Testing
     #expect(report.state == .missing && report.detail.contains("/var/lib/dcos"))
   }
 
-  @Test func installerCountsAsServedOnlyIfContainerReturnsGeneratedFile() async throws {
+  @Test func installScriptCountsAsServedOnlyIfNginxReturnsTheGeneratedFile() async throws {
     let sandbox = try PrepareFixtures.sandbox()
     let serving = NginxSettings(
       directory: "/srv/dcos", image: "nginx", archive: nil, address: Samples.address("10.1.1.8"),

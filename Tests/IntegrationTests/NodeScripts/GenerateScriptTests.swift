@@ -57,7 +57,7 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  @Test func installerMustReproduceExpectedConfigurationIDBeforeGenerating() async throws {
+  @Test func installerMustReproduceExpectedConfigurationIDBeforeItMayGenerateFiles() async throws {
     _ = try await run()
     try sandbox.setStubBehavior(
       Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
@@ -81,7 +81,7 @@ import Testing
     #expect(try await prove(two, giving: one).verificationFailure == nil && sandbox.runs.count == 5)
   }
 
-  @Test func checkProgramThatIsNoLongerAnInputIsMovedOutOfCheckBins() async throws {
+  @Test func checkProgramRemovedFromConfigurationIsMovedOutOfCheckBinsDirectory() async throws {
     for name in ["a b", "a"] {
       try sandbox.node.write("root/dcos/genconf/check_bins/\(name)", name)
     }
@@ -90,7 +90,7 @@ import Testing
     #expect(sandbox.node.read("root/dcos/genconf/check_bins.a") == "a")
   }
 
-  @Test func changedInputsRegenerateIntoEmptyServeDirectory() async throws {
+  @Test func changedInputsMakeInstallerRunAgainWithEmptiedServeDirectory() async throws {
     _ = try await run()
     try sandbox.node.write("root/dcos/genconf/serve/stale", "of the first run")
     #expect(try await run("two").record.state == "generated")
@@ -128,7 +128,7 @@ import Testing
     #expect(sandbox.runs.dropFirst().count == 2)
   }
 
-  /// The record of an earlier generation is trusted only if the generated files still exist.
+  /// The record of an earlier `--genconf` run is trusted only if the generated files still exist.
   @Test func installerRunsAgainWhenGeneratedFileIsMissing() async throws {
     _ = try await run()
     try sandbox.node.remove("root/dcos/genconf/serve/dcos_install.sh")
@@ -145,12 +145,12 @@ import Testing
     #expect(recorded == nil)
     let report = try GenerateReport(result, on: Samples.name("lxcm02"))
     #expect(report.findings == [GenerationFinding(parameter: "master_list", "Must be IPv4")])
-    // The next run must not treat the failed generation as current.
+    // The next run must not treat the output of the failed `--genconf` run as up to date.
     try sandbox.setStubBehavior(Self.good)
     #expect(try await run("two").record.state == "generated")
   }
 
-  @Test func generationFailsIfInstallerExitsZeroWithoutWritingFiles() async throws {
+  @Test func genconfFailsIfInstallerExitsZeroWithoutWritingFiles() async throws {
     try sandbox.setStubBehavior("exit 0")
     let (record, result) = try await run()
     #expect(record.state == "failed" && record.status == 0)
@@ -166,7 +166,7 @@ import Testing
     #expect(error.summary.contains("failed verification") && sandbox.runs.isEmpty)
   }
 
-  @Test func generationSurvivesLostConnectionAndNextRunJoinsIt() async throws {
+  @Test func genconfSurvivesLostConnectionAndNextRunWaitsForItsResult() async throws {
     try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
     let before = try sandbox.simulateLostConnection(script(), unit: "dcosforge-generate")
     let (record, result) = try await run(before: before)
@@ -175,14 +175,14 @@ import Testing
     #expect(sandbox.runs.count == 1 && recorded == "one\n")
   }
 
-  @Test func runningGenerationWithOtherInputsIsAwaitedThenRepeated() async throws {
+  @Test func scriptWaitsForRunningGenconfWithOldInputsThenRunsItWithNewOnes() async throws {
     try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
     let before = try sandbox.simulateLostConnection(script("old"), unit: "dcosforge-generate")
     #expect(try await run(before: before).record.state == "generated")
     #expect(sandbox.runs.count == 2 && recorded == "one\n")
   }
 
-  @Test func killedGenerationUnitIsReportedAsInterrupted() async throws {
+  @Test func killedGenconfSystemdUnitIsReportedAsInterrupted() async throws {
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5; exit 0")
     let (record, result) = try await run()
     #expect(record.state == "torn" && record.status == nil)

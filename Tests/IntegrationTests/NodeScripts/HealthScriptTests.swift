@@ -60,8 +60,9 @@ import Testing
   }
 
   @Test(arguments: [("Started |exit|Started ", HealthState.fail), ("exit|Started |Started ", .ok)])
-  func runningNodeChecksReportResultOfPreviousRun(journal: String, state: HealthState) async throws
-  {
+  func whilePoststartChecksAreRunningTheirPreviousResultIsReported(
+    journal: String, state: HealthState
+  ) async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])
     let lines = journal.replacing("exit", with: "x: main process exited, code=exited, status=2/X")
       .replacing("Started ", with: "Started DC/OS Poststart Checks.").replacing("|", with: "\n")
@@ -71,7 +72,7 @@ import Testing
     #expect(try await health()[.nodeChecks]?.state == state)
   }
 
-  @Test func nodeChecksJustQueuedByTimerCountAsHealthy() async throws {
+  @Test func poststartChecksJustQueuedByTheirTimerCountAsHealthy() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "inactive dead start"])
     #expect(try await health()[.nodeChecks]?.state == .ok)
   }
@@ -124,7 +125,9 @@ import Testing
   @Test(
     .needs(.virtualNetwork),
     arguments: [("", "0"), ("", "1.5"), ("--dport", "0"), ("--sport", "0")])
-  func largePacketLossIsDetectedInBothDirectionsButNotOnSlowServer(direction: String, delay: String)
+  func lossOfLargePacketsIsDetectedInBothDirectionsAndNotConfusedWithSlowServer(
+    direction: String, delay: String
+  )
     async throws
   {
     try systemd(wants: ["dcos-net.service": "active running"])
@@ -194,7 +197,7 @@ import Testing
   }
 
   /// DC/OS 1.12.4 has no dcos-diagnostics-mesos-state unit, and a site may add its own units.
-  @Test func healthChecksExactlyTheUnitsThatDCOSTargetWants() async throws {
+  @Test func healthScriptChecksExactlyTheUnitsThatDCOSTargetWants() async throws {
     try systemd(wants: ["dcos-cosmos.service": "active running"], release: "1.12.4")
     try sandbox.node.remove("etc/systemd/system/dcos.target.wants/dcos-net.service")
     #expect(try await health(before: try cosmos())[.otherUnits]?.state == .ok)
@@ -241,8 +244,9 @@ import Testing
     ("stat", .disk), ("ip", .address), ("iptables", .firewall), ("getent", .dnsForwarder),
     ("perl python3 python2 python timedatectl", .clock),
   ])
-  func checkShowsErrorOutputOfBrokenProgram(_ names: String, _ check: HealthComponent) async throws
-  {
+  func healthCheckShowsErrorOutputWhenProgramThatItRunsIsBroken(
+    _ names: String, _ check: HealthComponent
+  ) async throws {
     try sandbox.node.program("opt/mesosphere/bin/detect_ip", "echo 10.1.1.49")
     try sandbox.node.program("var/stub/broken", "echo no libc >&2; exit 127")
     let before = "for name in \(names); do ln -sf /var/stub/broken /usr/local/sbin/$name; done"
@@ -262,7 +266,7 @@ import Testing
   }
 
   /// The batched curl process gives each URL a third of the timeout, which is 20 seconds here.
-  @Test func slowMesosLeaderIsRetriedWithLongerTimeout() async throws {
+  @Test func queryOfSlowMesosLeaderIsRetriedWithLongerTimeout() async throws {
     try sandbox.answer(
       "10.1.1.49:5050", "/metrics/snapshot",
       #"{"master/elected":1.0,"registrar/log/recovered":1.0,"registrar/state_fetch_ms":12.2}"#)
@@ -277,7 +281,7 @@ import Testing
   }
 
   /// The unit has no `Type=`, so systemd reports it as active while the checks run.
-  @Test func nodeChecksThatAreStillRunningCountAsHealthy() async throws {
+  @Test func poststartChecksThatAreStillRunningCountAsHealthy() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])
     #expect(try await health()[.nodeChecks]?.state == .ok)
   }
@@ -301,7 +305,7 @@ import Testing
       .unknown, "failed to execute. xz: no file"
     ),
   ])
-  func checkRunnerOutputDeterminesStateAndEvidence(
+  func dcosCheckRunnerOutputDeterminesHealthStateAndItsExplanation(
     _ status: Int, _ output: String, _ state: HealthState, _ evidence: String
   ) async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "failed failed \(max(status, 1))"])

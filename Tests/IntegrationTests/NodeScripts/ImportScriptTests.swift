@@ -76,7 +76,7 @@ import Testing
     try AuthorizeReport(try await run(.claim(adoption)), on: name)
   }
 
-  @Test func leaseIsWrittenOnlyAfterAdoptionAndNeverOverwritesAnotherLease() async throws {
+  @Test func leaseIsWrittenOnlyToAdoptedNodeAndNeverOverwritesAnotherLease() async throws {
     try node.link(["flock"])
     func lease(_ uuid: String) -> Lease {
       let holder = LockHolder(user: "ops", host: "desk", pid: 7, command: "up", since: 5)
@@ -96,7 +96,7 @@ import Testing
     #expect(try await send(.remove(uuid: "one")) == nil)
   }
 
-  @Test func claimIsReplacedOnlyWhenRequestNamesExistingClaim() async throws {
+  @Test func nodesOwningClusterIsChangedOnlyWhenRequestNamesCurrentOwner() async throws {
     #expect(try await claim(Adoption(claim: "a", inputs: "x 1")).isNew)
     #expect(try await !claim(Adoption(claim: "a", inputs: "x 2")).isNew)
     var other = Adoption(claim: "b", inputs: "x 3")
@@ -114,7 +114,7 @@ import Testing
   @Test(arguments: [
     ("2.3.0-dev", "ab", false), ("2.3.0-dev", "cd", true), ("2.2.1", "ab", true),
   ])
-  func healthScriptPrintsConfigurationOnlyIfItDiffersFromRecord(
+  func healthScriptPrintsDCOSConfigurationOnlyIfItDiffersFromTheRecordedOne(
     release: String, id: String, isPrinted: Bool
   ) async throws {
     var adoption = Adoption(claim: "a", inputs: "version \(release)\nx 1")
@@ -165,7 +165,7 @@ import Testing
     #expect(own.address == Samples.address("10.1.1.7"))
   }
 
-  @Test func customCheckProgramsAreListedWithoutPkginfoFile() async throws {
+  @Test func listOfCustomCheckProgramsExcludesPkginfoFile() async throws {
     let none = try NodeDescription(try await run(.describe), on: "").active
     #expect(!none.hasCheckDirectory)
     try node.write("opt/mesosphere/active/custom-check-bins/pkginfo.json", "{}")

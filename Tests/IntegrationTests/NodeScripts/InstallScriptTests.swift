@@ -68,7 +68,7 @@ import Testing
 
   /// A node that was powered off while DC/OS changed on the other nodes must not count as up to
   /// date.
-  @Test func installationFromOtherInputsIsReportedAsOutdated() async throws {
+  @Test func installationMadeFromDifferentConfigurationIsReportedAsOutdated() async throws {
     _ = try await install()
     var other = installation
     other.inputs = "version 2"
@@ -106,7 +106,7 @@ import Testing
   }
 
   /// Once setup has activated the packages, services may be running from them.
-  @Test func retryKeepsPackagesThatSetupAlreadyActivated() async throws {
+  @Test func retriedInstallKeepsPackagesThatDCOSSetupAlreadyActivated() async throws {
     try sandbox.setStubBehavior(Self.failing)
     _ = try await install()
     try sandbox.node.write("opt/mesosphere/active/dcos-config/kept", "x")
@@ -124,7 +124,7 @@ import Testing
     #expect(error.summary.contains("succeeded, but setup has not finished"))
   }
 
-  @Test func installationSurvivesLostConnectionAndNextRunJoinsIt() async throws {
+  @Test func installationSurvivesLostConnectionAndNextRunWaitsForItsResult() async throws {
     try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
     let lost = try sandbox.simulateLostConnection(
       NodeTask.install(installation).script, unit: "dcosforge-install")
@@ -135,7 +135,7 @@ import Testing
   }
 
   @Test(arguments: ["dcos-setup", "dcos-download"])
-  func installWaitsForSetupThatResumedAfterReboot(running unit: String) async throws {
+  func installWaitsForDCOSSetupUnitThatResumedAfterReboot(running unit: String) async throws {
     try sandbox.node.write("etc/systemd/system/multi-user.target.wants/dcos-setup.service", "")
     try sandbox.node.write("etc/mesosphere/roles/master", "")
     try sandbox.node.write("var/stub/units/\(unit).state", "activating\n")
@@ -147,7 +147,7 @@ import Testing
     #expect(try sandbox.node.takeCalls().contains("systemctl start dcos-setup.service"))
   }
 
-  @Test func installRefusesNodeWithLeftoversOrDifferentRole() async throws {
+  @Test func installRefusesNodeWithLeftoverDCOSFilesOrDifferentRole() async throws {
     try sandbox.node.makeDirectory("opt/mesosphere/packages")
     let broken = try await install()
     #expect(broken.state == "broken")
@@ -280,7 +280,9 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func filesWrittenByUserScriptDoNotCountAsLeftovers(hadLeftovers: Bool) async throws {
+  func filesWrittenByUserScriptDoNotCountAsLeftoversOfEarlierInstallation(hadLeftovers: Bool)
+    async throws
+  {
     func hasLeftovers() async throws -> Bool {
       try check(SampleOutput.preflight)
       let facts = try await PrepareFixtures.facts(sandbox.node)
@@ -326,7 +328,7 @@ import Testing
     #expect(report.failures[0].detail.contains("python3"))
   }
 
-  @Test func preflightReportsFailedChecksLeftoversAndEmptyOutput() async throws {
+  @Test func preflightReportsFailedChecksLeftoverDCOSFilesAndEmptyOutput() async throws {
     try check(
       SampleOutput.preflight + "Checking if xz is installed and in PATH: FAIL \n", status: 1)
     try sandbox.node.write("var/lib/dcos/exhibitor/myid", "2\n")

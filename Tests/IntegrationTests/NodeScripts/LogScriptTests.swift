@@ -6,8 +6,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that read journals and collect evidence, with stubs for the
-/// programs that they call.
+/// These tests cover the scripts that read journals and collect data for the diagnostic bundle,
+/// with stubs for the programs that they call.
 @Suite(.limited(.io), .needs(.sandbox, .ps)) struct LogScriptTests {
   private let sandbox: NodeSandbox
   private let node = Samples.name("lxzk01")
@@ -94,7 +94,7 @@ import Testing
       try sandbox.takeCalls() == ["docker logs --timestamps --since 17 --tail 3 -- web"])
   }
 
-  @Test func followResumesFromCursorAndStopsAtByteLimit() async throws {
+  @Test func followingJournalResumesFromCursorAndStopsAtByteLimit() async throws {
     let line = SampleOutput.entry(9, #""again""#).dropLast()
     try journal("yes \(NodeScript.quote(String(line)))\n")
     var request = LogRequest(units: ["a.service"])
@@ -110,7 +110,7 @@ import Testing
   }
 
   /// A line from an otherwise quiet journal must not wait for a buffer to fill.
-  @Test func followDeliversSingleLineImmediately() async throws {
+  @Test func followingJournalDeliversSingleLineImmediately() async throws {
     try journal(
       "echo '\(SampleOutput.entry(1, #""one""#).dropLast())'; touch /said; exec sleep 600\n")
     var request = LogRequest(units: ["a.service"])
@@ -144,7 +144,7 @@ import Testing
     return (parts, reading.isComplete)
   }
 
-  @Test func evidenceCollectsAvailablePartsAndReportsMissingOnes() async throws {
+  @Test func diagnosticBundleScriptCollectsAvailablePartsAndReportsMissingOnes() async throws {
     try sandbox.program(
       "usr/local/sbin/iptables-save", "printf '*nat\\n\\t\"quo\\\\ted\"\\r\\n é \\xff\\n'\n")
     try sandbox.write("var/lib/dcosforge/dcosforge-install.log", "Checking if disks: PASS\n")
@@ -169,7 +169,8 @@ import Testing
     #expect(parts.keys.count { $0.hasPrefix("zookeeper-") } == 4)
   }
 
-  @Test(arguments: [NodeRole.bootstrap, .agent]) func collectedEvidenceDependsOnNodeRole(
+  @Test(arguments: [NodeRole.bootstrap, .agent])
+  func dataCollectedForDiagnosticBundleDependsOnNodeRole(
     _ role: NodeRole
   ) async throws {
     let (parts, isComplete) = try await evidence(role)
@@ -179,7 +180,8 @@ import Testing
     #expect(parts.keys.contains("dcos") == (role == .agent))
   }
 
-  @Test(.timeLimit(.minutes(15))) func evidenceTimesOutHangingCommandsEvenIfTheyIgnoreSignals()
+  @Test(.timeLimit(.minutes(15)))
+  func diagnosticBundleScriptEndsHangingCommandsEvenIfTheyIgnoreSignals()
     async throws
   {
     try sandbox.program(
@@ -192,7 +194,7 @@ import Testing
       parts["firewall"] == .init(name: "firewall", text: "begun\n", fault: "timed out"))
   }
 
-  @Test func oversizedEvidenceIsTruncatedToItsLastBytes() async throws {
+  @Test func oversizedPartOfDiagnosticBundleIsTruncatedToItsLastBytes() async throws {
     try sandbox.program(
       "usr/local/sbin/iptables-save", "yes flood | head -c 3000000; echo the end\n")
     let (parts, _) = try await evidence(.agent)
@@ -202,7 +204,7 @@ import Testing
   }
 
   /// The scripts must not need a temporary file.
-  @Test func logsAndEvidenceAreCompleteWhenTmpIsFull() async throws {
+  @Test func logsAndDiagnosticBundleDataAreCompleteWhenTmpIsFull() async throws {
     try journal("cat <<<'\(SampleOutput.entry(1, #""one""#).dropLast())'\n")
     let before = "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/full 2>/dev/null"
     try journal("echo '\(SampleOutput.entry(1, #""one""#).dropLast())'\n")

@@ -38,7 +38,7 @@ import Testing
     return try await node.run(NodeTask.setUpDisks(DiskSetup([Self.disk], role: .agent)).script)
   }
 
-  @Test func blankDataDiskIsFormattedAndMountedBeforeDocker() async throws {
+  @Test func blankDataDiskIsFormattedAndIsMountedBeforeDockerStarts() async throws {
     let result = try await setUp(blkid: "exit 2")
     #expect(result.succeeded, "\(result.standardError)")
     #expect(calls.contains("mkfs.xfs -q -n ftype=1 /dev/vdc\n"))
@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func keptDiskIsNeitherFormattedNorOverwritten(isBlank: Bool) async throws {
+  func dataDiskReusedFromRemovedVMIsNeitherFormattedNorOverwritten(isBlank: Bool) async throws {
     try node.program("usr/local/sbin/blkid", isBlank ? "exit 2" : "echo TYPE=xfs")
     try node.program("usr/local/sbin/head", "true")
     try node.write("run/dcosforge-disk/file", "kept")
@@ -81,7 +81,8 @@ import Testing
   /// The cases assume that the sandbox's file system has more than 1 MiB and less than 2^40 MiB
   /// free.
   @Test(arguments: [(root: 1, isReserved: false), (root: 1 << 40, isReserved: true)])
-  func agentDiskResourcesGrowUnlessReservedAndNeverShrink(root: Int, isReserved: Bool) async throws
+  func diskSizesOfferedToMesosGrowUnlessReservedAndNeverShrink(root: Int, isReserved: Bool)
+    async throws
   {
     let sizes = try await offer(root: root, volume: 1, isReserved: isReserved)
     try #require(sizes.count == 2)
@@ -127,7 +128,7 @@ import Testing
     #expect(try await node.run(script).succeeded)
   }
 
-  @Test func zooKeeperResetMovesDataAsideAndKeepsMyID() async throws {
+  @Test func zooKeeperResetMovesDataAsideAndKeepsMyidFile() async throws {
     let data = "var/lib/dcos/exhibitor/zookeeper"
     for file in ["snapshot/myid", "snapshot/version-2/snapshot.0", "transactions/version-2/log.1"] {
       try node.write("\(data)/\(file)", "x")
@@ -142,7 +143,8 @@ import Testing
     #expect(calls.hasSuffix("systemctl start --no-block dcos-exhibitor.service\n"))
   }
 
-  @Test(arguments: [false, true]) func knownDiskThatIsBlankIsReformattedOnlyWhenReplacingLostDisk(
+  @Test(arguments: [false, true])
+  func previouslySetUpDiskThatIsNowBlankIsFormattedOnlyWhenReplacingLostDisk(
     isLost: Bool
   ) async throws {
     _ = try await setUp(blkid: "exit 2")
@@ -154,7 +156,7 @@ import Testing
   }
 
   /// `lab/run drives` tests this with checkpoints that real Mesos wrote.
-  @Test func diskWithDataIsOfferedToMesosOnlyIfItHasReservation() async throws {
+  @Test func nonEmptyDiskIsOfferedToMesosOnlyIfAgentHasCheckpointedReservationOnIt() async throws {
     try node.write("dcos/volume0/data", "an app's")
     _ = try await offer(root: 1, volume: nil, isReserved: false)
     func startAgent(after command: String = "") async throws -> String {
@@ -194,7 +196,7 @@ import Testing
     #expect(files.map(node.read) == expected && node.read("\(data)/snapshot.1") == snapshot)
   }
 
-  @Test func listUnknownReturnsVolumesNotFoundInZooKeeperData() async throws {
+  @Test func listUnknownReturnsPersistentVolumesThatZooKeeperDataDoesNotMention() async throws {
     try node.makeDirectory("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
     try node.write(
       "var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1", "\0{\"uuid\":\"u-1\"}")

@@ -5,6 +5,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
+/// These tests cover the script that repairs the state of Mesos masters and agents.
+///
 /// `lab/run advice` also runs this script against real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct MesosRepairScriptTests {
   private let node: NodeSandbox
@@ -21,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: ["", "its own entries"])
-  func installLogReplacesOnlyEmptyReplicatedLog(content: String) async throws {
+  func copiedReplicatedLogIsInstalledOnlyIfMastersOwnLogIsEmpty(content: String) async throws {
     let log = "data/replicated_log/000003.log"
     try node.write(log, "entries")
     #expect(try await run(.packLog).succeeded)
@@ -32,7 +34,7 @@ import Testing
     #expect(node.read("var/calls") == calls + calls)
   }
 
-  @Test func overlayLogOutsideWorkDirectoryIsCopiedToo() async throws {
+  @Test func overlayNetworkLogOutsideWorkDirectoryIsCopiedWithReplicatedLog() async throws {
     let logs = ["data/", "var/lib/dcos/mesos/master/overlay_"].map { $0 + "replicated_log/3.log" }
     for log in logs { try node.write(log, log) }
     #expect(try await run(.packLog).succeeded)
@@ -41,13 +43,13 @@ import Testing
     for log in logs { #expect(node.read(log) == log) }
   }
 
-  @Test func packLogRefusesEmptyReplicatedLog() async throws {
+  @Test func packingReplicatedLogForAnotherMasterIsRefusedIfLogIsEmpty() async throws {
     try node.write("data/replicated_log/000003.log", "")
     #expect(try await run(.packLog).standardError.contains("no replica on disk"))
     #expect(node.read("var/calls") == nil)
   }
 
-  @Test func resetAgentRefusesWhileContainersAreRunning() async throws {
+  @Test func resettingAgentIsRefusedWhileContainersAreRunning() async throws {
     try node.program("usr/local/sbin/docker", "echo 0123abcd")
     #expect(try await run(.resetAgent(.agent)).standardError.contains("tasks are running"))
   }

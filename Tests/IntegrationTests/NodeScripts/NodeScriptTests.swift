@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests run the prelude that all node scripts share in a real bash.
+/// These tests use a real bash to run the prelude that all node scripts share.
 @Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 

@@ -94,7 +94,7 @@ import Testing
     #expect(try sandbox.takeCalls().filter { $0.contains(" install ") }.count == 3)
   }
 
-  @Test func prepareWaitsForConcurrentPrepareUntilTimeout() async throws {
+  @Test func prepareWaitsForAnotherPrepareOnSameNodeAndFailsAfterTimeout() async throws {
     let sandbox = try PrepareFixtures.sandbox()
     func held(for seconds: Int) -> String {
       """
@@ -257,7 +257,7 @@ import Testing
     #expect(error.disposition == .final && error.advice.contains("wipe"))
   }
 
-  @Test func activeIptablesServiceIsNotedButIsNoFailure() async throws {
+  @Test func activeIptablesServiceIsReportedAsNoteNotAsFailure() async throws {
     let sandbox = try PrepareFixtures.sandbox()
     try sandbox.unit("iptables", active: "active", file: "enabled")
     let report = try #require(try await PrepareFixtures.prepare(sandbox)["firewall"])
@@ -293,7 +293,7 @@ import Testing
     #expect(prepared.read("etc/yum.repos.d/docker-ce.repo") == nil)
   }
 
-  @Test func yumUsesOnlyConfiguredRepositoriesWhenReplaceIsSet() async throws {
+  @Test func yumUsesOnlyConfiguredRepositoriesWhenReplaceOptionIsSet() async throws {
     var preparation = PrepareFixtures.preparation()
     preparation.packages.replacesRepositories = true
     let sandbox = try PrepareFixtures.sandbox()
@@ -303,7 +303,9 @@ import Testing
     #expect(!calls.isEmpty)
   }
 
-  @Test func unsettingReplaceRestoresRepositoriesWithoutOverwritingNewerFiles() async throws {
+  @Test func unsettingReplaceOptionRestoresYumRepositoriesWithoutOverwritingNewerFiles()
+    async throws
+  {
     var replacing = PrepareFixtures.preparation()
     replacing.packages.replacesRepositories = true
     let sandbox = try PrepareFixtures.sandbox()

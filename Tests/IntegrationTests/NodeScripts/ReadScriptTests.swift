@@ -29,8 +29,8 @@ import Testing
     let status =
       #"[{"code":3,"description":"serving","hostname":"10.1.1.49","isLeader":true}]"#
     try sandbox.answer("10.1.1.49:8181", "/exhibitor/v1/cluster/status", status)
-    // The sandbox hosts all stub servers. The script takes the last listed address that the sandbox
-    // has as its own.
+    // All stub servers run in the one sandbox. Of the listed addresses that the sandbox has, the
+    // script treats the last as its own.
     let addresses = ["10.1.1.50", "10.1.1.51", "10.1.1.52", "10.1.1.49"].map(Samples.address)
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: addresses).script,
@@ -62,7 +62,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func evidenceIncludesZooKeeperSrvrResponse(onCoreOS: Bool) async throws {
+  func diagnosticBundleIncludesZooKeeperSrvrResponse(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     let request = EvidenceRequest(
       role: .master, version: DCOSVersion(1, 11, 2), address: master.address)
@@ -73,7 +73,7 @@ import Testing
     #expect(part?.text.hasPrefix("Mode: leader") == true)
   }
 
-  @Test func brokenPythonOnCoreOSIsNotReportedAsServerFailure() async throws {
+  @Test func brokenPythonOnCoreOSIsNotMistakenForFailureOfQueriedServers() async throws {
     try sandbox.node.imitateCoreOS()
     try sandbox.node.program("opt/mesosphere/bin/python3", "echo ImportError >&2; exit 1")
     try sandbox.node.write("etc/resolv.conf", "nameserver 10.1.1.49\n")
@@ -86,7 +86,7 @@ import Testing
     #expect(error?.observed.contains("ImportError") == true)
   }
 
-  @Test func quorumScriptSkipsExhibitorOnNodeWithoutMasterAddress() async throws {
+  @Test func quorumScriptSkipsExhibitorOnNodeWhoseAddressIsNotInMasterList() async throws {
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: [Samples.address("10.1.1.4")]).script)
     let reading = try QuorumReport(result, on: master.name)
@@ -397,7 +397,7 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 2, 3])
-  func nodeChecksAreRerunOnlyIfTheirLastRunFailed(_ status: Int) async throws {
+  func healthScriptRerunsPoststartChecksOnlyIfTheirLastRunFailed(_ status: Int) async throws {
     try addToDCOSTarget(["dcos-checks-poststart.service"])
     try sandbox.node.program(
       "opt/mesosphere/bin/dcos-shell", #"echo '{"status":0,"checks":{"x":{"status":0}}}'"#)
@@ -416,7 +416,7 @@ import Testing
     #expect(reading.checks?.status == (status == 0 ? nil : 0))
   }
 
-  @Test func hangingNodeChecksAreReportedAsTimedOut() async throws {
+  @Test func hangingPoststartChecksAreReportedAsTimedOut() async throws {
     try sandbox.node.program("opt/mesosphere/bin/dcos-shell", "exec sleep 1000")
     let request = HealthRequest(role: .agent, address: master.address, runsChecks: true, seconds: 2)
     let reading = try await readHealth(request) { $0.checks?.status == 124 }

@@ -33,7 +33,7 @@ import Testing
 
   private var stores: [String?] { [Self.later, "var/stub/users", "var/stub/keys"].map(node.read) }
 
-  @Test func restoreKeepsReplacedDataAndEachPhaseIsIdempotent() async throws {
+  @Test func restoreKeepsCopyOfReplacedDataAndEachPhaseIsIdempotent() async throws {
     try await box.restore(.stage, .stage)
     #expect(stores == ["new", "new", #""key" new"#])
     let calls = try node.takeCalls()
@@ -81,7 +81,7 @@ import Testing
     for part in parts { try await box.restore(part) { $0.rebuilds = true } }
   }
 
-  @Test func rebuiltMasterCannotStartZooKeeperUntilItHasSurvivorsData() async throws {
+  @Test func rebuiltMasterCannotStartZooKeeperUntilItHasDataOfSurvivingMaster() async throws {
     let logs = ["", "overlay_"].map { "var/lib/dcos/mesos/master/\($0)replicated_log/1.log" }
     for log in logs { try node.write(log, "replica") }
     try await box.shell("rm \(Self.later)")
@@ -128,14 +128,14 @@ import Testing
     try await uploadForeignData(after: change)
     try await box.restore(.stage, .stage, .replace) { $0.stores = [.zooKeeper] }
     try await box.shell("cmp foreign/expected.log $l/log.100000020")
-    // The damaged snapshot is removed because it looks complete, and only a backup's second attempt
-    // would include an older one.
+    // The damaged snapshot is removed before the next backup. It looks complete, so that backup
+    // would include an older snapshot only on a second attempt.
     if change.contains("seal") { try await box.shell("rm $s/snapshot.10000001f") }
     let next = try await BackupArchive.read(try await box.archive())
     #expect(!next.unverified.contains(.zooKeeper))
   }
 
-  @Test func stagingFailsWhenZooKeeperLogIsCorrupt() async throws {
+  @Test func unpackingBackupFailsWhenItsZooKeeperLogIsCorrupt() async throws {
     try await uploadForeignData(after: "flip $l/log.100000015 40")
     await #expect(throws: ForgeError.self) {
       try await box.restore(.stage) { $0.stores = [.zooKeeper] }
@@ -160,7 +160,7 @@ import Testing
     #expect(staged == (isEdited ? "edited\n" : node.read("etcd.db")))
   }
 
-  @Test func stagingFailsCleanlyWhenCalicoNodesCannotBeDeleted() async throws {
+  @Test func unpackingBackupFailsCleanlyWhenCalicoNodesCannotBeDeleted() async throws {
     try node.write("var/stub/down", "the temporary etcd")
     await #expect(throws: ForgeError.self) { try await stageCalicoNodes(ofMastersIn: "10.2.2") }
     #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
@@ -173,7 +173,7 @@ import Testing
     try await box.restore(.space) { $0.stores = [.zooKeeper] }
   }
 
-  @Test func spaceCheckReservesRoomForRetryUnlessAlreadyRetrying() async throws {
+  @Test func diskSpaceCheckReservesRoomForRetryUnlessRestoreIsAlreadyARetry() async throws {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
     await #expect(throws: ForgeError.self) {
       try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
@@ -188,8 +188,9 @@ import Testing
     #expect(node.read(Self.accepted) == expected)
   }
 
-  /// ZooKeeper must stay blocked because the other masters may not have received their data yet.
-  @Test func restoringOnlyEtcdLeavesOtherStoresAndZooKeeperFenceUntouched() async throws {
+  /// After an interrupted restore, ZooKeeper must stay blocked from starting, because the other
+  /// masters may not have received their data yet.
+  @Test func restoringOnlyEtcdLeavesOtherDatabasesUnchangedAndZooKeeperBlocked() async throws {
     try node.write(Self.fence, "of an interrupted restore")
     try await box.restore(.stage, .replace, .resume, .keys, .users, .clients) {
       $0.stores = [.etcd]
@@ -260,7 +261,9 @@ import Testing
   @Test(arguments: [
     ("", true, "saved"), ("newer", false, "newer"), ("of new masters", true, "saved"),
   ])
-  func overlayLogIsRestoredOnlyWhereItWasLost(current: String, isLost: Bool, expected: String)
+  func overlayNetworkLogIsRestoredOnlyWhereItWasLost(
+    current: String, isLost: Bool, expected: String
+  )
     async throws
   {
     let log = "var/lib/dcos/mesos/master/overlay_replicated_log/1.log"
@@ -274,7 +277,7 @@ import Testing
     #expect(node.read(log) == expected)
   }
 
-  @Test func rebuildMovesCockroachDataAsideEvenOnSeparateMount() async throws {
+  @Test func rebuildingMasterMovesCockroachDBDataAsideEvenOnSeparateMount() async throws {
     try node.link(["mountpoint"])
     try node.write("var/lib/dcos/cockroach/store", "no quorum")
     try await rebuild(.fenceSource, .stage)

@@ -43,7 +43,7 @@ import Testing
     "root/.ssh/authorized_keys", "etc/modules-load.d/dcosforge-overlay.conf",
   ]
 
-  @Test func sealRemovesOnlyVMSpecificFilesAndPowersOff() async throws {
+  @Test func sealingDiskRemovesOnlyVMSpecificFilesAndPowersOffVM() async throws {
     let sandbox = try sandbox()
     for _ in 1...2 {
       let result = try await sandbox.run(NodeTask.seal.script)
@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  @Test func sealRemovesInstanceSymlinkWithoutFollowingIt() async throws {
+  @Test func sealingDiskRemovesCloudInitInstanceSymlinkWithoutFollowingIt() async throws {
     let sandbox = try sandbox()
     try FileManager.default.createSymbolicLink(
       atPath: sandbox.root.appendingPathComponent("var/lib/cloud/instance").path,

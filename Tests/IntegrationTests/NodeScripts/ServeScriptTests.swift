@@ -152,7 +152,9 @@ import Testing
     #expect(report.installerBytes == 60)
   }
 
-  @Test func fetchExplainsWrongRootDownServerMissingArchiveAndWrongURL() async throws {
+  @Test func fetchErrorsExplainWrongDocumentRootStoppedServerMissingArchiveAndWrongURL()
+    async throws
+  {
     try release()
     let wrong = try await #require(throws: ForgeError.self) {
       try await fetch(before: InstallSandbox.serve("/var/stub"))

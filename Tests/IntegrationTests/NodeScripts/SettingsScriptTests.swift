@@ -64,7 +64,7 @@ import Testing
     #expect(sandbox.read(file) == lines[1])
   }
 
-  @Test func keyScriptPrintsOnlyPublicKeysFromUserData() async throws {
+  @Test func keyScriptPrintsPublicKeysButNoSecretsFromCloudInitUserData() async throws {
     let sandbox = try sandbox()
     var spec = Samples.spec
     spec.ssh.authorizedKeys = ["from=\"a\" " + new]

@@ -134,7 +134,7 @@ import Testing
     #expect(error?.observed.contains("no room") == true && sandbox.runs.isEmpty)
   }
 
-  @Test func repositoryAddedByUserScriptSurvivesReplaceOption() async throws {
+  @Test func yumRepositoryAddedByUserScriptIsKeptWhenReplaceOptionIsSet() async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retiredMirrorRepository)
     var spec = Samples.spec

@@ -17,7 +17,8 @@ import Testing
   private static let packages = ["java--1", "mesos--2", "pkgpanda--3"]
   private static let configuration = ["custom-check-bins--4", "dcos-config--setup_5"]
 
-  /// This stand-in contains the lines of the real `dcos_install.sh` that the staging script parses.
+  /// This stand-in contains the lines of the real `dcos_install.sh` that are parsed by the script
+  /// that pre-unpacks DC/OS's packages.
   private static let installer = """
     #!/bin/bash
     cat <<'EOF' > "/etc/mesosphere/setup-flags/cluster-package-list"
@@ -97,7 +98,7 @@ import Testing
     ).sorted()
   }
 
-  @Test func stagingUnpacksAllPackagesExceptConfigurationPackages() async throws {
+  @Test func preUnpackingCoversAllDCOSPackagesExceptConfigurationPackages() async throws {
     #expect(try await stage() == StageReport(.staged, detail: "3 packages"))
     #expect(entries("\(Self.stage)/packages") == Self.packages)
     #expect(entries("opt") == [".dcosforge-stage"] && entries("etc/mesosphere/roles") == [])
@@ -106,7 +107,7 @@ import Testing
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func installerUsesStagedPackages() async throws {
+  @Test func installerUsesPreUnpackedPackages() async throws {
     _ = try await stage()
     #expect(try await install().state == "installed")
     #expect(sandbox.runs == ["found java--1 mesos--2 pkgpanda--3 "])
@@ -118,7 +119,9 @@ import Testing
   enum Mismatch: CaseIterable { case noManifest, partialManifest, otherPackages, turnedOff, link }
 
   @Test(arguments: Mismatch.allCases)
-  func installDiscardsStagedPackagesThatAreIncompleteOrUnusable(_ mismatch: Mismatch) async throws {
+  func installDiscardsPreUnpackedPackagesThatAreIncompleteOrUnusable(_ mismatch: Mismatch)
+    async throws
+  {
     try #require(try await stage().state == .staged)
     switch mismatch {
     case .noManifest: try node.remove(Self.manifest)
@@ -132,7 +135,7 @@ import Testing
     #expect(entries("opt") == ["mesosphere"])
   }
 
-  @Test func interruptedStagingIsRedoneOnNextRun() async throws {
+  @Test func interruptedPreUnpackingOfPackagesIsRedoneOnNextRun() async throws {
     await #expect(throws: ForgeError.self) { try await stage(before: "sync() { exit 137; }") }
     #expect(entries("\(Self.stage)/packages") == Self.packages && node.read(Self.manifest) == nil)
     #expect(try await PrepareFixtures.facts(node).dcos == .absent)
@@ -141,9 +144,9 @@ import Testing
     #expect(node.read("\(Self.stage)/packages/java--1/file") == "java--1\n")
   }
 
-  /// At this point, `/opt/mesosphere` already contains the staged files, but dcos-setup is not
-  /// enabled yet.
-  @Test func installKilledAfterMovingStagedFilesResumesWithoutReimage() async throws {
+  /// When the installation is killed, `/opt/mesosphere` already contains the pre-unpacked packages,
+  /// but dcos-setup is not enabled yet.
+  @Test func installKilledAfterMovingPreUnpackedPackagesResumesWithoutReimage() async throws {
     _ = try await stage()
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")
     let torn = try await install()
@@ -154,14 +157,16 @@ import Testing
     #expect(entries("opt/mesosphere") == ["active"])
   }
 
-  @Test func stagingManifestIsRemovedWhenSetupFinishesDespiteInstallerError() async throws {
+  @Test func manifestOfPreUnpackedPackagesIsRemovedIfSetupFinishesDespiteInstallerError()
+    async throws
+  {
     _ = try await stage()
     try sandbox.setStubBehavior(Self.good + "\nexit 1")
     #expect(try await install().dcos == "installed")
     #expect(entries("opt/mesosphere") == ["active", "packages"])
   }
 
-  @Test func truncatedPackageArchiveFailsStagingAndLeavesNoFiles() async throws {
+  @Test func truncatedPackageArchiveFailsPreUnpackingAndLeavesNoFiles() async throws {
     let archive = "/var/stub/served/packages/mesos/mesos--2.tar.xz"
     let report = try await stage(before: "head -c -8 \(archive) >/tmp/cut; mv /tmp/cut \(archive)")
     #expect(report.state == .failed && report.detail.contains("mesos--2"), "\(report)")
@@ -176,7 +181,9 @@ import Testing
     ("echo '[\"../etc--1\"]' | tee /var/stub/served/package_lists/* >/dev/null", "unknown format"),
     ("rm /var/stub/served/bootstrap/*.json", "sizes of the archives"),
   ])
-  func stagingIsSkippedWithReasonWhenPreconditionIsNotMet(before: String, reason: String)
+  func preUnpackingPackagesIsSkippedWithReasonWhenPreconditionIsNotMet(
+    before: String, reason: String
+  )
     async throws
   {
     let report = try await stage(before: before)

@@ -46,7 +46,7 @@ import Testing
     return try TrialReport(result, on: Samples.name("lxzk01"))
   }
 
-  @Test func launchingAndDeletingTrialAppsIsIdempotent() async throws {
+  @Test func launchingAndDeletingMarathonTestAppsIsIdempotent() async throws {
     for _ in 1...2 {
       let report = try await run(.launch([id: "it's"], hasVolumes: false))
       #expect(report.apps?.map(\.id) == [id] && sandbox.node.read(program) != nil)
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func cleanupUnitDeletesOnlyThisRunsTrialAppsAfterReboot() async throws {
+  @Test func afterRebootCleanupUnitDeletesThisRunsMarathonTestAppsAndNoOthers() async throws {
     let others = #"{"a": {"id": "/web"}, "b": {"id": "/dcosforge-trial-up-12-0"}}"#
     try sandbox.node.write("var/stub/apps", others)
     let report = try await run(.launch([id: "a"], hasVolumes: true))
@@ -74,7 +74,7 @@ import Testing
     "", "var/lib/dcosforge/rebuild", "var/lib/dcosforge/restore.tar.gz",
     "etc/systemd/system/dcos-etcd.service.d/dcosforge-restore.conf",
   ])
-  func trialLaunchIsRefusedWhileRestoreIsPending(file: String) async throws {
+  func launchingMarathonTestAppsIsRefusedWhileRestoreIsPending(file: String) async throws {
     if !file.isEmpty { try sandbox.node.write(file, "x") }
     let report = try await run(.launch([id: "a"], hasVolumes: file.isEmpty))
     #expect(report.isRefused && report.reason.hasPrefix("a restore"))

@@ -143,7 +143,8 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  /// Until the upgrade is verified, the node's installation record must not match any cluster file.
+  /// Until the upgrade is verified, the node's record of what is installed must not match any
+  /// cluster file, so that the node does not count as up to date.
   @Test func installationRecordSaysUnfinishedUntilUpgradeEnds() async throws {
     var begin = upgrade
     begin.part = .begin
@@ -157,7 +158,7 @@ import Testing
 
   /// The tasks that an agent ran before the first upgrade attempt stay recorded until the upgrade
   /// ends or they have been reported.
-  @Test func agentKeepsTaskListFromFirstUpgradeAttempt() async throws {
+  @Test func retriedAgentUpgradeKeepsListOfTasksRecordedByFirstAttempt() async throws {
     var begin = upgrade
     begin.part = .begin
     begin.tasks = "S1\nweb.1\nweb.2"
@@ -207,7 +208,8 @@ import Testing
   /// The test simulates a power cut after the new packages were activated.
   ///
   /// DC/OS's upgrade script would refuse to run on the new version.
-  @Test func alreadyActivatedUpgradeOnlyStartsServices() async throws {
+  @Test func upgradeWhosePackagesAreAlreadyActiveStartsServicesAndChangesNothingElse() async throws
+  {
     #expect(
       try await !run(before: Self.activateOldPackages + Self.activateNewPackages).get().changed)
     #expect(sandbox.runs.isEmpty)
@@ -215,7 +217,7 @@ import Testing
   }
 
   /// The test simulates a power cut before the activated or fetched packages were flushed to disk.
-  @Test func activationAndFetchAreRepeatedIfPowerCutMayHaveLostData() async throws {
+  @Test func packageActivationAndFetchAreRepeatedIfPowerCutMayHaveLostData() async throws {
     let torn = "rm -f /var/lib/dcosforge/*.status; touch /var/lib/dcosforge/dcosforge-"
     let before = Self.activateOldPackages + Self.activateNewPackages + torn + "upgrade.key\n"
     #expect(try await run(before: before).get().changed)

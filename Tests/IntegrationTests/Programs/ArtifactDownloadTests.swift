@@ -183,7 +183,7 @@ import Testing
     #expect(seen.withLock { $0.contains { $0[0] > 0 && $0[1] == Int64(new.count) } })
   }
 
-  /// This can happen with two `plan` commands, which take no lock.
+  /// Two `plan` commands can download the same URL at once, because they take no lock.
   @Test func concurrentDownloadsOfSameURLBothGetCompleteFile() async throws {
     let server = try await Server(serving: new)
     async let first = fetch(server.url + "/slow")

@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests parse the `config.yaml` that dcosforge completes in the same way as DC/OS would.
+/// These tests parse `config.yaml`, after dcosforge has added its derived values, in the same way
+/// as DC/OS would.
 @Suite(.limited(.cpu)) struct FilledGenconfTests {
   @Test(.needs(.pythonYAML))
   func pyYAMLReadsOriginalAndDerivedValuesFromCompletedConfig() async throws {

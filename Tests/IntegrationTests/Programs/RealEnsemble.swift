@@ -85,7 +85,7 @@ final class RealEnsemble {
     ]
   }
 
-  /// Queries all masters concurrently, as the quorum gate does.
+  /// Queries all masters concurrently, as dcosforge's quorum check does.
   func round() async -> QuorumRound {
     let script = NodeTask.readQuorum(masters: masters.map(\.address)).script
     var readings: [NodeName: Result<QuorumReport, ForgeError>] = [:]

@@ -223,7 +223,7 @@ struct RealLibvirtTests {
     }
   }
 
-  @Test func conflictingNetworkIsReportedAsStartErrorNotDefinitionError() async throws {
+  @Test func conflictingNetworkIsReportedAsFailureToStartNotAsFailureToDefine() async throws {
     try await backEnd.inWorld { world in
       try await world.hypervisor.ensureNetwork(world.network())
       var twin = world.network()

@@ -6,15 +6,15 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 
-/// These tests run the quorum gate against a real ZooKeeper ensemble.
+/// These tests run the quorum check against a real ZooKeeper ensemble.
 ///
 /// They take half a minute, so they run only when `DCOSFORGE_TEST_LARGE` is set.
 @Suite(
   .enabled(if: RealEnsemble.isAvailable),
   .enabled(if: TestSize.isLarge, "slow: make test-long"), .serialized)
 struct RealQuorumTests {
-  /// Polls the ensemble until the gate opens or the attempts run out, and returns the gate's state
-  /// after each attempt.
+  /// Polls the ensemble until the quorum check passes or the attempts run out, and returns the
+  /// check's state after each attempt.
   private func feed(
     _ gate: inout QuorumGate, _ ensemble: RealEnsemble, attempts: Int
   ) async throws -> [QuorumGate.State] {
@@ -38,7 +38,7 @@ struct RealQuorumTests {
     return reasons.map(\.description)
   }
 
-  @Test func gateOpensOnHealthyEnsembleAndClosesOnBlockedPortOrDeadLeader() async throws {
+  @Test func quorumCheckPassesOnHealthyEnsembleButNotWithBlockedPortOrDeadLeader() async throws {
     let ensemble = try await RealEnsemble()
     var gate = QuorumGate(masters: ensemble.masters, stability: .zero)
     let states = try await feed(&gate, ensemble, attempts: 120)
@@ -72,7 +72,7 @@ struct RealQuorumTests {
     #expect(again.count >= 3 && leaderIfOpen(again.last) == leader, "\(again.suffix(1))")
 
     // Killing the leader's processes takes its node down. The other masters must elect a new
-    // leader, and the gate must stay closed.
+    // leader, and the quorum check must still not pass.
     let kill = """
       for each in /proc/[0-9]*; do
         [[ $(readlink $each/ns/net) == "$(readlink /proc/self/ns/net)" ]] || continue

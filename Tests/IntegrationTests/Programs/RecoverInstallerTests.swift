@@ -27,7 +27,7 @@ import Testing
     return error
   }
 
-  @Test func recoveredInstallerRunsGeneratorLikeVendorsContainer() async throws {
+  @Test func recoveredInstallerRunsConfigGeneratorAsOriginalInstallersContainerDoes() async throws {
     let inventory = "find /opt /tmp /var/lib /etc -printf '%p %s %T@\\n'"
     let before = try await cluster.on("lxb001", inventory)
     try await cluster.recover()
@@ -119,13 +119,13 @@ import Testing
     #expect(try await refusal().observed == "mesos/link")
   }
 
-  @Test func acceptingRiskListsEverySuspectFileWithoutTruncation() async throws {
+  @Test func recoveryWithAcceptRiskOptionListsEverySuspectFileWithoutTruncation() async throws {
     try await cluster.on("lxb001", "touch -d 2020-01-01 mesos--1/key{10..39}")
     #expect(try await refusal().observed.hasSuffix("and 10 more"))
     #expect(try await cluster.recover(acceptingRisk: true).contains("mesos/key39"))
   }
 
-  @Test func recoveryFromSuggestedOtherNodeYieldsUnmodifiedFile() async throws {
+  @Test func recoveryFromNodeThatRefusalSuggestsYieldsUnmodifiedFile() async throws {
     try await cluster.on("lxb001", "write mesos--1/etc/flags b")
     #expect(try await refusal().advice.contains("--node lxb002"))
     #expect(try await cluster.recover(from: "lxb002").contains("mesos/etc/flags"))

@@ -132,7 +132,7 @@ extension SSHServerTests {
       #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path).isEmpty)
     }
 
-    @Test func transferErrorsIncludeNodesExplanation() async throws {
+    @Test func transferErrorsIncludeReasonThatNodeReported() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()

@@ -67,7 +67,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func droppedHypervisorConnectionAdvisesWaiting() async throws {
+    @Test func errorForDroppedHypervisorConnectionAdvisesWaiting() async throws {
       let listener = try Listener()
       defer { listener.close() }
       listener.serve { peer in

@@ -26,7 +26,8 @@ extension SSHServerTests {
     }
 
     @Test(arguments: HostileResponse.allCases.filter(\.isFlood))
-    func excessiveOutputIsAbortedAtTasksOutputLimit(_ answer: HostileResponse) async throws {
+    func commandWithExcessiveOutputIsAbortedAtItsOutputLimit(_ answer: HostileResponse) async throws
+    {
       let node = try await HostileNode(answer.script)
       for task in [NodeTask.clock, .readLogs(LogRequest(units: ["u"]))] {
         let result = try await self.answer(node, to: task)
@@ -66,7 +67,7 @@ extension SSHServerTests {
 
     /// libssh2 buffers packets that nobody has read.
     ///
-    /// For a channel, it buffers up to the open window.
+    /// For a channel, it buffers as much data as the channel's window allows.
     @Test func connectionFailsWhenUnreadPacketsExceedMemoryLimit() async throws {
       let node = try await HostileNode(HostileResponse.endless.script)
       var settings = SSHSettings()

@@ -55,7 +55,7 @@ extension SSHServerTests {
       ("#!/bin/sh\r\necho", "Windows"), ("\u{7F}ELF\0", "is not a script"),
       ("#!  \n", "interpreter"),
     ])
-    func binaryCRLFOrEmptyShebangScriptIsRejected(_ script: String, _ word: String) {
+    func scriptThatIsBinaryOrHasCRLFOrEmptyShebangIsRejected(_ script: String, _ word: String) {
       let error = #expect(throws: ForgeError.self) {
         try ShellCommand.running(
           script: Array(script.utf8), named: "x", [], hasInput: false)
@@ -95,7 +95,7 @@ extension SSHServerTests {
       return directory
     }
 
-    @Test func copyUsesSudoForImportedLoginRegardlessOfSSHUser() async throws {
+    @Test func copyToImportedNodeUsesSudoForItsOwnLoginRegardlessOfClustersSSHUser() async throws {
       let cluster = try await LoopbackCluster()
       var node = Samples.spec.nodes[1]
       node.existing = ExistingMachine(login: OperatorLogin().at("m1", user: "centos"))

@@ -58,7 +58,7 @@ import Testing
     #expect(await refusal(try server.operatorLogin().at("node", user: "nobody")) == .loginRefused)
   }
 
-  @Test func portAndKeyOfHostAliasAreReusedForOtherNodes() async throws {
+  @Test func portAndKeyOfSSHConfigAliasAreReusedForOtherNodes() async throws {
     let common = try await LoginGuess(from: try server.operatorLogin()).common
     #expect(common.port == server.port && common.identityFile == server.directory + "/id")
     #expect(common.user == nil && common.jumpHost == nil)
@@ -81,7 +81,7 @@ import Testing
       ])
   }
 
-  @Test func matchingSSHConfigEntryIsTriedBeforeGuessedLogin() async throws {
+  @Test func matchingSSHConfigEntryIsTriedBeforeLoginGuessedFromAnotherNode() async throws {
     let login = try server.operatorLogin().at("node", user: "admin")
     try configure("Host 10.0.4.*\n  User core\n  ProxyJump node")
     let hosts = ["10.0.4.21", "10.0.5.21"].map { OperatorLogin().at($0) }
@@ -138,7 +138,7 @@ import Testing
     #expect(error?.advice.contains("POSIX shell") == true)
   }
 
-  @Test func abandonedCommandReceivesSIGHUP() async throws {
+  @Test func remoteCommandReceivesSIGHUPWhenClientStopsReadingItsOutput() async throws {
     let connection = try await connect(try server.operatorLogin())
     let marker = server.directory + "/hung-up"
     await #expect(throws: ForgeError.stopped) {

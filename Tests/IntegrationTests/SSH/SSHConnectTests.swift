@@ -191,7 +191,7 @@ extension SSHServerTests {
       #expect(result == CommandResult(status: .exited(0), standardOutput: "42\n"))
     }
 
-    @Test func connectionsBeyondHandshakeLimitAllSucceed() async throws {
+    @Test func connectionsBeyondLimitOnConcurrentHandshakesAllSucceed() async throws {
       let server = try await SSHServer()
       var settings = SSHSettings()
       settings.handshakeLimit = 4
@@ -240,7 +240,7 @@ extension SSHServerTests {
     }
 
     /// If queued connections opened their sockets early, they would overflow sshd's listen queue.
-    @Test func queuedConnectionOpensNoSocketUntilHandshakeSlotIsFree() async throws {
+    @Test func queuedConnectionOpensNoSocketUntilItMayStartItsHandshake() async throws {
       let silent = try Listener()
       let taken = Locked(0)
       defer { silent.close() }
@@ -283,9 +283,11 @@ extension SSHServerTests {
       }
     }
 
-    /// A canceled connection passes its handshake slot to the next in the queue, which may be
-    /// canceled at the same time.
-    @Test func canceledConnectionsReleaseTheirHandshakeSlot() async throws {
+    /// Only a limited number of handshakes run at once.
+    ///
+    /// A canceled connection passes its turn to the next in the queue, which may be canceled at the
+    /// same time.
+    @Test func canceledConnectionsStopCountingTowardLimitOnConcurrentHandshakes() async throws {
       let silent = try Listener()
       defer { silent.close() }
       silent.serve { _ in }
@@ -311,7 +313,7 @@ extension SSHServerTests {
       #expect(result.standardOutput == "here\n")
     }
 
-    @Test func missingSSHDErrorNamesPackageToInstall() {
+    @Test func errorForMissingSSHDNamesPackageToInstall() {
       #expect("\(SSHServer.missing("/usr/sbin/sshd"))".contains("apt-get install openssh-server"))
     }
   }

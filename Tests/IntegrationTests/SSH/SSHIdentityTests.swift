@@ -10,8 +10,8 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// These tests cover logging in with the user's own key file, and the key exchange that `adopt`
-  /// then performs.
+  /// These tests cover logging in with the user's own key file, and how `adopt` then downloads the
+  /// host key and authorizes the cluster's key.
   @Suite(.serialized) struct SSHIdentityTests {
     /// Generates a private key file with `ssh-keygen` and returns its path.
     private func keyFile(_ scratch: Scratch, _ options: [String]) async throws -> String {

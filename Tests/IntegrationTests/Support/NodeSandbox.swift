@@ -46,7 +46,8 @@ final class NodeSandbox {
     ] {
       try link(name, to: target)
     }
-    // The sandbox gets the host's libraries but not its kernel modules.
+    // The sandbox gets the libraries of the machine that runs the tests, but not its kernel
+    // modules.
     for name in try FileManager.default.contentsOfDirectory(atPath: "/usr/lib")
     where name != "modules" {
       try link("lib/\(name)", to: "/host/usr/lib/\(name)")

@@ -32,9 +32,10 @@ struct AdvisedOperator {
     PlantedContent.plant(on: driver.cluster)
   }
 
-  /// Injects the incidents, runs `command`, and follows the advice.
+  /// Injects the incidents, runs `command`, and follows the advice that dcosforge prints.
   ///
-  /// Returns a description of the dead end or data loss, or nil if the cluster recovers.
+  /// Returns nil if the cluster recovers. Otherwise, describes the data loss or the point at which
+  /// the advice stopped helping.
   mutating func recover(with command: String) throws -> String? {
     let cluster = driver.cluster
     let before = driver.cluster.state

@@ -45,8 +45,9 @@ import Testing
     for round in 0..<TestSize.seeds(default: 1) { try expectRecovery(seed: 4 * round + topology) }
   }
 
-  /// Each of these seeds exposed a dead end, and is paired with the incident that it must still
-  /// draw.
+  /// Each of these seeds once led to advice that did not recover the cluster.
+  ///
+  /// Each is paired with a kind of incident that the seed must still produce.
   private static let regressions: [(Int, Incident.Kind)] = [
     (28, .missingMaster), (219, .otherAddress), (447, .addedMasters),
     (464, .reinstalledHost),

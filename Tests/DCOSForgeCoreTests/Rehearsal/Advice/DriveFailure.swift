@@ -12,8 +12,8 @@ struct DriveFailure: Sendable, CustomStringConvertible {
   var domain = Fate.present
   var system = Fate.present
   var data = Fate.present
-  /// This covers the stored copy of the VM's metadata and the other small files in the cluster's
-  /// pool.
+  /// This is what happens to the stored copy of the VM's metadata and to the other small files in
+  /// the cluster's pool.
   var metadata = Fate.present
 
   var description: String {

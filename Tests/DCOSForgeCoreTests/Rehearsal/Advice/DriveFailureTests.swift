@@ -46,7 +46,8 @@ import Testing
       DriveFailure(nodes: everyNode, system: .away), DriveFailure(nodes: everyNode, data: .gone),
       DriveFailure(nodes: everyNode, domain: .gone, data: .gone),
     ].map { (Layout.secondPool, $0) }
-    // The stride of 47 is not a multiple of 3, so the sample varies all three fates of each part.
+    // The stride of 47 is not a multiple of 3, so each part (domain, disk or metadata) is present,
+    // temporarily missing and permanently gone somewhere in the sample.
     return TestSize.isExhaustive
       ? all : usual + TestSize.every(4, of: stride(from: 0, to: all.count, by: 47)).map { all[$0] }
   }()
@@ -71,7 +72,7 @@ import Testing
       (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), []),
       (DriveFailure(nodes: [Samples.name("a2")], data: .gone), []),
     ], [false, true])
-  func recoveryResumesWithoutDataLossAfterBeingKilled(
+  func repairOfMissingDisksLosesNoDataWhenKilledAndFollowedByUp(
     _ loss: (DriveFailure, [String]), cuttingPower: Bool
   ) throws {
     let rehearsal = try #require(Self.rehearsals[.secondPool])
@@ -97,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func unattendedRepairDoesNotDiscardADiskThatMayHaveReappeared() throws {
+  @Test func unattendedRepairDoesNotDiscardAMissingDiskThatMayHaveReappeared() throws {
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     let agent = Samples.name("a2")
     var user = AdvisedOperator(rehearsal, seed: 1, [])
@@ -135,10 +136,11 @@ import Testing
     #expect(user.cluster.state.nodes.allSatisfy { $0.replacedData.isEmpty })
   }
 
-  /// Runs an unattended `repair`, as cron would, while parts are temporarily missing.
+  /// Runs an unattended `repair`, as cron would, while domains, disks or metadata are temporarily
+  /// missing.
   ///
-  /// Then restores those parts and follows the advice. Returns a description of what went wrong, or
-  /// nil.
+  /// Then restores them and follows dcosforge's advice. Returns a description of what went wrong,
+  /// or nil.
   private func recover(
     _ user: inout AdvisedOperator, from failure: DriveFailure, _ spec: ClusterSpec
   ) throws -> String? {

@@ -6,7 +6,8 @@
 @testable import ForgeSupport
 @testable import ForgeTestSamples
 
-/// A fault, an accident or a wrong edit that lasts until a remedy fixes it.
+/// A failure, an operator's mistake or a wrong edit of the configuration, which affects a simulated
+/// cluster until a remedy fixes it.
 struct Incident: Sendable, CustomStringConvertible {
   enum Kind: CaseIterable {
     case off, paused, linkDown, undefined, clock, serviceDown, systemDiskLost, machineLost
@@ -17,7 +18,8 @@ struct Incident: Sendable, CustomStringConvertible {
     case unmountedPool, undefinedPool, reinstalledHost, missingVolume, overlay, migration, clone
     case failedRevert
 
-    /// Each of these incidents rearranges the storage pools, so a seed draws at most one of them.
+    /// Each of these incidents rearranges the storage pools, so a random scenario includes at most
+    /// one of them.
     static let storage: [Kind] = [
       .unmountedPool, .undefinedPool, .reinstalledHost, .missingVolume, .overlay, .migration,
       .clone, .failedRevert,
@@ -49,8 +51,8 @@ struct Incident: Sendable, CustomStringConvertible {
     let masters = spec.nodes(.master).count
     var all: [Incident] = []
     while all.count < count {
-      // Sometimes repeat the previous kind, because the same incident on a second node is what
-      // loses a majority.
+      // Sometimes repeat the previous kind, because the masters lose their majority only when the
+      // same incident hits a second node.
       let kind = draw.chance(percent: 30) ? all.last?.kind : nil
       let next = Incident(
         kind: kind ?? Kind.allCases[draw.index(below: Kind.allCases.count)],

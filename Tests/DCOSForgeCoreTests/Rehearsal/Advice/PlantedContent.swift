@@ -31,13 +31,13 @@ enum PlantedContent {
     return found
   }
 
-  /// Returns the planted content on the node's system disk and mounted data disks.
+  /// Returns the test data found on the node's system disk and mounted data disks.
   static func on(_ node: SimulatedNode?) -> Set<String> {
     guard let node else { return [] }
     return Set(([nil] + node.mounted.map(\.mount)).flatMap { on(node[mount: $0]) })
   }
 
-  /// Returns the planted content on every disk, including kept disks.
+  /// Returns the test data found on every disk, including disks left after their VM was removed.
   static func anywhere(in world: SimulatedWorld) -> Set<String> {
     var world = world
     for node in world.nodes where node.isUp { world.flushDataDisks(of: node) }

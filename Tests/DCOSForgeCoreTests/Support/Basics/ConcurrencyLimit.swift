@@ -16,7 +16,8 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
   private static let cpuSlots = AsyncSemaphore(processors)
   /// The upper bound keeps the tests within 1,024 file descriptors.
   private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
-  /// The trait can print test durations because Swift Testing's own include the wait for a slot.
+  /// The trait can print test durations itself, because those that Swift Testing reports include
+  /// the time spent waiting for a turn to run.
   private static let printsTimes =
     ProcessInfo.processInfo.environment["DCOSFORGE_TEST_TIMES"] != nil
   private static let hasSlot = TaskLocal(wrappedValue: false)

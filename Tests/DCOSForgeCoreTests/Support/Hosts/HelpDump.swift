@@ -37,7 +37,8 @@ enum HelpDump {
     var command: Command
   }
 
-  /// All tests share one dump, because printing it takes several seconds.
+  /// All tests share one copy of the `--experimental-dump-help` output, because printing it takes
+  /// several seconds.
   private static let dump = Task {
     var text = ""
     try await Executable.inDirectory { tool in

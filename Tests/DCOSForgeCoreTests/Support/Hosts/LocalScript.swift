@@ -2,7 +2,7 @@ import Foundation
 
 /// These helpers run node scripts on the machine that runs the tests.
 enum LocalScript {
-  /// Node scripts run with this bash.
+  /// This is the bash that runs node scripts in tests.
   ///
   /// Set `DCOSFORGE_TEST_BASH` to test another version, such as 4.2.
   static var bash: String {

@@ -11,7 +11,7 @@ import Testing
 /// Each case is an unsafe file that someone could put in place of a private state file.
 enum PlantedFile: String, CaseIterable {
   case link, fifo, directory, open
-  /// Only root can give a file to another user.
+  /// This case is a file that belongs to another user, which only root can create.
   case foreign
 
   /// These files in a state directory must be private to their owner.

@@ -9,7 +9,7 @@ import Testing
 /// This fixture gives one test a node and a `RemoteShell` that can connect to the node.
 struct RemoteShellWorld: Sendable {
   var shell: any RemoteShell
-  /// This endpoint accepts connections.
+  /// This is an endpoint of the node that accepts connections.
   var endpoint: NodeEndpoint
   /// Nothing listens on this endpoint.
   var unreachableEndpoint: NodeEndpoint

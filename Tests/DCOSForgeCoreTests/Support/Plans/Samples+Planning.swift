@@ -130,7 +130,8 @@ extension ObservedCluster {
 }
 
 extension Planner {
-  /// Plans an `up` in which the replacement of the `wiped` nodes is already committed.
+  /// Creates a planner for an `up` that finishes a wipe of the `wiped` nodes, whose replacement has
+  /// already been committed.
   init(
     _ wanted: WantedCluster, observed: ObservedCluster, wiped nodes: [NodeName],
     rejoins: Bool = true, force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,

@@ -6,7 +6,8 @@ enum HostileResponse: String, CaseIterable, Sendable {
   case endless, oneLine, manyLines, manyRecords, errorFlood
   case noEnd, nothing, oddBytes, deepJSON, giantNumbers, silence, oddStatus
 
-  /// This is true if the response exceeds every size limit.
+  /// This is true if the response is larger than every limit that dcosforge sets on a node's
+  /// output.
   var isFlood: Bool {
     [.endless, .oneLine, .manyLines, .manyRecords, .errorFlood].contains(self)
   }
@@ -35,7 +36,7 @@ enum HostileResponse: String, CaseIterable, Sendable {
 
   /// Returns the bytes of this response that could reach a parser.
   ///
-  /// `sample` is the output of a healthy node, and floods are truncated to `limit` bytes.
+  /// `sample` is the output of a healthy node. Oversized responses are truncated to `limit` bytes.
   func output(like sample: String, limit: Int) -> (output: [UInt8], errors: [UInt8]) {
     let text = Array(sample.utf8)
     switch self {

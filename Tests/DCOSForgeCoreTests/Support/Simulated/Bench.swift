@@ -57,7 +57,7 @@ struct Bench {
   var spec: ClusterSpec
   var usesLayer = true
   var image: SHA256Sum?
-  /// The size is in bytes.
+  /// This is the size of the DC/OS installer file, in bytes.
   var installerSize: Int64?
   /// This line is appended to DC/OS's `config.yaml`.
   var parameter: String?
@@ -88,7 +88,7 @@ struct Bench {
     return wanted
   }
 
-  /// The list contains the volume names of all pools, sorted.
+  /// These are the sorted names of the volumes in all pools.
   var volumes: [String] { cluster.state.pools.values.flatMap { $0.volumes.keys }.sorted() }
 
   @discardableResult
@@ -173,7 +173,8 @@ struct Bench {
     }
   }
 
-  /// Creates the state that a wipe leaves if it is killed right after its commit point.
+  /// Creates the state that a wipe leaves if it is killed right after it has marked the node for
+  /// wiping and incremented the node's generation.
   func commitWipe(_ name: NodeName) {
     cluster.recordWipe(of: [name])
     _ = ring.renew([name: 1])

@@ -9,7 +9,7 @@
 /// This cache installs each simulated cluster only once, because installing takes longer than most
 /// tests.
 enum InstalledWorlds {
-  /// A setup modifies the simulation before the first `up`.
+  /// A modification of the simulation that is applied before the first `up`.
   ///
   /// Its name is part of the cache key, so different setups need different names.
   struct Setup: Sendable {
@@ -48,10 +48,10 @@ enum InstalledWorlds {
 }
 
 extension SimulatedCluster {
-  /// Returns a copy of the cluster in the state that `up --until` leaves, with an empty trace and
-  /// call counters at zero.
+  /// Returns a copy of the cluster in the state that `up --until STAGE` leaves, with an empty trace
+  /// and call counters at zero.
   ///
-  /// The seed determines everything that happens afterward.
+  /// `seed` determines everything that happens afterward.
   static func installed(
     _ spec: ClusterSpec = Samples.spec, until stage: Stage = .health, seed: UInt64 = 1,
     after setup: InstalledWorlds.Setup? = nil

@@ -18,7 +18,9 @@ struct Release: CustomStringConvertible, Sendable {
   static let sinceFormat3 = Array(all.dropFirst(2))
   /// The backups of these releases include the overlay network's log.
   static let withOverlayLog = Array(all.dropFirst(5))
-  /// The list contains only the first release that has `import`, because the lab scenario
+  /// These are the releases whose recorded `import` is tested.
+  ///
+  /// Only the first release that has `import` is listed, because the lab scenario
   /// `previous-release` covers the newest.
   static let importing = [all[2]]
 
@@ -44,9 +46,10 @@ struct Release: CustomStringConvertible, Sendable {
     var dataPools: [Pool]?
     var network: String
     var base: String
-    /// The agent's domain comes first.
+    /// These are the recorded libvirt domains, with the agent's domain first.
     var domains: [Domain]
-    /// This maps the name of each metadata copy or pool record volume to its lines.
+    /// This maps volume names to their lines of text, for the volumes that store a copy of a VM's
+    /// metadata or a record about the pool.
     ///
     /// It is nil for releases up to 0.1.0.
     var metadata: [String: [String]]?

@@ -9,7 +9,7 @@ import Testing
 
 /// This delegate acts as a user without a terminal, such as a script.
 ///
-/// It records the losses that a run shows.
+/// It records the destructive effects that a run announces.
 final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
@@ -52,8 +52,8 @@ final class UnattendedDelegate: RunDelegate {
 
   func confirm(_ plan: Plan) throws(ForgeError) -> Approval {
     guard canConfirm else {
-      // Recording an issue keeps a test that expects a safety refusal from passing on this
-      // unrelated refusal.
+      // The issue is recorded so that a test that expects a refusal for safety reasons cannot pass
+      // merely because `--yes` is missing.
       Issue.record("the plan needs --yes")
       throw ForgeError(.refused, "not confirmed, nothing was changed")
     }
