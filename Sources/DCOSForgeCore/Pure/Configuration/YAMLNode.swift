@@ -20,7 +20,7 @@ package struct YAMLNode: Hashable, Sendable {
   }
 
   package enum Content: Hashable, Sendable {
-    /// The text is already unescaped and folded.
+    /// The scalar's text has its escapes and line folding already resolved.
     case scalar(String, Style)
     case sequence([YAMLNode])
     /// The pairs are in file order.

@@ -44,7 +44,7 @@ package struct YAMLReader: Sendable {
     package var documents: [YAMLNode]
     /// This is the error that stopped the parser, or nil if the whole input was read.
     ///
-    /// Its source line is not yet attached.
+    /// Its `sourceLine` is not filled in yet.
     package var fault: Finding?
   }
 

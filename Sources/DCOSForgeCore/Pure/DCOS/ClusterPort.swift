@@ -29,7 +29,8 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
   package static func list(
     from source: NodeRole, to target: NodeRole, _ version: DCOSVersion
   ) -> [ClusterPort] {
-    // Between agents, port 5051 is probed as a representative of the ports that tasks use.
+    // Between agents, the Mesos agent's port 5051 is probed as a stand-in for the ports that tasks
+    // use.
     guard target == .master else {
       return source == .master ? [.mesosAgent, .agentRouter, .dcosNet] : [.mesosAgent, .dcosNet]
     }
@@ -58,9 +59,11 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the systemd unit behind this port if a master may lack that unit, and nil otherwise.
+  /// Returns the systemd unit that listens on this port, or nil if every master is certain to have
+  /// that unit.
   ///
-  /// A unit can be missing before an upgrade, or because the configuration disables it.
+  /// A master can lack the unit before an upgrade adds it, or because the configuration disables
+  /// it.
   package var optionalUnit: String? {
     switch self {
     case .etcdPeer, .etcdClient: "dcos-etcd.service"

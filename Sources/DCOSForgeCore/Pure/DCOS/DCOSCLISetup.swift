@@ -16,9 +16,9 @@ package struct DCOSCLISetup: Hashable, Sendable {
 
   /// Returns the command and its arguments.
   ///
-  /// If a login is required, the command uses HTTPS and accepts Admin Router's self-signed
-  /// certificate, because the token must not cross the network unencrypted. The options are valid
-  /// since dcos-cli 0.5, which shipped with DC/OS 1.10.
+  /// If a login is required, the command uses HTTPS, because the login token must not cross the
+  /// network unencrypted, and it accepts Admin Router's self-signed certificate. The options are
+  /// valid since dcos-cli 0.5, which shipped with DC/OS 1.10.
   package var words: [String] {
     let place = dashboard.hasSuffix("/") ? String(dashboard.dropLast()) : dashboard
     let url =

@@ -2,8 +2,9 @@ package import ForgeModel
 
 /// Describes a systemd unit that DC/OS installs on a node.
 ///
-/// The node's `dcos.target.wants` decides which units must run, and this table only classifies
-/// them. The sources are the `build` and unit files under `packages/` in each DC/OS release.
+/// The node's `dcos.target.wants` decides which units must run, and the table in this type only
+/// classifies them. The sources are the `build` and unit files under `packages/` in each DC/OS
+/// release.
 package struct DCOSUnit: Hashable, Sendable {
   /// Specifies when a unit is expected to be running.
   package enum Duty: Hashable, Sendable {

@@ -43,7 +43,7 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   case frameworks
   /// This check verifies that recent tasks on an agent were able to start.
   case taskLaunch = "task-launch"
-  /// This check covers the web server on the bootstrap node, which serves the installation files.
+  /// This check covers the web server that serves the installation files from the bootstrap node.
   case installer
 
   /// Orders components by declaration, which is the order in which to look for a cause.

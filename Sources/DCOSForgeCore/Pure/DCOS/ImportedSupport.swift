@@ -2,8 +2,8 @@ package import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// Returns the refusal to change an imported cluster that dcosforge does not support, or nil if
-  /// changes are allowed.
+  /// Returns the error that refuses changes if this is an imported cluster of an unsupported kind,
+  /// or nil if changes are allowed.
   ///
   /// The error lists the commands that still work.
   package var unsupported: ForgeError? {
@@ -17,8 +17,8 @@ extension ClusterSpec {
       disposition: .final)
   }
 
-  /// Returns the refusal for a cluster that runs DC/OS Enterprise or came from a cloud template, or
-  /// nil for any other cluster.
+  /// Returns the error that refuses changes to a cluster that runs DC/OS Enterprise or came from a
+  /// cloud template, or nil for any other cluster.
   ///
   /// `provider` is the cloud provider that a node reports, or is empty.
   package static func unsupported(_ name: String, isEnterprise: Bool, _ provider: String)

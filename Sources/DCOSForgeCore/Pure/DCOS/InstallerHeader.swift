@@ -22,7 +22,8 @@ package struct InstallerHeader {
     isEnterprise = script.contains("\n# variant: ee\n")
   }
 
-  /// This is nil if the installer is not a known open-source release.
+  /// This is the installer's DC/OS version, or nil if the installer is not a known open-source
+  /// release.
   package var version: DCOSVersion? { DCOSVersion(Self.releases[commit ?? ""] ?? "") }
 
   /// Maps the commit of each release tag in `dcos/dcos` to its version.

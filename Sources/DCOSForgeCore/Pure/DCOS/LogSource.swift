@@ -15,17 +15,17 @@ package struct LogSource: Hashable, Sendable {
 
   /// Lists the logs to read on one node.
   package struct Units: Hashable, Sendable {
-    /// The systemd unit names are sorted.
+    /// These are the names of the systemd units whose journals are read, sorted.
     package var units: [String]
-    /// This is the name of a Docker container whose log is read too.
+    /// This is the name of a Docker container whose log is read in addition to the units' journals.
     package var container: String?
 
     package var all: [String] { units + (container.map { [$0] } ?? []) }
     package var isEmpty: Bool { units.isEmpty && container == nil }
   }
 
-  /// Lists the accepted source names other than unit names, in the order in which messages show
-  /// them.
+  /// Lists the names of log sources that the operator may type besides unit names, in the order in
+  /// which messages show them.
   package static let names =
     HealthComponent.allCases.filter(hasJournal).map(\.rawValue)
     + ["install", "dcos-setup", "generate", "serve"]
@@ -151,8 +151,8 @@ package struct LogSource: Hashable, Sendable {
   ) -> [String] {
     if role == .bootstrap { return [] }
     let known = Self.all(for: role, version) + Self.installUnits
-    // A dcos- unit that this version does not define may be the operator's own, so it is read as
-    // named.
+    // A `dcos-` unit that this DC/OS version does not define may be the operator's own, so its
+    // journal is read under the name given.
     let isKnown = NodeRole.allCases.contains { other in
       (Self.all(for: other, version) + Self.installUnits).contains(name)
     }

@@ -3,8 +3,10 @@ package import ForgeModel
 /// Provides the URLs and known checksums of the open-source DC/OS installers that the vendor
 /// published.
 package enum PublishedInstaller {
-  /// The vendor shut down its package catalog in 2023, and it has not been verified that this host
-  /// still responds.
+  /// This server published the installers.
+  ///
+  /// It has not been verified to still respond, and the vendor shut down its package catalog in
+  /// 2023.
   package static let host = "downloads.dcos.io"
 
   private static let prefix = "https://\(host)/dcos/stable/"

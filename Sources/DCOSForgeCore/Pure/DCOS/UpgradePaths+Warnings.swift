@@ -21,7 +21,7 @@ extension UpgradePaths {
 
   /// Describes a known problem with upgrading to certain versions.
   private struct KnownProblem: Sendable {
-    /// The problem affects only upgrades that start from this version or a later one.
+    /// This is the oldest DC/OS version from which an upgrade has the problem.
     var source = DCOSVersion(1, 11, 0)
     var targets: [ClosedRange<DCOSVersion>]
     var text: String

@@ -34,8 +34,8 @@ package enum UpgradePaths {
   private static let v2_1 = DCOSVersion(2, 1, 0)
   private static let v2_2 = DCOSVersion(2, 2, 0)
 
-  /// The documentation's tables omit this version, so it is never a valid target even where a range
-  /// includes it.
+  /// The upgrade tables in DC/OS's documentation omit this version, so it is never a valid upgrade
+  /// target, even where a range of patch numbers includes it.
   private static let omittedRelease = DCOSVersion(1, 13, 8)
 
   /// These tables come from "Upgrading" and "Patching" in the newest documentation of each minor
@@ -100,7 +100,7 @@ package enum UpgradePaths {
 
   /// Returns the versions between `from` and `to` that an upgrade should skip, oldest first.
   ///
-  /// The sources are their release notes, or those of the following release.
+  /// The source for each version is its release notes, or those of the release after it.
   package static func avoided(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion] {
     [
       DCOSVersion(1, 13, 0), omittedRelease, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),

@@ -6,11 +6,10 @@ package enum VendorHost: String, CaseIterable, Sendable {
   case formerDownloads = "downloads.mesosphere.io"
   case releases = "downloads.dcos.io"
 
-  /// This is true if the host's shutdown is confirmed, whereas the other hosts are only probably
-  /// gone.
+  /// This is true if the vendor confirmed that the server is shut down.
   ///
-  /// In d2iq-archive/universe#2638, users report both hosts as down, and the vendor confirms it on
-  /// 2023-08-08.
+  /// The other servers are probably gone too. In d2iq-archive/universe#2638, users report the
+  /// download and catalog servers as down, and the vendor confirms it on 2023-08-08.
   package var isKnownGone: Bool { self == .downloads || self == .catalog }
 
   /// Returns the vendor hosts that appear in a URL or command line, with or without a scheme.

@@ -4,18 +4,22 @@ package import ForgeModel
 /// Validates a genconf directory before anything is created, combining DC/OS's own checks with
 /// those of dcosforge.
 package struct EvaluatedGenconf: Sendable {
-  /// The positions of the findings refer to the operator's file, not to the completed one.
+  /// This is the result of the validation.
+  ///
+  /// Its findings point into the file as the operator wrote it, before dcosforge added any
+  /// parameters.
   package let evaluation: GenconfEvaluation
-  /// This is the completed configuration that the installer receives.
+  /// This is the configuration that the installer receives, including the parameters that dcosforge
+  /// adds.
   ///
   /// It is nil if the directory was validated without a cluster.
   package let filled: FilledGenconf?
 
-  /// Validates the genconf directory of a planned cluster, after filling in the parameters that its
-  /// nodes imply.
+  /// Validates the genconf directory of a planned cluster, after adding the parameters that follow
+  /// from the cluster file, such as `master_list`.
   ///
   /// `config` and `file` are the operator's configuration and its file name, and `contents` are the
-  /// files next to it. `installed` is the version that the nodes run before an upgrade.
+  /// files next to it. `installed` is the DC/OS version that the nodes run before an upgrade.
   package init(
     config: [UInt8], file: String, contents: GenconfContents, for cluster: ClusterSpec,
     installed: DCOSVersion? = nil, silenced: Set<String> = []

@@ -13,9 +13,11 @@ package struct FilledGenconf: Sendable {
     package var origin: String
   }
 
-  /// The file's own parameters come first in file order, followed by the added ones sorted by name.
+  /// These are the parameters: first the operator's in file order, then those that dcosforge added,
+  /// sorted by name.
   ///
-  /// The list is empty if the file cannot be parsed, in which case the file is passed on unchanged.
+  /// The list is empty if the file cannot be parsed, in which case the installer receives the file
+  /// unchanged.
   package let entries: [Entry]
   /// This is the file that the installer receives.
   ///
@@ -82,7 +84,8 @@ package struct FilledGenconf: Sendable {
   // MARK: parameters implied by the cluster file
 
   private static func implied(by cluster: ClusterSpec, given: PythonYAML.Document) -> [Entry] {
-    // Nothing is added for an imported cluster, because its nodes already run the file as it is.
+    // No parameter is added for an imported cluster, because its nodes already run with the
+    // configuration as it is.
     guard cluster.imported == nil else { return [] }
     var entries = [
       entry("bootstrap_url", cluster.bootstrapURL, "the bootstrap node and dcos.port"),

@@ -64,9 +64,10 @@ package struct GenconfContents: Sendable {
     String(validating: bytes, as: UTF8.self) != nil
   }
 
-  /// Returns the advice for a missing file.
+  /// Returns the advice for a file that config.yaml names but that does not exist.
   ///
-  /// Removing the key is not suggested for the default script, which DC/OS needs in any case.
+  /// Removing the parameter is not suggested for `genconf/ip-detect`, which DC/OS needs in any
+  /// case.
   static func fix(of path: String) -> String {
     path == defaultScript ? "add the file" : "add the file or remove the key"
   }
@@ -74,7 +75,8 @@ package struct GenconfContents: Sendable {
   /// DC/OS reads the script from this path if `ip_detect_filename` is not set.
   static let defaultScript = "genconf/ip-detect"
 
-  /// Throws the crash that DC/OS's installer would have if the path is not a readable UTF-8 file.
+  /// Throws an error that predicts a crash of DC/OS's installer, unless the path is a readable
+  /// UTF-8 file.
   func requireText(_ path: String) throws(GenconfError) {
     switch find(path) {
     case .text: return

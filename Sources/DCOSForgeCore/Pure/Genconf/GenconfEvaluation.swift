@@ -10,7 +10,8 @@ package struct GenconfEvaluation: Sendable {
     case rejected
   }
 
-  /// This is the result of DC/OS's own validation, or nil if the file exceeds a limit of dcosforge.
+  /// This is the predicted result of DC/OS's own validation, or nil if the file exceeds a limit of
+  /// dcosforge's parser.
   ///
   /// A value that passes validation but then breaks template rendering counts as accepted, and has
   /// a `generation-fails` finding.
@@ -41,12 +42,13 @@ package struct GenconfFinding: Hashable, Codable, Sendable {
   package var id: String
   /// An error means that DC/OS rejects the file or that nodes are certain to break.
   package var severity: Finding.Severity
-  /// This is empty if the finding concerns the file as a whole.
+  /// This names the parameter that has the problem, and is empty if the finding concerns the file
+  /// as a whole.
   package var parameter: String
-  /// This is nil if the parameter does not appear in the file.
+  /// This is the problem's position in the file, or nil if the parameter does not appear there.
   package var position: SourcePosition?
   package var message: String
-  /// The remedy is empty if the message already implies it.
+  /// This text says how to fix the problem, and is empty if the message already implies the fix.
   package var fix: String
   package var source: Source
 

@@ -7,15 +7,15 @@ import ForgeSupport
 /// at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfEvaluator: Sendable {
   package let version: DCOSVersion
-  /// This is the version that the nodes run before an upgrade.
+  /// This is the DC/OS version that the nodes run before an upgrade.
   private let installed: DCOSVersion?
   private let parameters: [GenconfParameter]
   private let known: Set<String>
 
   /// Creates an evaluator for a DC/OS version.
   ///
-  /// If `installed` is given, the evaluator also reports differences from the parameters that the
-  /// installed version reads.
+  /// `installed` is the version that the nodes run before an upgrade. If it is given, the evaluator
+  /// also reports the parameters that `installed` reads and `version` ignores.
   package init(version: DCOSVersion, installed: DCOSVersion? = nil) {
     self.version = version
     self.installed = installed
@@ -73,8 +73,8 @@ package struct GenconfEvaluator: Sendable {
       values: values,
       reported: Set(evaluation.reportedParameters), contents: files, cluster: cluster,
       causes: causes, isSSH: isSSH)
-    // Silencing either of these IDs also silences `ssh-installer`, for compatibility with builds
-    // such as 96dbb5d, which report the SSH installer's keys under them.
+    // Silencing either of these IDs also silences `ssh-installer`, for compatibility with dcosforge
+    // builds such as 96dbb5d, which use these IDs for the parameters of DC/OS's SSH installer.
     let aliases = ["unused-parameter", "unknown-parameter"].contains(where: silenced.contains)
     let silenced = silenced.union(aliases ? ["ssh-installer"] : [])
     evaluation.findings += review.findings().filter { !silenced.contains($0.id) }
@@ -135,8 +135,8 @@ package struct GenconfEvaluator: Sendable {
     let written = causes.document.keys
     let findings = names.compactMap { name -> GenconfFinding? in
       guard let report = outcome.reports[name] else { return missing(name, causes) }
-      // When values conflict, report only those that the operator wrote. The others are DC/OS's
-      // defaults.
+      // When several parameters conflict, report only those that the operator wrote. The others
+      // have DC/OS's default values.
       let isImplicitDefault = written[name] == nil && report.shared.contains { written[$0] != nil }
       return isImplicitDefault ? nil : finding(report, of: name, causes)
     }
@@ -155,8 +155,8 @@ package struct GenconfEvaluator: Sendable {
       fix: advice.isEmpty ? parameter?.meaning ?? "" : advice, source: .dcos)
   }
 
-  /// Converts a resolver report into a finding, attributed to the key that the operator writes in
-  /// the file.
+  /// Converts a predicted DC/OS validation error into a finding, attributed to the key that the
+  /// operator writes in the file.
   private func finding(
     _ report: GenconfResolver.Report, of name: String, _ causes: GenconfCauses
   ) -> GenconfFinding {

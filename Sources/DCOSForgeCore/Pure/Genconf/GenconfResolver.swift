@@ -22,7 +22,7 @@ struct GenconfResolver {
   struct Report: Hashable {
     var id: String
     var message: String
-    /// This is empty if the error comes with no remedy.
+    /// This text says how to fix the error, and is empty if no fix is known.
     var fix: String
     /// For a conflict between values, this lists all the parameters involved.
     var shared: [String] = []

@@ -73,7 +73,8 @@ extension GenconfSpan {
   /// The `calico_enabled` parameter was introduced in the patch release 2.1.1.
   static let calicoSwitch = GenconfSpan(from: [DCOSVersion(2, 1, 1)])
   static let v2_2 = GenconfSpan(from: [DCOSVersion(2, 2, 0)])
-  /// Starting with 1.11.9 and 1.12.2, the overlay's JSON and the Mesos log files are parameters.
+  /// Starting with 1.11.9 and 1.12.2, DC/OS has `dcos_overlay_network_json` and the parameters for
+  /// the Mesos log files.
   static let backported9 = GenconfSpan(from: [DCOSVersion(1, 11, 9), DCOSVersion(1, 12, 2)])
   /// Starting with these versions, the AWS and Azure secret keys have an empty default value.
   static let backported11 = GenconfSpan(from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 4)])

@@ -20,8 +20,8 @@ package enum ParameterValue {
     return values
   }
 
-  /// Returns the normalized value of YAML text that was recorded on one line, such as `- a - b` for
-  /// a list.
+  /// Returns the normalized value of YAML text whose lines were joined into one, such as `- a - b`
+  /// for a list.
   package static func of(spelling: String) -> String? {
     let lines = spelling.hasPrefix("- ") ? "\n" + spelling.replacing(" - ", with: "\n- ") : spelling
     return all(in: Array("value: \(lines)\n".utf8))?["value"]

@@ -1,7 +1,8 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// Adapts a cluster's DC/OS configuration for a practice copy on VMs.
+/// Adapts a cluster's DC/OS configuration for a practice copy, which is a separate cluster of VMs
+/// on which to rehearse upgrades.
 ///
 /// The copy must never join or contact the original cluster.
 package struct PracticeCopy: Sendable {
@@ -44,12 +45,12 @@ package struct PracticeCopy: Sendable {
 
   // MARK: parameters
 
-  /// The copy omits these parameters, and those with the prefixes below, because they tie it to the
-  /// original cluster.
+  /// The practice copy of a cluster omits these parameters, and those that start with one of
+  /// ``clusterSpecificPrefixes``, because they would tie the copy to the original cluster.
   ///
-  /// They cover its identity, nodes, load balancers, shared storage, volumes and detect scripts.
-  /// For example, masters that share Exhibitor's storage form one ZooKeeper ensemble. The sources
-  /// are `gen/calc.py` and `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
+  /// They cover the original's identity, nodes, load balancers, shared storage, volumes and address
+  /// detection scripts. For example, masters that share Exhibitor's storage form one ZooKeeper
+  /// ensemble. The sources are `gen/calc.py` and `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
   private static let clusterSpecificNames: Set<String> = [
     "agent_list", "bootstrap_id", "bootstrap_url", "cluster_name", "enable_mesos_ipv6_discovery",
     "extra_ssh_options", "master_discovery", "master_external_loadbalancer", "master_list",
@@ -73,7 +74,8 @@ package struct PracticeCopy: Sendable {
       own.insert(source.network.gateway)
     }
     var found: Set<String> = []
-    // These two parameters are always kept, because neither makes a node connect to another host.
+    // `no_proxy` and `exhibitor_admin_password` are never omitted from the copy, because neither
+    // makes a node connect to another machine.
     for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
       let named = addresses(in: given[name] ?? "")
       let isClusterSpecific =
@@ -135,7 +137,7 @@ package struct PracticeCopy: Sendable {
       ReservedRange(name: "\(address) (\(what))", span: address.rawValue...address.rawValue)
     }
     var found = source.nodes.map { single($0.address, "node \($0.name)") }
-    // A cluster without hypervisors has no libvirt network to avoid.
+    // An original cluster without hypervisors has no libvirt network that the copy must avoid.
     if !source.hypervisors.isEmpty {
       let cidr = source.network.cidr
       found.append(ReservedRange(name: "the original's network \(cidr)", span: span(of: cidr)))

@@ -6,16 +6,19 @@ package import ForgeModel
 ///
 /// The same input always produces the same bytes, which `adopt` relies on.
 package struct RecoveredGenconf: Sendable {
-  /// These are the contents of `cluster.yaml`, including any secrets in the configuration.
+  /// These are the contents of the reconstructed DC/OS configuration, `genconf/cluster.yaml`,
+  /// including any secrets.
   package let config: [UInt8]
-  /// Maps paths in `genconf/` to the detect scripts, and to the custom check programs once those
-  /// are downloaded.
+  /// Maps each path in `genconf/` to the contents of a detection script such as `ip-detect`, or of
+  /// a custom check program once that was downloaded from the node.
   package var scripts: [String: [UInt8]]
-  /// These parameters were rewritten because their original path does not name a file directly in
-  /// `genconf/`.
+  /// These script path parameters were reset to their default, because the original path does not
+  /// name a file directly in `genconf/`.
   package private(set) var movedPaths: Set<String> = []
-  /// Contains the detect scripts as originally generated, keyed by the paths in the node's own
-  /// configuration.
+  /// Contains the detection scripts, such as `ip-detect`, as DC/OS generated them before any edits
+  /// on the node.
+  ///
+  /// The keys are the paths in the node's own configuration.
   package private(set) var originalScripts: [String: [UInt8]] = [:]
   /// Lists the scripts in `/opt/mesosphere/bin` that were edited on the node and have no source
   /// file in `genconf/`.

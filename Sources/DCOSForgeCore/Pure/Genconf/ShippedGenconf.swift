@@ -73,7 +73,8 @@ extension ShippedGenconf {
     return files
   }
 
-  /// Returns true if a file originates from ``starter``, even if it was edited since.
+  /// Returns true if a genconf file still has a placeholder or note from ``starter``, which shows
+  /// that `init` wrote it, even if it was edited since.
   package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
     [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
   }
@@ -88,7 +89,7 @@ extension ShippedGenconf {
   /// Replaces the placeholder in `ip-detect` with the first master's address.
   ///
   /// The result is byte for byte what dcosforge up to 0.2.0 wrote, because nodes record the
-  /// script's digest.
+  /// script's digest, and any difference would count as a change.
   package static func expanding(ipDetect: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
     guard let master = cluster.nodes(.master).first else { return ipDetect }
     return ipDetect.replacing(Array(peer.utf8), with: master.address.description.utf8)

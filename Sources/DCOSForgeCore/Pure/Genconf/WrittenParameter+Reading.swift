@@ -5,8 +5,8 @@ extension WrittenParameter {
   /// Returns the top-level parameters of a DC/OS configuration, in file order.
   ///
   /// In a block-style file, each parameter keeps its original lines, because earlier dcosforge
-  /// releases computed their recorded inputs from those lines. A file that is not a mapping is
-  /// treated as a single parameter.
+  /// releases used those lines to record what DC/OS's installation files were generated from. A
+  /// file that is not a mapping is treated as a single parameter.
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
     let values = ParameterValue.all(in: config)
     var parameters = written(in: config)
@@ -26,8 +26,8 @@ extension WrittenParameter {
 
   private static func written(in config: [UInt8]) -> [WrittenParameter] {
     let lines = SourceText(config).lines
-    // Any DC/OS version will do here, because the PyYAML rewrites are the same for all and preserve
-    // line numbers.
+    // Any DC/OS version will do here, because the rewrites that let libyaml parse what PyYAML
+    // accepts are the same for all versions and preserve line numbers.
     let bytes = PyYAMLDialect(version: .default).read(config, file: "").bytes
     guard let outline = try? GenconfOutline(bytes) else {
       return [
@@ -50,7 +50,7 @@ extension WrittenParameter {
         parameters.append(entry.parameter(startingAt: line))
       } else if parameters.isEmpty || line.hasPrefix("...") && !isInside {
         // Document markers such as `---` and `...` count as parameters, because earlier dcosforge
-        // releases recorded them too.
+        // releases included them when they recorded a configuration.
         let parts = line.split(separator: ":", maxSplits: 1).map(String.init)
         parameters.append(
           WrittenParameter(name: parts.first ?? "", lines: Array(parts.dropFirst())))

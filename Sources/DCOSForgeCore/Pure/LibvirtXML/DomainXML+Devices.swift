@@ -49,10 +49,11 @@ extension DomainXML {
     return (update(type: "network", source: network), update(type: type, source: source))
   }
 
-  /// Reads the domain's disks and interfaces into the record, and lists the devices that dcosforge
+  /// Reads the domain's disks and interfaces into `record`, and lists the devices that dcosforge
   /// did not add.
   ///
-  /// The node's own disks are vda, its seed image, and the data disks in its metadata.
+  /// The disks that dcosforge adds are vda, the seed image, and the data disks in the domain's
+  /// metadata.
   static func readDevices(of domain: XMLTree?, into record: inout DomainRecord) {
     let devices = domain?.first("devices")
     record.disks = diskRecords(of: domain)

@@ -16,8 +16,8 @@ extension DomainXML {
     return domain.rendered
   }
 
-  /// Applies the given parts and the metadata of `wanted` to a domain's XML, leaving everything
-  /// else unchanged.
+  /// Applies the settings named in `parts`, and the metadata, from `wanted` to a domain's XML,
+  /// leaving everything else unchanged.
   ///
   /// `data` contains the paths of the data volumes.
   ///

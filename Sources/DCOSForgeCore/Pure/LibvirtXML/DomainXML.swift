@@ -245,7 +245,8 @@ package enum DomainXML {
     metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
     let pending = root["pending"]?.split(separator: " ") ?? []
     metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
-    // dcosforge up to 0.3.0 writes `wipe`, and erases the disks of any VM that has it.
+    // dcosforge up to 0.3.0 writes the single flag `wipe` for these two states, and erases the
+    // disks of any VM that has that flag.
     if pending.contains("wipe") { metadata.pending.formUnion([.replacement, .wiping]) }
     return metadata
   }
@@ -261,7 +262,7 @@ package enum DomainXML {
     XMLElement("shutdown", ["requested": String(time)]).rendered
   }
 
-  /// Fills in the fields of the record that are available only from the domain's XML, such as its
+  /// Fills in the fields of `record` that are available only from the domain's XML, such as its
   /// devices.
   package static func read(_ xml: String, into record: inout DomainRecord) {
     let root = XMLTree(xml, root: "domain")

@@ -1,8 +1,8 @@
 package import ForgeModel
 import FoundationXML
 
-/// Renders and parses the XML of a lease, which is a minimal domain whose metadata names the
-/// holder.
+/// Renders and parses the XML of a lease, which is the cluster's lock in the form of a minimal
+/// domain whose metadata names the holder.
 package enum LeaseXML {
   package static let namespace = "urn:dcosforge:lease:1"
   package static let prefix = "dcosforge"

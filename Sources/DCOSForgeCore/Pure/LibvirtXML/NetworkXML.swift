@@ -93,7 +93,7 @@ package enum NetworkXML {
     var address: String
     var names: [String]
 
-    /// Creates the entry that ``NetworkXML/render(_:)`` writes for a host.
+    /// Creates the entry that ``NetworkXML/render(_:)`` writes for a node.
     package init(_ host: NetworkDefinition.Host, domain: String) {
       address = host.address.description
       names = [host.name.description, "\(host.name).\(domain)"]

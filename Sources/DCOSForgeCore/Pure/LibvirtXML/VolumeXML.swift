@@ -3,7 +3,7 @@ import FoundationXML
 
 /// Renders and parses the XML of volumes (`https://libvirt.org/formatstorage.html`).
 package enum VolumeXML {
-  /// The backing file of an overlay, given by its path on the hypervisor host and its format.
+  /// The backing file of a qcow2 overlay, given by its path on the hypervisor host and its format.
   package struct Backing: Hashable, Sendable {
     var path: String
     var format: String

@@ -1,8 +1,8 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// The DC/OS configuration that is active on a node, together with the inputs that dcosforge
-/// recorded there.
+/// The DC/OS configuration that is active on a node, together with dcosforge's note on that node of
+/// what the configuration was generated from.
 package struct ActiveConfiguration: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "active"
@@ -10,8 +10,10 @@ package struct ActiveConfiguration: Hashable, Sendable {
     package var release = ""
     /// This is the ID of the `dcos-config` package.
     package var id = ""
-    /// These are the configuration inputs that dcosforge recorded on the node, or empty if it
-    /// recorded none.
+    /// These are the values that the DC/OS configuration was generated from, as dcosforge recorded
+    /// them on the node.
+    ///
+    /// The text is empty if it recorded none.
     package var inputs = ""
     /// This configuration ID was active when ``inputs`` was recorded.
     ///
@@ -63,7 +65,8 @@ package struct ActiveConfiguration: Hashable, Sendable {
 
   package init() {}
 
-  /// Returns nil if the report has no `active` record.
+  /// Reads the configuration from the output of a script on the node, or returns nil if that output
+  /// has no `active` record.
   init?(_ report: NodeReport) {
     guard let record = report.records(Record.kind, as: Record.self).last else { return nil }
     self.record = record
@@ -81,7 +84,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
     }
   }
 
-  /// This is the output that a node's script would print for this configuration.
+  /// This is the output that dcosforge's script on a node would print to report this configuration.
   package var text: String {
     let files: [String] = files.sorted { $0.key < $1.key }.map {
       NodeReport.line(FileRecord.kind, FileRecord(name: $0.key, base64: Data($0.value)))

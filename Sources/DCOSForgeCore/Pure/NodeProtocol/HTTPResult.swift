@@ -32,9 +32,8 @@ package struct HTTPResult: Codable, Hashable, Sendable {
   package var isRefused: Bool { status == 7 }
   /// This is true if no complete response arrived in time.
   package var isTimedOut: Bool { status == 28 }
-  /// This is true if `curl` itself failed.
-  ///
-  /// The excluded exit statuses mean success or a problem with the server (libcurl-errors(3)).
+  /// This is true if `curl` itself failed, which means that its exit status indicates neither
+  /// success nor a problem with the server (libcurl-errors(3)).
   package var isLocalFailure: Bool {
     ![0, 6, 7, 8, 18, 22, 28, 35, 47, 51, 52, 55, 56, 60, 63].contains(status)
   }

@@ -33,8 +33,9 @@ extension GenconfParameters {
     return ""
   }
 
-  /// Verifies a script file for which DC/OS reports a validation error, instead of crashing, if it
-  /// is missing.
+  /// Checks that a script exists and is readable text.
+  ///
+  /// For these scripts, DC/OS reports a missing file as a validation error instead of crashing.
   private static func script(_ path: String, _ files: GenconfContents) throws(GenconfError)
     -> String
   {
@@ -85,13 +86,13 @@ extension GenconfParameters {
     return ""
   }
 
-  /// Starting with 1.11.9, DC/OS disables IPv6 overlays when IPv6 is off, so this formula never
-  /// fails.
+  /// This formula never fails, because DC/OS 1.11.9 and later disable IPv6 overlay networks when
+  /// IPv6 is off.
   static let overlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfError) in inputs["dcos_overlay_network"]
   }
 
-  /// Up to 1.11.2, DC/OS rejects custom IPv6 overlays when IPv6 is off.
+  /// Up to 1.11.2, DC/OS rejects custom IPv6 overlay networks when IPv6 is off.
   static let oldOverlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfError) in
     let network = inputs["dcos_overlay_network"]

@@ -102,9 +102,10 @@ indirect enum GenconfOrigin: Sendable {
   case fixed(String)
   /// The formula always computes the value, and setting it in the file is an error.
   case fixedBy(GenconfFormula)
-  /// If the named parameter has the given value, the formula computes this value as in `fixedBy`.
+  /// If the named parameter has the given value, the formula computes this value, and setting it in
+  /// the file is an error.
   ///
-  /// Otherwise the fallback origin applies.
+  /// Otherwise the origin in the last associated value applies.
   case fixedIf(String, is: String, GenconfFormula, GenconfOrigin)
   /// The origin depends on the DC/OS version.
   ///
@@ -181,9 +182,9 @@ struct GenconfFormula: Sendable {
     self.compute = compute
   }
 
-  /// Creates a formula that only records its inputs.
+  /// Creates a formula that only declares which parameters it depends on.
   ///
-  /// Its result is empty, because no rule depends on the real value.
+  /// Its result is an empty string, because no validation rule depends on the real value.
   static func derived(from inputs: String...) -> GenconfFormula {
     GenconfFormula(inputs) { (_: Inputs) throws(GenconfError) in "" }
   }

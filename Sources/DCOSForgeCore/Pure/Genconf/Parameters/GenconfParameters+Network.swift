@@ -1,5 +1,5 @@
-/// These tables list the networking parameters, which cover DNS, virtual IPs, overlays, Admin
-/// Router and Calico.
+/// These tables list the networking parameters, which cover DNS, virtual IPs, overlay networks,
+/// Admin Router and Calico.
 extension GenconfParameters {
   static let dns: [Row] = [
     Row(
@@ -168,10 +168,9 @@ extension GenconfParameters {
       "not 1024, which the overlay uses; DC/OS does not check this"),
   ]
 
-  /// Returns the condition for a Calico parameter.
+  /// Returns the condition under which DC/OS reads a Calico parameter.
   ///
-  /// In versions that have `calico_enabled`, that parameter must be true in addition to the given
-  /// switches.
+  /// The given switches must hold, and `calico_enabled` must be true in the versions that have it.
   private static func calicoUse(_ switches: [GenconfSwitch]) -> GenconfUse {
     let enabled = GenconfSwitch(name: "calico_enabled", value: "true")
     return .varying([

@@ -15,7 +15,8 @@ struct PyYAMLDialect {
 
   init(version: DCOSVersion) { self.allowsFlowColon = GenconfSpan.v2_2.contains(version) }
 
-  /// The reader inserts a space after at most this many colons before it gives up.
+  /// libyaml rejects a colon directly before a bracket or comma, so the reader inserts a space
+  /// there and parses again, at most this many times.
   static let maximumRepairs = 20
 
   /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts.

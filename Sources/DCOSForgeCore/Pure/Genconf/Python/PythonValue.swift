@@ -127,6 +127,7 @@ enum GenconfError: Error, Hashable {
   case rejected(String, fix: String = "")
   /// The installer crashes with a Python traceback.
   case crash(String, fix: String = "")
-  /// The parameter is skipped because a value that it depends on has already been reported.
+  /// The parameter is not validated, because an error was already reported for a value that it
+  /// depends on.
   case skipped
 }

@@ -16,8 +16,8 @@ package struct PythonYAML {
     var message: String
     var position: SourcePosition?
     var fix = ""
-    /// This is true if the file exceeds a limit of dcosforge, in which case DC/OS might still
-    /// accept it.
+    /// This is true if the file exceeds a limit of dcosforge's parser, in which case DC/OS might
+    /// still accept the file.
     var isOwnLimit = false
   }
 

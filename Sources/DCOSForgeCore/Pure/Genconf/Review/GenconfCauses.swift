@@ -17,8 +17,8 @@ struct GenconfCauses {
   func key(for name: String) -> String {
     guard !isWritten(name), let formula = formula(of: parameter(name)) else { return name }
     let inputs = formula.inputs.map(key(for:))
-    // A formula lists the input that can make it fail last, because the earlier inputs have their
-    // own rules.
+    // Take the last input, because a formula lists the one that can make it fail at the end. The
+    // earlier inputs have validation rules of their own.
     return inputs.last(where: isWritten) ?? inputs.last(where: isSettable) ?? name
   }
 

@@ -28,8 +28,8 @@ extension GenconfReview {
     let written = given["resolvers"] == nil ? [] : list("resolvers")
     let hosts = Set(written.map { URLAuthority(of: $0).host })
     let planned = cluster.network.nameServers.map(\.description)
-    // Without network.resolvers, any resolver other than the example's is assumed to be the
-    // operator's deliberate choice.
+    // If the cluster file does not set `network.resolvers`, any resolver other than the one in the
+    // example configuration is assumed to be the operator's deliberate choice.
     guard !hosts.isEmpty, hosts != Set(planned),
       !cluster.network.resolvers.isEmpty || hosts == [Self.shippedResolver]
     else { return nil }

@@ -17,7 +17,8 @@ extension GenconfReview {
     /// use are routed.
     var isRouted = false
 
-    /// Returns true if an address inside this range is certain to be unreachable for DC/OS.
+    /// Returns true if the address, which must be inside this reserved range, is certain to be
+    /// unreachable for DC/OS.
     fileprivate func shadows(_ outer: ExternalAddress) -> Bool {
       outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
     }

@@ -10,7 +10,7 @@ import ForgeSupport
 /// change DC/OS's predicted verdict.
 struct GenconfReview {
   let version: DCOSVersion
-  /// This is the version that the nodes run before an upgrade.
+  /// This is the DC/OS version that the nodes run before an upgrade.
   let installed: DCOSVersion?
   let document: PythonYAML.Document
   /// Maps each parameter that the file sets to its value as a string.
@@ -30,7 +30,7 @@ struct GenconfReview {
   /// At most this many findings with the same ID are shown, and the rest are only counted.
   static let maximumFindingsPerID = 100
 
-  /// Runs every check, and returns the findings in a fixed order of checks.
+  /// Runs every check, always in the same order, and returns their findings.
   func findings() -> [GenconfFinding] {
     let all =
       keys() + notationFindings() + cloud() + durations() + names() + bootstrap() + masters()
@@ -202,9 +202,9 @@ struct GenconfReview {
 
   // MARK: Values
 
-  /// Reports an empty AWS or Azure key that Exhibitor needs.
+  /// Reports an empty AWS or Azure key that Exhibitor needs for its storage.
   ///
-  /// Later DC/OS versions accept the empty value.
+  /// The check is needed because the validation of newer DC/OS versions accepts the empty value.
   private func cloud() -> [GenconfFinding] {
     let needed = [
       ("exhibitor_azure_account_key", values["exhibitor_storage_backend"] == "azure"),

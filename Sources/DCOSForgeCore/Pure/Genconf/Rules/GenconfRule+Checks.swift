@@ -41,7 +41,9 @@ extension GenconfRule {
     }
   }
 
-  /// Validates a mapping from check names to their definitions, which must not be empty.
+  /// Validates a mapping from check names to their definitions.
+  ///
+  /// The mapping must contain at least one check.
   private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {
     guard case .dictionary(let checks) = value, !checks.isEmpty else {
       throw .rejected("checks must be a mapping with at least one check")

@@ -4,7 +4,7 @@ import ForgeSupport
 extension GenconfRule {
   /// Returns true if `inet_pton` accepts the text as an IPv4 address.
   ///
-  /// Throws a crash for a NUL character, as DC/OS's installer does.
+  /// Throws `GenconfError.crash` for a NUL character, on which DC/OS's installer crashes.
   static func isV4(_ text: String) throws(GenconfError) -> Bool {
     guard !text.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")

@@ -52,8 +52,8 @@ package struct ClockComparison {
       return reading.failures[.timedatectl]?.failure(of: "timedatectl") ?? .unknown("was not read")
     }
     let outside = offsetFromWorkstation.map { "\(Self.text($0)) this machine" }
-    // The cluster's own time server uses its local clock as the source, so the kernel's
-    // synchronization flag is meaningless there.
+    // A node that is the cluster's time server uses its local clock as the source, so the kernel's
+    // synchronization flag is meaningless on that node.
     if clock.isGood || clock.source == ClockRecord.local {
       // This is only a warning, because the workstation's clock may be the wrong one.
       return outside.map { .warn("the nodes agree, but are \($0)", .clockDiffers) }

@@ -5,7 +5,8 @@ import ForgeModel
 /// that result from it.
 extension ClusterHealth {
   func rootCause(hasZooKeeperQuorum: Bool) -> HealthCause? {
-    // A hypervisor host fault takes priority, because it can cause anything that the nodes report.
+    // A fault of a hypervisor takes priority, because it can cause any failure that the nodes
+    // report.
     if let node = nodes.first(where: { $0.role == .master && $0.hostFault?.state == .fail }) {
       return HealthCause(node: node.node, component: .machine)
     }
@@ -39,7 +40,7 @@ extension ClusterHealth {
       return switch check {
       case .docker: false
       // An unsynchronized clock keeps DC/OS's units from starting but does not stop running ones,
-      // so it counts only if the unit failed to start.
+      // so it counts as the cause only if the ZooKeeper or Mesos unit failed to start.
       case .clock: !isLogLost && node[store]?.units.isEmpty == false && !node.isStopped(store)
       case .exhibitor: !isLogLost
       default: true
@@ -67,10 +68,11 @@ extension ClusterHealth {
 
   /// Marks the failures that result from the root cause.
   ///
-  /// These are the failures that the cause explains on its own node. If the cause is on a master,
-  /// they also include later DC/OS components on the other masters, and DC/OS components on agents.
-  /// A failure on one agent never explains a failure on another. VMs that share an unresponsive
-  /// hypervisor or the same host fault are marked together.
+  /// On the cause's own node, these are the failures that the cause explains. If the cause is on a
+  /// master, they also include the DC/OS components on agents, and those on other masters that
+  /// follow the cause in troubleshooting order. A failure on one agent never explains a failure on
+  /// another. VMs whose hypervisor does not respond, or has a fault that affects them all, are
+  /// marked together.
   static func annotate(_ nodes: inout [NodeHealth], waitingOn cause: HealthCause) {
     let causeIsMaster = nodes.contains {
       $0.node == cause.node && $0.tier(of: cause.component) == .master
@@ -93,7 +95,8 @@ extension ClusterHealth {
       for part in nodes[index].components.indices
       where nodes[index].components[part].state == .fail {
         let component = nodes[index].components[part].component
-        // An agent's own services depend only on the masters' ZooKeeper, Mesos and DNS.
+        // Of the components on a master, an agent's services depend only on ZooKeeper, Mesos and
+        // DNS.
         let isLater =
           nodes[index].role == .master
           ? component > cause.component || nodes[index].waitsForQuorum.contains(component)
@@ -116,7 +119,7 @@ extension ClusterHealth {
 }
 
 extension NodeHealth {
-  /// Returns the role that a failure of the component affects.
+  /// Returns the role of the nodes that are affected if this component fails on this node.
   ///
   /// A master's broken connection to an agent counts as an agent failure, because only that agent
   /// is lost.

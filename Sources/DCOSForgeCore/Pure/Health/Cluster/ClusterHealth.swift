@@ -12,7 +12,7 @@ package struct ClusterHealth: Hashable, Sendable {
     case degraded
     /// ZooKeeper or Mesos has no quorum or no leader.
     case down
-    /// Too few masters responded to decide.
+    /// Too few masters responded to tell whether ZooKeeper and Mesos work.
     case unknown
 
     /// The exit code of `status`.
@@ -53,9 +53,9 @@ package struct ClusterHealth: Hashable, Sendable {
   /// Explains why the node checks are meaningless, for example because the cluster has no VMs or
   /// was created with other SSH keys.
   package var obstacle: ForgeError?
-  /// This is the run that currently holds the cluster's lease.
+  /// This is the dcosforge run that currently holds the cluster's lock.
   ///
-  /// It is read only if the cluster is unhealthy.
+  /// The holder is looked up only if the cluster is unhealthy.
   package var run: LockHolder?
   /// This is true if most nodes' clocks are more than a minute behind the workstation's.
   package var isBehindWorkstation = false
@@ -171,8 +171,8 @@ extension ClusterHealth {
     }
   }
 
-  /// Returns the known fault code of the first cause, or nil if nothing failed or the failure is
-  /// not a known fault.
+  /// Returns the fault code of the failure to investigate first, or nil if nothing failed or that
+  /// failure is not a known fault.
   package var faultCode: FaultCode? {
     firstCause.flatMap { self[$0] }.flatMap(KnownFaults.of)?.code
   }

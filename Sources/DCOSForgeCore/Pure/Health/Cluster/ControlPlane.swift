@@ -15,8 +15,8 @@ struct ControlPlane {
   /// On these masters, the probes of both ZooKeeper and Mesos were conclusive, with either a
   /// response or a refused connection.
   private var conclusiveMasters: Set<NodeName> = []
-  /// These two sets contain the masters whose ZooKeeper server, and whose Mesos master, reported
-  /// its state.
+  /// These two sets contain the masters whose ZooKeeper server reported its state, and those whose
+  /// Mesos master did.
   private var zooKeeperReporters: Set<NodeName> = []
   private var mesosReporters: Set<NodeName> = []
   /// These two sets contain the masters whose ZooKeeper is serving, and those where it is the
@@ -104,7 +104,8 @@ struct ControlPlane {
 
   var hasZooKeeperQuorum: Bool { serving.count > masters.count / 2 && zooKeeperLeaders.count == 1 }
 
-  /// Returns `down` or `unknown`, or nil if ZooKeeper and Mesos each have a quorum and one leader.
+  /// Returns `down` if ZooKeeper or Mesos lacks a quorum or a single leader, `unknown` if the
+  /// reports do not settle that, and nil if both work.
   var outage: ClusterHealth.Verdict? {
     guard !masters.isEmpty else { return nil }
     let quorum = masters.count / 2 + 1

@@ -53,7 +53,7 @@ struct LeaderView {
 
     /// Returns the time when the task started, or nil if it never did.
     ///
-    /// Even a task whose command crashes reaches one of these states first.
+    /// Even a task whose command crashes first reaches `TASK_STARTING` or `TASK_RUNNING`.
     var started: Double? {
       statuses.first { ["TASK_STARTING", "TASK_RUNNING"].contains($0.state) }?.timestamp
     }
@@ -141,8 +141,8 @@ struct LeaderView {
         if listed.contains(where: { $0.active != false && $0.connected != false }) {
           return .ok("\(name) is subscribed")
         }
-        // Without Marathon's framework ID, an unlisted framework is not a failure, because it may
-        // be subscribed under another name.
+        // If the framework's ID is not known, its absence from Mesos's list is not a failure,
+        // because it may be subscribed under another name.
         guard leader[component]?.state == .ok, !listed.isEmpty || marathonID != nil else {
           return .ok("\(name) was not checked")
         }
@@ -179,8 +179,8 @@ struct LeaderView {
   {
     let builtIn = Double(failed.count { ($0.executor ?? "").isEmpty })
     let exits = min(builtIn - (agent?.launchErrors ?? builtIn), leader?.executorExits ?? 0)
-    // Count each other framework as one app, because such frameworks give every run or instance a
-    // different task name.
+    // Count each framework other than Marathon as one app, because such frameworks give every run
+    // or instance a different task name.
     let apps = Set(
       failed.map { $0.framework == nil || $0.framework == marathonID ? $0.name : $0.framework })
     guard apps.count > 1 || exits >= 2 else { return .ok() }

@@ -1,18 +1,19 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Describes a fault of a hypervisor host that affects its VMs.
+/// Describes a fault of a hypervisor that affects its VMs.
 ///
-/// VMs with the same cause get equal values, so that the cause is reported only once.
+/// The VMs that suffer from the same fault get equal `HostFault` values, so that the fault is
+/// reported only once.
 package struct HostFault: Hashable, Sendable {
   /// The state is ``HealthState/fail`` if the fault explains why the node does not respond, and a
   /// warning otherwise.
   package let state: HealthState
   package let text: String
   package let code: FaultCode
-  /// This command fixes the fault.
+  /// This remedy is the command that fixes the fault.
   ///
-  /// It is nil if the remedy of the corresponding known fault applies.
+  /// If it is nil, the remedy from the catalog of known faults applies.
   package let remedy: Remedy?
 
   fileprivate init(_ state: HealthState, _ text: String, _ code: FaultCode, command: String? = nil)
@@ -27,8 +28,8 @@ package struct HostFault: Hashable, Sendable {
   package var warning: String { text + (remedy.map { "; \($0.text)" } ?? "") }
 }
 
-/// Detects host faults from the state of the cluster's network, storage pool and VMs on one
-/// hypervisor.
+/// Detects faults of one hypervisor from the state of the cluster's network, storage pool and VMs
+/// on it.
 package struct HostReview: Sendable {
   /// The nodes assume the standard Ethernet MTU.
   private static let standardMTU = 1500
@@ -56,7 +57,7 @@ package struct HostReview: Sendable {
     detachedCount = vms.count(where: \.isDetached)
   }
 
-  /// Returns the host fault that affects a VM, or nil if none is found.
+  /// Returns the hypervisor's fault that affects a VM, or nil if none is found.
   ///
   /// A running VM whose node responds gets at most a warning.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
@@ -136,8 +137,8 @@ package struct HostReview: Sendable {
       .warn, "its port \(tap) on \(location) has MTU \(mtu), below \(Self.standardMTU)", .pathMTU)
   }
 
-  /// Builds an `ip` command line, or returns nil if a name reported by the host would need shell
-  /// quoting.
+  /// Builds an `ip` command line, or returns nil if a name reported by the hypervisor would need
+  /// shell quoting.
   private static func ip(_ words: [String]) -> String? {
     let isPlain = words.joined().allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
     return isPlain ? (["ip"] + words).joined(separator: " ") : nil

@@ -5,7 +5,7 @@ import ForgeSupport
 /// Describes a failure that occurs in practice, including how to recognize it, its cause and its
 /// remedy.
 package struct KnownFault: Sendable {
-  /// Recognizes a known fault by text in the output of another program.
+  /// A text in another program's output that identifies a known fault.
   ///
   /// A sign never matches dcosforge's own messages, because the faults that dcosforge detects
   /// itself have a ``FaultCode``.
@@ -57,7 +57,8 @@ package struct KnownFault: Sendable {
 
     /// Describes the sign in words.
     ///
-    /// Keep the wording stable, because scripts parse it in the output of `explain -o json`.
+    /// Keep the wording stable, because operators' scripts parse it in the output of `explain -o
+    /// json`.
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {
@@ -74,7 +75,7 @@ package struct KnownFault: Sendable {
   package var title: String
   /// dcosforge reports the fault under this code.
   ///
-  /// It is nil if the fault is recognized only by its signs.
+  /// It is nil if the fault is recognized only by text in other programs' output.
   package let code: FaultCode?
   /// A match of any one of these signs identifies the fault.
   package var signs: [Sign]
@@ -93,8 +94,6 @@ package struct KnownFault: Sendable {
   /// Names the upstream code or documentation on which the entry is based.
   package var source: String
 
-  /// Creates an entry.
-  ///
   /// If `next` is nil, the remedy is `command` when that command fixes the fault, and the `fix`
   /// text otherwise.
   init(
@@ -118,7 +117,8 @@ package struct KnownFault: Sendable {
 
   private static let wipe = Remedy.wipe("NODE")
 
-  /// Converts a command into a remedy, or returns nil if the command only inspects.
+  /// Converts a command into a remedy, or returns nil if the command shows information without
+  /// fixing anything.
   private static func remedy(running command: String) -> Remedy? {
     if command.hasPrefix("dcosforge repair") { return .repair }
     let fixesFault = ["systemctl restart", "systemctl enable", "systemctl disable", "groupadd"]
@@ -159,7 +159,8 @@ package struct KnownFault: Sendable {
 
   /// Returns the fault without the remedies that need a VM.
   ///
-  /// An existing machine has no libvirt domain and no console that dcosforge could open.
+  /// A machine that dcosforge did not create has no libvirt domain and no console that dcosforge
+  /// could open.
   private var withoutVM: KnownFault {
     var fault = self
     if command.contains("virsh") || command.contains("dcosforge console") { fault.command = "" }
@@ -234,8 +235,8 @@ package enum KnownFaults {
     let findings = error.findings.map { "\($0.check) \($0.detail)" }
     let output = findings.isEmpty ? error.observed : findings.joined(separator: "\n")
     let coded = error.code.flatMap { named($0.rawValue) }
-    // Ignore signs for errors on the workstation, because its programs print the same messages as
-    // those on a node or hypervisor.
+    // For an error on the workstation, do not match the quoted output, because programs there print
+    // the same messages as those on a node or hypervisor.
     if error.category == .configuration || workstation.contains(where: { $0.id == coded?.id }) {
       return coded
     }

@@ -1,7 +1,7 @@
 /// These known faults concern proxies and certificates, as yum, dnf, curl and Docker report them.
 ///
-/// They must precede the package faults, because yum ends each of these errors with "No more
-/// mirrors to try".
+/// The catalog must list them before the package faults, because the first match wins and yum ends
+/// each of these errors with "No more mirrors to try".
 extension KnownFaults {
   static let downloads: [KnownFault] = [
     KnownFault(

@@ -39,7 +39,8 @@ extension KnownFaults {
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [
         .init(.journal(.exhibitor), "Unable to load database on disk"),
-        // A standalone ZooKeeper server logs this message instead.
+        // A standalone ZooKeeper server logs this message instead of "Unable to load database on
+        // disk".
         .init(.journal(.exhibitor), "exiting abnormally…ZKDatabase.loadDataBase"),
       ],
       cause:

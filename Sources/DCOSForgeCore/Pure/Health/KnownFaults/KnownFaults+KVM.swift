@@ -1,7 +1,7 @@
 /// These known faults keep QEMU from using KVM.
 ///
-/// They must follow the other host faults, because QEMU also reports a lack of memory as a KVM
-/// failure.
+/// The catalog must list them after the hypervisor's other faults, because the first match wins and
+/// QEMU also reports a lack of memory as a KVM failure.
 extension KnownFaults {
   static let kvm: [KnownFault] = [
     KnownFault(

@@ -114,8 +114,8 @@ extension KnownFaults {
     KnownFault(
       "agent-incompatible", "the agent refuses to start because its resources changed",
       signs: [
-        // DC/OS sets --reconfiguration_policy=additive. The last text is the message under the
-        // policy `equal`.
+        // DC/OS sets --reconfiguration_policy=additive. Mesos logs "Incompatible agent info" under
+        // the policy `equal`.
         .init(
           .journal(.mesosAgent), "Configuration change not permitted under",
           "Failed to perform recovery: Previous value of", "with different IP / hostname",

@@ -22,7 +22,8 @@ struct Connectivity {
     var target: Peer
     var number: Int
     var reason: String
-    /// This is nil for the web server on the bootstrap node.
+    /// This is the DC/OS port that was probed, or nil if the probe went to the web server on the
+    /// bootstrap node.
     var port: ClusterPort? { target.spec.role == .bootstrap ? nil : ClusterPort(rawValue: number) }
   }
 
@@ -125,7 +126,7 @@ struct Connectivity {
     let targets = failedPortProbes.compactMap { peers[$0.server] }
     guard let mtu = failedPortProbes.first?.lostPacketSize, !targets.isEmpty else { return }
     let masters = targets.filter { $0.spec.role == .master }
-    // The loss affects all ports, so it blocks every replicated store.
+    // Packet loss affects all ports, so it blocks every data store that the masters replicate.
     for master in masters {
       node.replicas?.blocked[master.spec.name, default: []] += ReplicatedStore.allCases.flatMap(
         \.ports)
@@ -199,7 +200,7 @@ struct Connectivity {
       worst.codes.isEmpty ? [.pathBlocked] : worst.codes)
   }
 
-  /// Returns the number of nodes with the same role that a node probes.
+  /// Returns how many other nodes of its own role the node probes.
   private func peerCount(of source: Peer) -> Int {
     let others = counts[source.spec.role, default: 1] - 1
     return source.spec.role == .master ? others : min(others, PathPlan.peerLimit)

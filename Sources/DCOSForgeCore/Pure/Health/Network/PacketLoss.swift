@@ -36,9 +36,10 @@ enum PacketLoss {
     }
   }
 
-  /// Describes the ping loss to each peer that exceeds the threshold.
+  /// Describes the ping loss to each peer for which it reaches ``lostPingThreshold``.
   ///
-  /// Only gaps between replies count, because a slow peer's last replies may still be in transit.
+  /// Only gaps between replies count as losses, because a slow peer's last replies may still be in
+  /// transit.
   private static func losses(_ seen: NodeObservation?) -> [String] {
     guard case .success(let reading)? = seen?.reading else { return [] }
     let replies = Dictionary(grouping: Set(reading.echoes), by: \.peer)

@@ -7,7 +7,7 @@ import ForgeSupport
 struct HealthEvaluator {
   let reading: HealthReport
   let node: NodeSpec
-  /// This is the version that the cluster file specifies.
+  /// This is the DC/OS version that the cluster file specifies.
   let version: DCOSVersion
 
   /// Evaluates a component's systemd units and probe responses, and returns the worst result.
@@ -121,7 +121,8 @@ extension HealthEvaluator {
       "ZooKeeper is serving; Exhibitor timed out, which is expected while a peer is unreachable")
   }
 
-  /// Describes the evidence that Exhibitor is still starting, or returns nil if it is not.
+  /// Returns a text that says what shows Exhibitor to be still starting, or nil if it is not
+  /// starting.
   ///
   /// Exhibitor is "latent" for 30 s before it starts ZooKeeper, and notices each state change only
   /// at its next poll (`MonitorRunningInstance.java` of dcos/exhibitor).

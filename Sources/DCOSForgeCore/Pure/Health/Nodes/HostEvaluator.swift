@@ -146,7 +146,7 @@ struct HostEvaluator {
 
   /// A file system counts as full if at most this percentage of its blocks or inodes is free.
   ///
-  /// The next constant is the threshold for a warning.
+  /// ``nearlyFullPercent`` is the threshold for a warning.
   private static let fullPercent: Int64 = 1
   private static let nearlyFullPercent: Int64 = 5
 
@@ -217,12 +217,13 @@ struct Firewall {
 
   private var rules: Observation {
     guard let filter = reading.filter else {
-      // A slow node may have run out of time before it reached iptables.
+      // On a slow node, the health script may have run out of time before it ran iptables.
       return Observation(reading.isComplete ? .warn : .unknown, "iptables timed out")
     }
     guard filter.status == 0 else {
-      // This is only a warning, so that it cannot fail a gate. A blocked port also fails the check
-      // of its service.
+      // A failure to run iptables is only a warning, so that it cannot block a command that waits
+      // for a healthy cluster. A blocked port is still noticed, because it fails the check of its
+      // service.
       return .warn(filter.failure(of: "iptables").seen)
     }
     let lines = ReportText.lines(filter.text)
@@ -231,8 +232,8 @@ struct Firewall {
       lines, ports: ports, for: node.address, among: cluster)
     if !blockingRules.rules.isEmpty {
       let seen = blockingRules.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
-      // A match is uncertain if a custom chain comes first, because that chain may already have
-      // accepted the packet.
+      // A blocking rule is only a warning if a jump to a custom chain precedes it, because that
+      // chain may already have accepted the packet.
       let isLossy = blockingRules.rules.contains { $0.contains("-m statistic") }
       return Observation(
         blockingRules.isCertain ? .fail : .warn, seen, [isLossy ? .packetLoss : .filterRule])

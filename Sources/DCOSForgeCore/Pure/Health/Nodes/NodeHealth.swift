@@ -65,7 +65,8 @@ package struct ComponentHealth: Hashable, Sendable {
   /// minute.
   package var isStarting: Bool { codes.contains(.exhibitorStarting) }
 
-  /// Excludes the check from the verdict, and prefixes the evidence with the state that was found.
+  /// Excludes the check from the cluster's verdict, and prefixes ``evidence`` with the state that
+  /// the check found.
   mutating func ignore() {
     evidence = found.rawValue.lowercased() + (evidence.isEmpty ? "" : ": \(evidence)")
     state = .ignored
@@ -112,7 +113,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var runsZooKeeper: Bool { zooKeeper != nil || waitsForQuorum.contains(.exhibitor) }
   /// This is true if the `connectivity` check fails because of a blocked path to a master.
   var isCutOffFromMaster = false
-  /// This is nil unless the node is a master.
+  /// This is the state of the master's replicas of the Mesos log, CockroachDB and etcd, or nil if
+  /// the node is not a master.
   var replicas: Replicas?
   /// This is true if the node's replica of the Mesos log is empty.
   ///
@@ -137,7 +139,7 @@ package struct NodeHealth: Hashable, Sendable {
 
   /// This is the DC/OS configuration that is active on the node.
   ///
-  /// It is set only if it may differ from the one that dcosforge has recorded.
+  /// It is nil unless that configuration may differ from the one that dcosforge has recorded.
   package var active: ActiveConfiguration?
   /// This is the number of agents that Mesos lists.
   ///
@@ -215,8 +217,8 @@ package struct NodeHealth: Hashable, Sendable {
     components[index] = ComponentHealth(component, observation)
   }
 
-  /// Replaces the evidence of each check that a slow node did not finish with a count of the checks
-  /// that it completed.
+  /// For each check that a slow node did not finish, replaces the message with the number of checks
+  /// that the node did complete.
   private mutating func markSlow() {
     let parts = components.indices.filter { ![.machine, .ssh].contains(components[$0].component) }
     let missing = parts.filter {

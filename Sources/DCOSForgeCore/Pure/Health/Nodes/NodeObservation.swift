@@ -35,9 +35,9 @@ package struct NodeObservation: Sendable {
   package struct Exchange: Hashable, Sendable {
     /// This is when the SSH connection attempt started.
     package var began: Int64
-    /// This is when the script was sent over the open connection.
+    /// This is when the health script was sent over the open connection.
     package var sent: Int64
-    /// This is when the script's complete output had arrived.
+    /// This is when the health script's complete output had arrived.
     package var received: Int64
 
     package init(began: Int64, sent: Int64, received: Int64) {
@@ -58,7 +58,7 @@ package struct NodeObservation: Sendable {
   package var hostFault: HostFault?
   /// Contains the node's health report, or the error that prevented it.
   package var reading: Result<HealthReport, ForgeError>
-  /// This is nil if the node sent no report.
+  /// This is the timing of the health request, or nil if the node sent no report.
   package var exchange: Exchange?
   /// Lists the IP addresses that the other nodes and the hypervisor associate with this machine.
   ///
@@ -68,7 +68,8 @@ package struct NodeObservation: Sendable {
   ///
   /// Either another machine uses this node's address, or this node uses another node's.
   var addressConflict: String?
-  /// These are the addresses of all nodes in the same evaluation, in ascending order.
+  /// These are the addresses of all nodes that are checked together with this one, in ascending
+  /// order.
   var clusterAddresses: [IPv4Address] = []
 
   /// This is true if nothing responds at the node's address.
@@ -101,8 +102,8 @@ package struct NodeObservation: Sendable {
   /// Returns the bounds, in milliseconds, on how far the node's clock is ahead of the
   /// workstation's.
   ///
-  /// The bounds hold because the script starts after the workstation sends it, and finishes before
-  /// the workstation receives its output.
+  /// The bounds hold because the health script, which reads the node's clock, starts after the
+  /// workstation sends it and finishes before the workstation receives its output.
   var clockOffset: ClosedRange<Int64>? {
     guard case .success(let reading) = reading, let time = reading.time, let exchange else {
       return nil

@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// Represents the result of one health probe, with its state, its evidence and any known fault
-/// codes.
+/// Represents the result of one health probe, with its state, a description of what was seen, and
+/// any known fault codes.
 struct Observation {
   var state: HealthState
   var seen: String

@@ -6,7 +6,7 @@ import ForgeNodeProtocol
 package enum Startup: Sendable {
   /// The component's own unit has just started.
   ///
-  /// This is also the case in a crash loop.
+  /// A unit in a crash loop looks the same.
   case own
   /// The node has just booted, or a service that the component depends on has just started.
   case dependency

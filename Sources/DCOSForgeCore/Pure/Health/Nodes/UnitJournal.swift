@@ -8,8 +8,9 @@ package struct UnitJournal: Sendable {
   private static let errorWords = ["error", "exception", "fail", "cannot", "emerg", "refused"]
   /// These messages look like errors but are harmless.
   ///
-  /// Exhibitor logs everything that `zkServer.sh` writes to standard error as an error, a single
-  /// ZooKeeper server always complains about being alone, and the unit polls ZooKeeper with curl.
+  /// Exhibitor logs as an error everything that `zkServer.sh` writes to standard error, a single
+  /// ZooKeeper server always complains about being alone, and Exhibitor's unit polls ZooKeeper with
+  /// curl.
   private static let harmlessMessages = [
     "Using config: ", "JMX enabled by default", "only one server specified", "] INFO ",
     "Failed to connect to localhost port 2181",

@@ -22,10 +22,11 @@ package struct LostReplicas: Hashable, Sendable {
     guard masters.count - lost.count < quorum, !survivors.isEmpty else { return nil }
   }
 
-  /// Returns the masters that must receive a copy of a surviving replica.
+  /// Returns the masters that must receive a copy of a surviving replica of the Mesos log.
   ///
-  /// It selects just enough for a quorum, which then has to include every survivor, so Mesos
-  /// recovers the latest entry among them. The remaining masters catch up from that quorum.
+  /// They are just enough to form a quorum together with the surviving replicas. That quorum has to
+  /// include every survivor, so Mesos recovers the latest entry that any of them has. The remaining
+  /// masters catch up from that quorum.
   package var recipients: [NodeName] { Array(lost.prefix(quorum - survivors.count)) }
 
   package var description: String {

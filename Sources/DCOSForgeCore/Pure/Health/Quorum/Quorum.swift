@@ -18,8 +18,9 @@ package struct QuorumRound: Hashable, Sendable {
     }
   }
 
-  /// Returns the error of a master on which the probe script failed, but only if no master has
-  /// reported.
+  /// If no master has reported, returns the error of one on which the probe script failed.
+  ///
+  /// Otherwise the result is nil.
   package var scriptFailure: ForgeError? {
     failures.count == readings.count ? failures.first { $0.category == .step } : nil
   }
@@ -35,16 +36,16 @@ package struct QuorumRound: Hashable, Sendable {
 /// - Exhibitor on every master lists exactly the planned servers, all serving, with that same
 ///   leader.
 ///
-/// ZooKeeper itself would need less, but DC/OS does not. See ``rule(for:)``.
+/// ZooKeeper itself needs only a majority, but DC/OS needs more. See ``rule(for:)``.
 package enum QuorumEvaluation: Hashable, Sendable {
   /// Describes one condition for the quorum that is not yet met.
   package struct Reason: Hashable, Sendable, CustomStringConvertible {
-    /// This is nil if the reason concerns the ensemble as a whole.
+    /// This is the master that the reason concerns, or nil if it concerns the ensemble as a whole.
     package var master: NodeName?
     /// This text describes the most recent observation.
     package var seen: String
 
-    /// This is nil unless the observation corresponds to a known fault.
+    /// This is the code of the known fault that was observed, or nil if there is none.
     package var code: FaultCode?
 
     package init(_ master: NodeName?, _ seen: String, code: FaultCode? = nil) {
@@ -58,7 +59,7 @@ package enum QuorumEvaluation: Hashable, Sendable {
 
   /// The quorum is verified.
   ///
-  /// The evidence contains one line for each master.
+  /// `evidence` has one line for each master that describes its state.
   case proved(leader: NodeName, evidence: [String])
   /// The quorum is not verified.
   ///
@@ -113,7 +114,8 @@ extension QuorumRound {
   }
 }
 
-/// Computes the reasons and the evidence for a ``QuorumEvaluation``.
+/// Computes a ``QuorumEvaluation``, which gives either the reasons why the quorum is not verified
+/// or the state of each master.
 struct QuorumEvaluator {
   let masters: [NodeSpec]
   /// ``reasons(_:)`` sets this to the single leader that the masters agree on.
@@ -142,7 +144,8 @@ struct QuorumEvaluator {
     var weightedReasons: [(weight: Int, reason: QuorumEvaluation.Reason)] = []
     for server in masters { weightedReasons += zooKeeper(server, readings) }
     for (observer, reading) in readings { weightedReasons += exhibitor(on: observer, reading) }
-    // Sort by weight, because a problem that several masters report is more likely to be the cause.
+    // Put the most likely cause first. A problem's weight grows with its severity and with the
+    // number of masters that report it.
     let order = weightedReasons.indices.sorted {
       (weightedReasons[$1].weight, $0) < (weightedReasons[$0].weight, $1)
     }
@@ -260,7 +263,8 @@ struct QuorumEvaluator {
     }
   }
 
-  /// Returns one line of evidence for each master, to be recorded in the run's journal.
+  /// Returns one line for each master that describes its state, to be recorded in the run's
+  /// journal.
   func evidence(_ round: QuorumRound, leader: NodeSpec) -> [String] {
     let count = masters.count
     let by = count == 1 ? "by itself" : "by all \(count) masters"
@@ -275,29 +279,30 @@ struct QuorumEvaluator {
   }
 }
 
-/// Opens once the quorum was verified in enough consecutive rounds and ZooKeeper has kept its
-/// leader for long enough.
+/// Decides when a run may stop waiting for the ZooKeeper quorum.
 ///
-/// A single round is not enough, because it can catch an ensemble just before it falls apart. The
-/// stability period starts when ZooKeeper itself reports serving, because Exhibitor notices that up
-/// to 30 s later. The period is waived if all servers joined the ensemble long ago.
+/// The gate opens once enough consecutive polling rounds have verified the quorum, and ZooKeeper
+/// has kept its leader for a stability period. A single round is not enough, because it can catch
+/// an ensemble just before it falls apart. The stability period starts when ZooKeeper itself
+/// reports serving, because Exhibitor notices that up to 30 s later. The period is waived if all
+/// servers joined the ensemble long ago.
 package struct QuorumGate: Hashable, Sendable {
   package enum State: Hashable, Sendable {
-    /// The gate is still closed.
+    /// The run must keep waiting for the quorum.
     ///
-    /// The associated values are the number of consecutive good rounds, and the problems in the
-    /// last round.
+    /// `good` counts the consecutive polling rounds that verified it, and `seen` lists the problems
+    /// in the last round.
     case awaiting(good: Int, seen: [QuorumEvaluation.Reason])
-    /// The gate is open.
+    /// The quorum is stable, so the run may continue.
     ///
-    /// The evidence comes from the last round.
+    /// `evidence` describes each master in the last polling round.
     case open(leader: NodeName, evidence: [String])
   }
 
   package let masters: [NodeSpec]
-  /// The gate requires this many consecutive good rounds.
+  /// This many consecutive polling rounds must verify the quorum before the run may continue.
   package let needed: Int
-  /// This is the number of consecutive good rounds so far.
+  /// This is the number of consecutive polling rounds that have verified the quorum so far.
   package private(set) var good = 0
   /// All servers must have been serving under the same leader, in every round, for at least this
   /// long.
@@ -311,7 +316,7 @@ package struct QuorumGate: Hashable, Sendable {
     self.stability = stability
   }
 
-  /// Processes one polling round and returns the gate's new state.
+  /// Processes one polling round, and returns whether the run must keep waiting for the quorum.
   ///
   /// `time` is the interval during which the round was read.
   package mutating func feed(_ round: QuorumRound, readDuring time: ClosedRange<Duration>) -> State

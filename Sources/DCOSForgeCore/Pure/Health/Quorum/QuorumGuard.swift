@@ -2,7 +2,8 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Decides whether a command may take down a master without costing a replicated store its quorum.
+/// Decides whether a command may take down a master without costing ZooKeeper, the Mesos log,
+/// CockroachDB or etcd its quorum.
 ///
 /// It also determines the order in which to take masters down.
 package struct QuorumGuard: Sendable {
@@ -26,11 +27,11 @@ package struct QuorumGuard: Sendable {
   package let masters: [(name: NodeName, standing: Standing)]
   /// This is true if the masters form an ensemble, or may have formed one in the past.
   private let isEnsemble: Bool
-  /// A master without an entry here is judged only by its ZooKeeper status.
+  /// Maps each master to the state of its Mesos log, CockroachDB and etcd replicas.
+  ///
+  /// A master without an entry is judged only by its ZooKeeper status.
   private let replicas: [NodeName: Replicas]
 
-  /// Creates a guard.
-  ///
   /// A master that is missing from `standings` counts as not verified to be serving.
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
@@ -72,8 +73,8 @@ package struct QuorumGuard: Sendable {
   ///
   /// A master is serving if every reporting master sees it serve, and they all see a single leader.
   ///
-  /// The reports of the masters to be wiped are ignored, unless all masters are to be wiped.
-  /// Otherwise a broken master could block its own replacement.
+  /// The reports of the masters to be wiped are ignored, so that a broken master cannot block its
+  /// own replacement. They do count if all masters are to be wiped.
   package static func standings(
     _ masters: [NodeSpec], wiping going: [NodeName], _ round: QuorumRound
   ) -> [NodeName: Standing] {
@@ -146,8 +147,8 @@ package struct QuorumGuard: Sendable {
 
   /// Returns the refusal to stop these masters, or nil if a majority keeps serving without them.
   package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
-    // Skip a store if none of these masters is voting in it, because stopping them cannot affect
-    // its quorum.
+    // Skip a replicated store in which none of the masters to be stopped is voting, because
+    // stopping them cannot affect its quorum.
     let stores = ReplicatedStore.allCases.filter { store in
       store == .zooKeeper || nodes.contains { replicas[$0]?.problems[store] == nil }
     }
@@ -183,8 +184,9 @@ package struct QuorumGuard: Sendable {
 
   /// Returns the problem that blocks upgrading this master, or nil if there is none.
   ///
-  /// All other masters must be serving, even if this one is not. CockroachDB and etcd count only
-  /// through the guard's required components, because the upgrade may be introducing them.
+  /// All other masters must be serving, even if this one is not. CockroachDB and etcd count only if
+  /// the components that were passed to the initializer as `requiring` cover them, because the
+  /// upgrade may be introducing these stores.
   package func blocker(upgrading master: NodeName) -> String? {
     problems(in: [.zooKeeper, .mesosLog]) { $0 != master }.first ?? blockedPaths.first
   }
@@ -195,8 +197,8 @@ package struct QuorumGuard: Sendable {
     blockedPaths(among: masters.map(\.name), in: ReplicatedStore.allCases)
   }
 
-  /// Returns one line for each selected master that does not count toward the quorum of every given
-  /// store.
+  /// Returns one line for each selected master that is not voting in at least one of the given
+  /// replicated stores.
   private func problems(
     in stores: [ReplicatedStore] = ReplicatedStore.allCases, on isChosen: (NodeName) -> Bool
   ) -> [String] {

@@ -41,15 +41,15 @@ package struct Replicas: Hashable, Sendable {
   /// Maps each other node to the ports on it that this master cannot reach.
   var blocked: [NodeName: [ClusterPort]] = [:]
 
-  /// Returns a copy with only the blocked ports, omitting the problems that may resolve by
+  /// Returns a copy that keeps the blocked ports and omits all other problems, which may resolve by
   /// themselves.
   package var pathsOnly: Replicas { Replicas(blocked: blocked) }
 
-  /// This value stands in for a master whose wipe is committed, and which cannot be queried because
-  /// its host key was replaced.
+  /// This value stands in for the replicas of a master whose wipe has begun, and which cannot be
+  /// queried because its host key was replaced.
   ///
-  /// Its log is assumed to be empty, as it may have been at the commit point, so that the guard
-  /// does not block the wipe halfway.
+  /// Its Mesos log is assumed to be empty, as it may have been when the wipe began, so that
+  /// ``QuorumGuard`` does not block the wipe halfway.
   package static let wiped = Replicas(isLogEmpty: true)
 
   static let unverifiedPaths = "its paths to the other masters are not verified"

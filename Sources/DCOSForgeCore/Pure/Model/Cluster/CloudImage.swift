@@ -3,9 +3,9 @@ package enum CloudImage: String, CaseIterable, Sendable {
   case centOS7 = "centos-7"
   case rocky8 = "rocky-8"
 
-  /// The image's download URL and checksum must never change.
+  /// This is the image's download URL and checksum, which must never change.
   ///
-  /// A different checksum would reimage every node.
+  /// With a different checksum, every existing node would have to be reimaged.
   package var source: ArtifactSource {
     switch self {
     // This is CentOS 7.9. Four unrelated projects agree on the checksum; upstream publishes it in

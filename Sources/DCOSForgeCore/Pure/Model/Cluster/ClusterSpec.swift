@@ -23,7 +23,7 @@ package struct ClusterSpec: Hashable, Sendable {
   package var parallel: ParallelSpec
   /// These health checks do not affect the cluster's health, and are named as `status` shows them.
   package var ignoredChecks: [String] = []
-  /// This is nil for a cluster that dcosforge installs.
+  /// These are the settings of an imported cluster, or nil for a cluster that dcosforge installs.
   package var imported: ImportedSpec?
   /// The nodes are in cluster file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
@@ -66,8 +66,8 @@ package struct ClusterSpec: Hashable, Sendable {
     String(name.map { $0 == "_" ? "-" : $0 }) + ".internal"
   }
 
-  /// Returns the text that is stored on an existing machine to record which cluster and node it
-  /// belongs to.
+  /// Returns the text that dcosforge stores on a machine that it did not create, to record which
+  /// cluster and node the machine belongs to.
   ///
   /// A cluster is identified by its name and its masters' addresses. An imported cluster uses its
   /// ID instead of the addresses, because masters behind a load balancer get new addresses when
@@ -84,8 +84,8 @@ package struct ClusterSpec: Hashable, Sendable {
     "\(name) \(node) \(nodes(.master).map(\.address.description).joined(separator: ","))"
   }
 
-  /// Returns whether the claim stored on an existing machine identifies it as the given node of
-  /// this cluster.
+  /// Returns whether `claim`, the ownership text stored on a machine that dcosforge did not create,
+  /// identifies that machine as the given node of this cluster.
   package func accepts(claim: String, of node: NodeName) -> Bool {
     let prefix = "\(name) \(node) "
     guard claim != self.claim(of: node) else { return true }
@@ -98,10 +98,12 @@ package struct ClusterSpec: Hashable, Sendable {
   /// These nodes run on machines that dcosforge did not create, and are in cluster file order.
   package var existingNodes: [NodeSpec] { index.existing }
 
-  /// Only an imported cluster may have no bootstrap node.
+  /// This is the bootstrap node.
+  ///
+  /// It can be nil only for an imported cluster.
   package var bootstrap: NodeSpec? { nodes(.bootstrap).first }
 
-  /// Nodes download DC/OS from this URL, which serves `genconf/serve` on the bootstrap node.
+  /// Nodes download DC/OS from this URL, at which the bootstrap node serves `genconf/serve`.
   ///
   /// The URL contains no password, so messages can show it.
   package var bootstrapURL: String {
@@ -211,15 +213,15 @@ package struct NetworkSpec: Hashable, Sendable {
   /// If nil, the cluster's default domain is used.
   package var domain: String?
 
-  /// These name servers are required to respond.
+  /// These are the name servers that must respond: the configured resolvers, or else the gateway.
   ///
-  /// In bridge mode the list is empty unless resolvers are configured, because the gateway may not
-  /// be a name server.
+  /// In bridge mode the gateway is not used, because it may not be a name server.
   package var nameServers: [IPv4Address] {
     resolvers.isEmpty && mode != .bridge ? [gateway] : resolvers
   }
 
-  /// A VM effectively uses only these resolvers, because resolv.conf(5) allows at most three.
+  /// These are the resolvers that a VM actually uses: the gateway if none is configured, or else
+  /// the first three, which is the limit in resolv.conf(5).
   package var guestResolvers: [IPv4Address] {
     resolvers.isEmpty ? [gateway] : Array(resolvers.prefix(3))
   }
@@ -307,7 +309,7 @@ package struct DCOSSpec: Hashable, Sendable {
   package var nginxArchive: ArtifactSource?
   /// This is the region name for Mesos fault domains, or nil to configure none.
   package var region: String?
-  /// If true, nodes unpack the DC/OS packages before `dcos_install.sh` runs.
+  /// If true, nodes unpack the DC/OS packages ahead of time, before `dcos_install.sh` runs.
   package var stagesPackages = true
 
   package init(version: DCOSVersion, installer: ArtifactSource, genconf: String) {
@@ -328,7 +330,7 @@ package struct SSHSpec: Hashable, Sendable {
 
   /// Returns the SSH settings for one node.
   ///
-  /// An existing machine may override the user and the port.
+  /// A machine that dcosforge did not create may have its own user and port.
   package func login(of node: NodeSpec) -> SSHSpec {
     var login = self
     login.user = node.existing?.user ?? user
@@ -338,7 +340,7 @@ package struct SSHSpec: Hashable, Sendable {
 
   /// Returns whether the login user is known to be root.
   ///
-  /// For an imported node, ssh_config may choose the user, who is then unknown.
+  /// The result is false for an imported node whose user is left to ssh_config.
   package func isRoot(on node: NodeSpec) -> Bool {
     if let imported = node.existing?.login { return imported.user == "root" }
     return login(of: node).user == "root"

@@ -15,7 +15,8 @@ package struct ImportedSpec: Hashable, Sendable {
   /// All nodes share these login settings, in which the host is left empty.
   package var login: OperatorLogin
 
-  /// This placeholder is needed because masters have no cluster ID until their first quorum.
+  /// This placeholder stands in for the cluster ID, which masters do not have until their first
+  /// quorum.
   package static let unknownID = "unknown"
 
   package init(
@@ -51,7 +52,8 @@ package struct OperatorLogin: Hashable, Sendable {
     login.host = host
     login.user = user ?? self.user
     login.port = port ?? self.port
-    // A master may be the jump host of the other nodes, and ssh refuses a loop.
+    // Connect directly if the target, such as a master, is itself the jump host, because ssh
+    // refuses a jump loop.
     let jump = jumpHost?.split(separator: ",").last.map { URLAuthority(of: $0).host }
     if jump == host || jump == "[\(host)]" { login.jumpHost = nil }
     return login

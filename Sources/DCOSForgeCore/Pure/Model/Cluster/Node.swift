@@ -90,7 +90,9 @@ package struct ExistingMachine: Hashable, Sendable {
   /// If nil, the cluster's SSH port is used.
   package var port: Int?
 
-  /// This is set only for the nodes of an imported cluster, which are reached through OpenSSH.
+  /// These are the settings for logging in with the operator's OpenSSH client.
+  ///
+  /// They are nil unless the node belongs to an imported cluster.
   package var login: OperatorLogin?
 
   /// This advice tells the operator how to reimage an existing machine by hand.
@@ -124,7 +126,8 @@ package struct NodeSpec: Hashable, Sendable {
   ///
   /// If nil, any hypervisor may run it.
   package var hypervisor: String?
-  /// This is nil if dcosforge creates a VM for the node.
+  /// This describes the machine that the operator provides for the node, and is nil if dcosforge
+  /// creates a VM instead.
   package var existing: ExistingMachine?
 
   /// Creates a node whose MAC address, unless given, is derived from its IP address.

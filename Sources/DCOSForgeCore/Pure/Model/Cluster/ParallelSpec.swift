@@ -10,32 +10,37 @@ package struct ParallelSpec: Hashable, Sendable {
   package var installs = 10 { didSet { explicit.installs = true } }
   /// Each batch of an upgrade contains this percentage of the agents, and at least one agent.
   package var upgradePercent = 10
-  /// This limits how many nodes boot, install prerequisites or generate DC/OS at once.
+  /// This limits how many nodes boot, install prerequisites or generate DC/OS's installation files
+  /// at once.
   ///
-  /// If nil, the limit is the number of host CPUs when VMs are emulated, and there is no limit
-  /// otherwise.
+  /// If nil, the limit is the number of the hypervisors' CPUs when VMs are emulated, and there is
+  /// no limit otherwise.
   package var preparations: Int?
   private var explicit = ExplicitLimits()
 
-  /// With this many installations sharing 1 Gbit/s, each node still downloads ten times faster than
-  /// the rate at which DC/OS aborts.
+  /// This caps the default number of concurrent installations.
+  ///
+  /// With this many sharing 1 Gbit/s, each node still downloads ten times faster than the rate
+  /// below which DC/OS aborts a download.
   private static let maxDefaultInstalls = 100
 
   package init() {}
 
   /// Derives the limits that the operator did not set from the total CPU count of all hypervisors.
   mutating func fillDefaults(processors: Int, emulates: Bool) {
-    // Staging packages on one node keeps at least two CPUs busy.
+    // Allow one installation per two CPUs, because unpacking DC/OS's packages on one node keeps at
+    // least two busy.
     if !explicit.installs { installs = max(installs, min(processors / 2, Self.maxDefaultInstalls)) }
-    // More steps than installations are allowed, because most steps of the other nodes only wait.
+    // Allow more concurrent steps than installations, because the nodes that are not installing
+    // mostly run steps that only wait.
     if !explicit.steps { steps = max(steps, 3 * installs) }
     if emulates { preparations = preparations ?? processors }
   }
 
-  /// Records which limits were set explicitly.
+  /// Records which limits the operator set explicitly.
   ///
-  /// Equality ignores this record, because `config show` prints the same text for a default and an
-  /// explicit value.
+  /// These flags do not affect equality, because `config show` prints the same text for a default
+  /// and an explicit value.
   private struct ExplicitLimits: Hashable {
     var steps = false
     var installs = false

@@ -58,7 +58,7 @@ extension ClusterSpec {
   /// CIDR ranges.
   package var nodeProxy: ProxySpec? {
     guard var proxy = site.proxy else { return nil }
-    // curl accepts the wildcard only if it is the sole entry.
+    // curl accepts `*` in `no_proxy` only if it is the sole entry.
     if proxy.exceptions.contains(where: { $0.split(separator: ",").contains("*") }) {
       return ProxySpec(url: proxy.url, exceptions: ["*"])
     }

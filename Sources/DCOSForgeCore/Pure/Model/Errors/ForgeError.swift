@@ -15,7 +15,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     case unreachable
     /// A step failed on a node that is reachable.
     case step
-    /// A gate or a wait timed out.
+    /// A wait, such as for a quorum or for healthy nodes, timed out.
     case timeout
     /// dcosforge refuses to proceed, for example because of an unmanaged resource, a missing
     /// confirmation or quorum loss.
@@ -56,7 +56,8 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   }
   /// The note is free-form advice in addition to the remedies in ``next``.
   package private(set) var note: String
-  /// The code is set only if program logic or a known fault needs to recognize this error.
+  /// The code identifies the error for program logic or the catalog of known faults, and is nil if
+  /// neither needs to recognize it.
   package var code: FaultCode?
   /// This lists the individual failures if a check found several at once.
   ///
@@ -66,7 +67,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   package struct Finding: Hashable, Sendable {
     package var check: String
     package var detail: String
-    /// The fix is empty if none is known.
+    /// This text says how to fix the failure, and is empty if no fix is known.
     package var fix: String
 
     package init(check: String, detail: String, fix: String) {
@@ -133,7 +134,7 @@ package enum ExitStatus: Int32, Sendable, CaseIterable {
   /// A node does not respond.
   case unreachable = 5
   case step = 6
-  /// A gate or a wait timed out.
+  /// A wait, such as for a quorum or for healthy nodes, timed out.
   case timeout = 7
   case refused = 8
   /// Another run holds the cluster's lock.
@@ -149,8 +150,8 @@ package enum ExitStatus: Int32, Sendable, CaseIterable {
 }
 
 extension ExitStatus {
-  /// This is true if a run with this exit status may have failed for a reason on the cluster, so
-  /// that diagnostic evidence is worth collecting.
+  /// This is true if a run with this exit status may have failed because of a problem in the
+  /// cluster, so that a diagnostic bundle is worth collecting.
   package var shouldCollectEvidence: Bool {
     switch self {
     case .internalFault, .hypervisor, .unreachable, .step, .timeout: true
@@ -166,8 +167,8 @@ extension ForgeError {
   package static let stopped = ForgeError(
     .interrupted, "stopped by the operator", advice: "run the command again", disposition: .final)
 
-  /// This is the same error in the category `refused`, for use when it was detected before any
-  /// change was attempted.
+  /// This is a copy of the error with the category `refused`, for use when the error was detected
+  /// before any change was attempted.
   package var asRefusal: ForgeError {
     var refusal = self
     refusal.category = .refused

@@ -71,7 +71,7 @@ package struct DomainRecord: Hashable, Sendable {
   package struct TapDevice: Hashable, Sendable {
     package var isAttached: Bool
     package var isUp = true
-    /// This is nil if the bridge does not exist.
+    /// This tells whether the device's bridge is up, and is nil if the bridge does not exist.
     package var isBridgeUp: Bool?
     package var mtu: Int?
 
@@ -89,7 +89,8 @@ package struct DomainRecord: Hashable, Sendable {
   package var metadata: VMMetadata?
   /// This is the hypervisor's name in the cluster file.
   package var hypervisor = ""
-  /// This is the memory size of a running domain that has no dcosforge metadata to record its size.
+  /// This is the memory size of a running domain without dcosforge's metadata, which would
+  /// otherwise give the size.
   package var unmanagedDomainMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
@@ -99,7 +100,8 @@ package struct DomainRecord: Hashable, Sendable {
   package var isLinkDown = false
   /// If true, the tap device has left its bridge, which happens when the network is stopped.
   package var isDetached = false
-  /// This is nil unless the VM is running on the workstation itself.
+  /// This is the state of the VM's tap device, which is nil unless the VM is running on the
+  /// workstation itself.
   package var tapDevice: TapDevice?
   /// This is when dcosforge last requested a shutdown during the current boot, in seconds since
   /// 1970.
@@ -142,7 +144,8 @@ package struct DomainRecord: Hashable, Sendable {
   package func dataDisk(_ serial: String) -> Disk? {
     disks.first { $0.serial == serial }
       ?? disks.first { disk in
-        // A disk that was reattached by hand has lost its serial number.
+        // Also match the volume's name, because a disk that was reattached by hand has lost its
+        // serial number.
         disk.chain.map(\.fileName).contains {
           $0.hasPrefix("\(metadata?.node.description ?? "")-\(metadata?.generation ?? 0)-")
             && $0.contains(".\(serial).")

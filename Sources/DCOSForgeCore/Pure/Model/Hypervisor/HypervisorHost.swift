@@ -115,9 +115,10 @@ extension HypervisorSpec {
 }
 
 extension ClusterSpec {
-  /// Nodes are reached through this host, or directly from the workstation if this is nil.
+  /// This is the hypervisor host through which SSH reaches the nodes, or nil if the workstation
+  /// reaches them directly.
   ///
-  /// A network that libvirt creates is reachable only from its own host.
+  /// A network that libvirt creates is reachable only from its own hypervisor.
   package var jumpHost: HypervisorHost? {
     network.mode == .bridge ? nil : hypervisors.first?.host
   }

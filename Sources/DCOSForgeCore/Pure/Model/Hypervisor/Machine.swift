@@ -29,9 +29,10 @@ package struct NetworkDefinition: Hashable, Sendable {
   package var gateway: IPv4Address
   /// This is the nodes' DNS domain, ``ClusterSpec/domain``.
   package var domain: String
-  /// If true, the network's DNS server never forwards queries for ``domain``.
+  /// This is true if ``domain`` is the cluster's default, in which case the network's DNS server
+  /// never forwards queries for it.
   ///
-  /// This is false for a site's domain, which contains other names too.
+  /// Queries for a site's own domain are forwarded, because it contains other names too.
   package var usesDefaultDomain = true
   package var hosts: [Host]
 
@@ -80,7 +81,9 @@ package struct VolumeDefinition: Hashable, Sendable {
   ///
   /// It applies only to qcow2.
   package var backing: String?
-  /// If true, only QEMU may read the volume, even though it has no backing volume.
+  /// If true, only QEMU may read the volume.
+  ///
+  /// This is for a volume without a backing volume, because qcow2 overlays are always private.
   package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
@@ -241,7 +244,8 @@ package struct NetworkRecord: Hashable, Sendable {
   package var otherRanges: [IPv4Network] = []
   /// These are the network's static DHCP entries.
   package var hosts: [NetworkDefinition.Host]
-  /// This is nil unless the network is active on the workstation itself.
+  /// This is the state of the network's bridge, which is nil unless the network is active on the
+  /// workstation itself.
   package var localBridge: LocalBridge?
 
   /// The state of a network's bridge, as reported by the kernel of a local hypervisor.
@@ -319,15 +323,16 @@ package struct PoolDirectory: Sendable {
   /// This contains the bytes of each requested volume that could be read, keyed by name.
   package var downloads: [String: [UInt8]] = [:]
 
-  /// The limit is in bytes, and leaves ample room for a seed image of about 400 KiB.
+  /// This limits the size in bytes of a downloaded volume, and leaves ample room for a seed image
+  /// of about 400 KiB.
   package static let downloadLimit = 4 << 20
 
   package init(_ contents: PoolContents) { self.contents = contents }
 }
 
 extension PoolDefinition {
-  /// Returns the error for defining the pool over a directory that contains other files, or nil if
-  /// `files` is empty.
+  /// Returns the error that refuses to define the pool over a directory that already contains
+  /// `files`, or nil if there are none.
   package func refusal(over files: [String]) -> ForgeError? {
     files.min().map { first in
       ForgeError(
@@ -343,7 +348,7 @@ extension PoolDefinition {
 
   /// New pools are created below this directory.
   ///
-  /// SELinux lets virtlogd write console logs here, but not below `images`.
+  /// SELinux lets virtlogd write console logs here, but not below `/var/lib/libvirt/images`.
   package static let root = "/var/lib/libvirt/dcosforge/"
 
   /// Returns whether `destroy` may remove the pool's directory once it is empty.

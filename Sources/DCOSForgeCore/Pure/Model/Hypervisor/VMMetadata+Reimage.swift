@@ -1,6 +1,6 @@
 extension VMMetadata {
-  /// Returns the changes that cannot be applied to an agent while keeping its data disks and
-  /// reservations.
+  /// Returns the changes that cannot be applied by giving an agent a new system disk while it keeps
+  /// its data disks and Mesos reservations.
   package func changes(preventingReimageTo wanted: VMMetadata) -> [MachineChange] {
     let shrinks = wanted.workDiskSize < workDiskSize
     return MachineChange.changes(from: self, to: wanted).filter { change in
@@ -8,8 +8,8 @@ extension VMMetadata {
       case .role, .address: return true
       case .disk: return shrinks
       case .dataDisks:
-        // The affected disks include new disks that would be mounted over a directory of an
-        // existing disk.
+        // Compare the wanted disks whose mount point is at or below that of an existing disk, which
+        // includes new disks that would hide one of its directories.
         let affected = wanted.dataDisks.filter { new in
           dataDisks.contains { $0.containsPath(new.mount) }
         }

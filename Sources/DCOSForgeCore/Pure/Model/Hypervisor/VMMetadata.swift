@@ -26,11 +26,12 @@ package struct VMMetadata: Hashable, Sendable {
   /// A VM that was powered off before then must be created again, because a power cut corrupts the
   /// files of the first boot, and cloud-init does not write them twice.
   package var hasCompletedFirstBoot = false
-  /// If true, this is a temporary VM that only builds a prepared layer.
+  /// If true, this is a temporary VM whose only purpose is to build a disk image with the
+  /// prerequisites and DC/OS's packages preinstalled.
   ///
-  /// A run that finds it replaces it with the node's real VM.
+  /// A run that finds this VM replaces it with the node's real VM.
   package var isLayerBuilder = false
-  /// This is true for a master that has not yet passed a quorum gate.
+  /// This is true for a master that no run has yet verified to be part of a ZooKeeper quorum.
   ///
   /// A master without this flag may be part of a ZooKeeper ensemble, as may every VM whose metadata
   /// predates the flag.
@@ -47,13 +48,15 @@ package struct VMMetadata: Hashable, Sendable {
   ///
   /// dcosforge 0.3.0 and earlier did not record it.
   package var clusterID: String?
-  /// A run has started or committed to this work on the VM, and any later run finishes it.
+  /// This is the unfinished work on the VM, which a run has started or committed to, and which any
+  /// later run finishes.
   package var pending: Set<PendingWork> = []
   /// The Mesos leader last listed the agent under this ID.
   ///
   /// The ID is stored because Mesos's registry keeps no address for an unreachable agent.
   package var agentID: String?
-  /// Unfinished work must not create or format the data disks with these serial numbers.
+  /// These are the serial numbers of the existing data disks, which a run must neither create nor
+  /// format when it finishes the ``pending`` work.
   package var keptSerials: [String] = []
   /// This lists the ``AuthorizedKey/label`` of each key in ``MachinePart/login``.
   ///
@@ -86,7 +89,8 @@ package struct VMMetadata: Hashable, Sendable {
     case installation
     /// Disks were attached or grown, but their file systems have not been created or grown yet.
     case disks
-    /// Blank disks replace lost ones, so the disks that are not in `keptSerials` may be formatted.
+    /// Newly created disks replace lost ones, so the disks that are not in `keptSerials` may be
+    /// formatted.
     ///
     /// This state is set together with `disks`.
     case newDisks = "new-disks"
@@ -94,20 +98,22 @@ package struct VMMetadata: Hashable, Sendable {
     case reactivation
     /// The VM was resized, and the node has not yet been seen to rejoin the cluster.
     case rejoin
-    /// The VM was defined over kept disks that had no metadata, so its address and keys are only
-    /// assumed until the node responds.
+    /// The VM was defined over the disks of a removed VM whose metadata was lost, so its address
+    /// and keys are only assumed until the node responds.
     case verification
-    /// A migration left these disks behind, and the VM has since run without them.
+    /// These disks stayed on the old hypervisor when the VM was migrated, and are outdated because
+    /// the VM has since run without them.
     ///
-    /// This state appears only in the metadata's copy in a pool.
+    /// This state appears only in the copy of the metadata that is stored in a pool.
     case superseded
     /// The operator has agreed to replace the VM, and its disks will be kept.
     case replacement
-    /// `wipe` started the replacement, which does not permit a later run to erase anything.
+    /// The `wipe` command started the VM's replacement, but this state does not permit a later run
+    /// to erase anything.
     ///
-    /// This state is set together with `replacement`.
+    /// It is set together with `replacement`.
     case wiping
-    /// The VM's system disk was missing, and may reappear.
+    /// The VM's system disk was missing when its replacement began, and may reappear.
     ///
     /// This state is set together with `replacement`.
     case missingDisk = "missing-disk"
@@ -115,7 +121,7 @@ package struct VMMetadata: Hashable, Sendable {
     ///
     /// This state is set together with `replacement`.
     case gone
-    /// The master had no finished installation that could be lost.
+    /// The master to be replaced had no finished DC/OS installation that could be lost.
     ///
     /// This state is set together with `replacement`.
     case uninstalled
@@ -124,7 +130,8 @@ package struct VMMetadata: Hashable, Sendable {
     /// The node gets a new system disk while keeping its data disks, and has not yet been seen to
     /// rejoin the cluster.
     case recovery
-    /// The agent is installed, and its trial task has failed or has not run yet.
+    /// The agent is installed, but the test task that verifies that it can run tasks has failed or
+    /// has not run yet.
     case trial
   }
 
@@ -195,8 +202,8 @@ package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
   case live
   /// The change takes effect when the VM next starts.
   case restart
-  /// The VM was created with SSH keys that are missing from the state directory, and those keys are
-  /// required.
+  /// The SSH keys that the VM was created with are missing from the state directory, and must be
+  /// restored.
   case keys
   /// The node needs a new VM.
   case reimage

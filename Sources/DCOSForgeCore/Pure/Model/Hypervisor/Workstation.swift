@@ -38,7 +38,8 @@ package struct Workstation: Hashable, Sendable {
 
     package var debianPackage: String { self == .ssh ? "openssh-client" : rawValue }
 
-    /// Returns what the program is needed for in this cluster, or nil if it is not needed.
+    /// Returns what this cluster needs the workstation program for, or nil if it does not need the
+    /// program.
     package func purpose(in spec: ClusterSpec) -> String? {
       switch self {
       case .curl:

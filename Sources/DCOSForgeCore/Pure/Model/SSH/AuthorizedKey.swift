@@ -6,8 +6,9 @@ package struct AuthorizedKey: Hashable, Sendable {
   /// The Base64 blob identifies the key regardless of its options and comment.
   package let blob: String
   package let type: String
-  /// This is nil if the text before the key type is not a single field, in which case sshd skips
-  /// the line.
+  /// These are the options before the key type.
+  ///
+  /// They are nil if that text is not a single field, in which case sshd skips the line.
   package let options: String?
   /// The comment is everything after the key, including whitespace.
   package let comment: String

@@ -1,6 +1,6 @@
 /// A cluster's SSH keys, which allow even the first connection to a node to verify its host key.
 package struct ClusterKeys: Hashable, Sendable {
-  /// One node's host key and generation.
+  /// One node's host key, and its generation number, which each wipe increments.
   package struct Host: Hashable, Sendable {
     package var key: HostKey
     /// The generation starts at 1, and each wipe of the node increments it.
@@ -36,7 +36,7 @@ package struct ClusterKeys: Hashable, Sendable {
   package var faults: [NodeName: ForgeError] = [:]
   /// This gives the error for each node that these keys cannot log in to.
   ///
-  /// Such a node's entry in `hosts` is only for planning.
+  /// Such a node's entry in `hosts` serves only to compute a plan, and not to connect.
   package var missing: [NodeName: ForgeError] = [:]
   /// The state directory's path is used only in messages.
   package var directory = ""

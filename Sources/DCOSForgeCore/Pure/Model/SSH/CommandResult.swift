@@ -11,7 +11,7 @@ package struct CommandResult: Hashable, Sendable {
   }
 
   package struct Delay: Sendable {
-    /// This time was spent waiting for logins to other nodes.
+    /// This is how long the login waited in line behind logins to other nodes.
     package var queue = Duration.zero
     package var login = Duration.zero
 
@@ -23,8 +23,9 @@ package struct CommandResult: Hashable, Sendable {
   package var standardError: String
   /// This counts the bytes of output that were discarded.
   package var omitted = 0
-  /// This time passed before the command started, and is set only by shells that log in as part of
-  /// running a command.
+  /// This is the time that passed before the command started.
+  ///
+  /// It is zero unless the shell logs in as part of running a command.
   @Uncompared package var delay = Delay()
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {
@@ -45,6 +46,8 @@ package struct CommandResult: Hashable, Sendable {
 
   /// Parses the standard output with `read`, unless a result for the same output and the same
   /// `more` is cached.
+  ///
+  /// `more` stands for any other input on which `read` depends.
   package func reading<More: Hashable, Value>(
     with more: More, _ read: () throws(ForgeError) -> Value
   ) throws(ForgeError) -> Value {

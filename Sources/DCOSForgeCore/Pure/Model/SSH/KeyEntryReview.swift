@@ -9,7 +9,8 @@ package struct KeyEntryReview {
   /// in the cluster file.
   package typealias Fault = (id: String, message: String, hint: String)
 
-  /// The image is nil if the operator supplies a custom one, which may have the latest OpenSSH.
+  /// This is the nodes' published cloud image, or nil if the operator supplies a custom image,
+  /// which may have the latest OpenSSH.
   private let image: CloudImage?
 
   package init(image: CloudImage?) { self.image = image }
@@ -29,7 +30,8 @@ package struct KeyEntryReview {
     "expiry-time": (7, 7), "permitlisten": (7, 8), "touch-required": (8, 2),
     "verify-required": (8, 4),
   ]
-  /// The limit is `SSH_MAX_PUBKEY_BYTES` minus the line break and the terminating NUL.
+  /// This is the maximum length of a line, which is `SSH_MAX_PUBKEY_BYTES` minus the line break and
+  /// the terminating NUL.
   private static let lineLimit = 16382
 
   package func fault(in line: String) -> Fault? {
