@@ -64,7 +64,9 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func dataDiskReusedFromRemovedVMIsNeitherFormattedNorOverwritten(isBlank: Bool) async throws {
+  func dataDiskMarkedAsPossiblyHoldingFilesIsNeitherFormattedNorOverwritten(isBlank: Bool)
+    async throws
+  {
     try node.program("usr/local/sbin/blkid", isBlank ? "exit 2" : "echo TYPE=xfs")
     try node.program("usr/local/sbin/head", "true")
     try node.write("run/dcosforge-disk/file", "kept")
