@@ -9,7 +9,7 @@ package struct InstallationRecord: Codable, Hashable, Sendable {
   package var state: String
   /// These are the roles in `/etc/mesosphere/roles`, separated by spaces.
   package var roles: String
-  /// This describes the evidence for ``state``.
+  /// This describes what was found on the node that led to ``state``.
   package var detail: String
   /// This is the active DC/OS version, which the preflight task does not report.
   package var release: String?

@@ -22,7 +22,6 @@ package enum NodeNumbers {
   package enum Port: NodeNumber { package static let range = 0...65535 }
   /// A process ID, which Linux limits to 2^22 (`PID_MAX_LIMIT`).
   package enum Process: NodeNumber { package static let range = 1...4_194_304 }
-  /// A syslog priority.
   package enum Priority: NodeNumber { package static let range = 0...7 }
   /// A count of bytes, blocks or inodes.
   package enum Size: NodeNumber { package static let range: ClosedRange<Int64> = 0...(1 << 53) }

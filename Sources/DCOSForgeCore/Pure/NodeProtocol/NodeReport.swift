@@ -10,7 +10,10 @@ import FoundationEssentials
 /// the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// The field is optional because throwing a decoding error is slower than the decoding itself.
+    /// This is the record's kind.
+    ///
+    /// It is optional because throwing a decoding error for an object without a kind is slower than
+    /// the decoding itself.
     var record: String?
   }
 

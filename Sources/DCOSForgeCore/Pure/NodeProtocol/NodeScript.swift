@@ -24,8 +24,8 @@ package struct NodeScript {
     self.command = command
   }
 
-  /// The arguments are the raw command line if there is one, and otherwise the values of the
-  /// variables.
+  /// This is the raw command line if the script was created from one, and otherwise the values of
+  /// the script's variables.
   var arguments: [String] {
     command.map { [$0] }
       ?? variables.flatMap { _, value in

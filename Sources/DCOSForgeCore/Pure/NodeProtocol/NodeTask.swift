@@ -21,7 +21,8 @@ package enum NodeTask: Hashable, Sendable {
   /// Checks, installs and verifies each prerequisite of DC/OS, printing one record per
   /// prerequisite.
   case prepare(Preparation)
-  /// Runs one of the operator's scripts detached, unless it has already succeeded on this node.
+  /// Runs one of the operator's scripts detached from the SSH session, unless it has already
+  /// succeeded on this node.
   case runScript(OperatorScript)
   /// Runs the given ip-detect script with an empty environment, as DC/OS would, and prints the
   /// result.
@@ -31,8 +32,8 @@ package enum NodeTask: Hashable, Sendable {
   case reachPeers([IPv4Address])
   /// Prints a file's SHA-256 as 64 digits, or nothing if the file does not exist.
   case checksum(path: String)
-  /// Runs `dcos_generate_config.sh` detached in the bootstrap directory, and waits for it to
-  /// finish.
+  /// Runs `dcos_generate_config.sh` on the bootstrap node, detached from the SSH session, and waits
+  /// for it to finish.
   case generate(GenerateRequest)
   /// Starts or recreates the nginx container that serves `genconf/serve`.
   case serve(NginxSettings)
@@ -41,8 +42,10 @@ package enum NodeTask: Hashable, Sendable {
   case fetchServed(url: String)
   /// Runs DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
   case preflight(Installation)
-  /// Unpacks the served packages, except the configuration, next to `/opt/mesosphere`, and prints a
-  /// ``StageReport``.
+  /// Unpacks the DC/OS packages that the bootstrap node serves next to `/opt/mesosphere`, ahead of
+  /// the installation, and prints a ``StageReport``.
+  ///
+  /// The configuration packages are not unpacked.
   case stagePackages(url: String)
   /// Runs `dcos_install.sh` and waits for it to finish.
   ///
@@ -78,10 +81,11 @@ package enum NodeTask: Hashable, Sendable {
   /// Marks a node of an imported cluster as managed, records its DC/OS configuration inputs, and
   /// prints an ``AuthorizeReport``.
   case claim(Adoption)
-  /// Reads or changes an imported cluster's lease on a master, and prints it.
+  /// Reads or changes the lease that a master of an imported cluster stores to keep concurrent
+  /// dcosforge runs out, and prints that lease.
   case lease(LeaseRequest)
-  /// Compares the configuration that an unmanaged bootstrap node serves with the one that this
-  /// master runs.
+  /// Compares the DC/OS configuration that this master runs with the one served by a bootstrap node
+  /// that dcosforge does not manage.
   case inspectServed(url: String)
   /// Reads ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
@@ -98,18 +102,20 @@ package enum NodeTask: Hashable, Sendable {
   /// Sends an operator API call to the Mesos leader, which is found through the master at this
   /// address.
   case callMesos(OperatorCall, at: IPv4Address)
-  /// Creates, lists or deletes trial apps through this master's Marathon, and prints a
-  /// ``TrialReport``.
+  /// Creates, lists or deletes dcosforge's small test apps through this master's Marathon, and
+  /// prints a ``TrialReport``.
   case trial(TrialRequest)
   /// Queries the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
-  /// Removes the machine-specific identity from the node's disk, and powers the VM off.
+  /// Removes the machine-specific identity from the node's disk so that the disk can back other
+  /// VMs, and powers the VM off.
   ///
   /// It refuses to run on a node that has DC/OS.
   case seal
   /// Authorizes a public key, given as a line of `authorized_keys`, to log in to the account.
   ///
-  /// If a claim is given, it refuses a machine that is already claimed as a different node.
+  /// A claim names the cluster and node that a machine belongs to. If one is given, the task
+  /// refuses a machine that already has a different claim.
   case authorize(key: String, account: String, claim: String? = nil)
   /// Applies the edit, if any, to the account's `authorized_keys`, and prints a ``KeysReport``.
   case setKeys(account: String, KeyEdit?)
@@ -158,7 +164,8 @@ extension NodeTask {
   /// idempotent and print JSON lines (``NodeReport``).
   package var script: String { nodeScript.text }
 
-  /// These are the parts of ``script`` that are not compiled into the executable.
+  /// These are the values that ``script`` is built from at run time, as opposed to the script files
+  /// that are compiled into dcosforge.
   package var arguments: [String] { nodeScript.arguments }
 
   private var nodeScript: NodeScript {

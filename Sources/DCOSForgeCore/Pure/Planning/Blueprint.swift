@@ -13,7 +13,8 @@ package final class Blueprint: Sendable {
   package let generation: GenerateRequest
   /// The identity has the names and UUIDs that depend only on the cluster's name.
   package let identity: ClusterIdentity
-  /// These metadata settings are the same for all VMs.
+  /// These are the settings recorded in VM metadata that are the same for all VMs, such as the
+  /// image and the network.
   let commonParts: [MachinePart: String]
   /// These are the parsed entries of `ssh.authorized_keys`.
   let listedKeys: [AuthorizedKey]
@@ -34,8 +35,8 @@ package final class Blueprint: Sendable {
     var generation = GenerateRequest(
       directory: Self.bootstrapDirectory, installer: wanted.installer.sum,
       inputs: GenerationInputs(wanted).text)
-    // A recovered installer gets its own file name, because the bootstrap node may have the last
-    // copy of the vendor's installer.
+    // An installer that was rebuilt from a node's packages gets its own file name, because the
+    // bootstrap node may have the last copy of the vendor's installer.
     if wanted.installer.isRecovered { generation.fileName = "dcos_generate_config.recovered.sh" }
     self.generation = generation
   }
@@ -90,7 +91,8 @@ package final class Blueprint: Sendable {
       backing: baseVolume.name)
   }
 
-  /// Returns the volume names for the node's current generation.
+  /// Returns the volume names for the node's current generation, which is the number that each wipe
+  /// of the node increments.
   package func volumes(
     _ node: NodeSpec, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
@@ -273,13 +275,14 @@ package enum MachineTransition: Hashable, Sendable {
   case keep
   /// The VM must be created.
   ///
-  /// Either none exists, or it was defined over kept disks with assumed settings that the cluster
-  /// file has since corrected.
+  /// Either none exists, or it was defined over an earlier VM's disks with assumed settings that
+  /// the cluster file has since corrected.
   case create
   /// The cluster's own VM must be created again, for the given reason.
   ///
-  /// Either its system disk has nothing of value, because its first boot was interrupted or it only
-  /// built a prepared layer, or it is an agent being reimaged with its data disks kept.
+  /// Either its system disk has nothing of value, because its first boot was interrupted or it was
+  /// used only to build a prepared disk image, or it is an agent that gets a new system disk and
+  /// keeps its data disks.
   case remake(DomainRecord, String)
   /// The cluster's own VM is off, paused or disconnected, and must be started.
   ///
@@ -287,7 +290,7 @@ package enum MachineTransition: Hashable, Sendable {
   case start(DomainRecord.State, [MachineChange])
   /// The VM is running, and needs a restart to apply these changes.
   case restart([MachineChange])
-  /// The VM is of an earlier generation, and its metadata records that the operator agreed to
+  /// The VM predates the node's latest wipe, and its metadata records that the operator agreed to
   /// replace it.
   case replace(DomainRecord)
   /// The cluster's own VM was created with settings that differ from the cluster file, and a
@@ -362,9 +365,9 @@ package enum MachineTransition: Hashable, Sendable {
 }
 
 extension DomainRecord {
-  /// This explains why the VM's system disk has nothing worth keeping, and is nil if it may have.
+  /// This explains why the VM's system disk has nothing worth keeping.
   ///
-  /// It is also nil for a domain without dcosforge metadata.
+  /// It is nil if the disk may be worth keeping, or if the domain has no dcosforge metadata.
   package var disposableDiskReason: String? {
     guard let metadata else { return nil }
     if metadata.isLayerBuilder { return "prepared layer build was not finished" }
@@ -376,8 +379,8 @@ extension DomainRecord {
 }
 
 extension Blueprint {
-  /// Returns whether the current masters may already have passed a quorum gate, and so may form a
-  /// ZooKeeper ensemble.
+  /// Returns whether dcosforge may already have verified the current masters' quorum, so that they
+  /// may form a ZooKeeper ensemble.
   ///
   /// The result comes from the hypervisor, so that an unreachable or misreporting node cannot
   /// change it. A disk without a domain has lost its metadata, and therefore counts as a possible

@@ -119,9 +119,9 @@ extension ClusterIdentity {
 
   /// Returns the volumes in `names` that belong to any generation of a node, with the disks first.
   ///
-  /// A disk of format 1 belongs to the node only if the node's domain uses it, or if its seed image
-  /// or console log exists too. Deleting in the returned order ensures that no disk outlives that
-  /// evidence.
+  /// A disk with a plain name (`NODE-N.qcow2`) belongs to the node only if the node's domain uses
+  /// it, or if its seed image or console log exists too. Deleting in the returned order ensures
+  /// that no disk outlives the files that prove its ownership.
   package func volumes(
     of node: NodeName, among names: [String], domains: [DomainRecord]
   ) -> [String] {
@@ -143,13 +143,13 @@ extension ClusterIdentity {
     return own.filter { $0.hasSuffix(".qcow2") } + own.filter { !$0.hasSuffix(".qcow2") }
   }
 
-  /// Returns the cluster's volumes that are named in format 1, with each node's disks before its
-  /// other volumes.
+  /// Returns the cluster's volumes that have plain names without a digest (`NODE-N.qcow2`), with
+  /// each node's disks before its other volumes.
   package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
     let unknown = names.filter { !isManagedVolumeName($0) }
     guard !unknown.isEmpty else { return [] }
-    // A retired node with format 1 disks leaves a volume of format 2 behind, which shows that the
-    // node belonged to the cluster.
+    // A retired node whose disks have plain names leaves behind a volume with a digest in its name,
+    // which shows that the node belonged to the cluster.
     let others = departed(among: domains).map(\.metadata.node) + names.compactMap(owner)
     let nodes = spec.nodes.map(\.name) + Set(others.filter { spec.node($0) == nil }).sorted()
     let candidates = candidates(among: domains)
@@ -168,9 +168,9 @@ extension ClusterIdentity {
       || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
-  /// Returns the volumes that record which settings the kept disks were created with.
+  /// Returns the volumes that record the settings of removed VMs whose disks were kept.
   ///
-  /// That is the metadata volume if there is one, and otherwise the seed image.
+  /// For each VM, that is the metadata volume if there is one, and otherwise the seed image.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in
@@ -188,13 +188,13 @@ extension ClusterIdentity {
     volume.hasSuffix(".qcow2") && !Blueprint.isBaseImage(volume) && !PreparedLayer.owns(volume)
   }
 
-  /// Returns the name of an empty marker volume, which records that another pool may contain kept
-  /// disks.
+  /// Returns the name of an empty marker volume, which records that another pool may contain disks
+  /// of the cluster's removed VMs.
   package func reference(toPool pool: String) -> String {
     "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
   }
 
-  /// This empty volume is created to test whether hosts share a pool.
+  /// This empty volume is created to test whether hypervisors share a pool.
   ///
   /// It is named like a marker that refers to the cluster's own pool, so a leftover is recognized
   /// as the cluster's and has no effect.
@@ -206,13 +206,13 @@ extension ClusterIdentity {
     return reference(toPool: pool) == volume ? pool : nil
   }
 
-  /// Returns the node that a volume of format 2 was created for, even if that node has left the
-  /// cluster file.
+  /// Returns the node that a volume named `NODE-N-DIGEST` was created for, even if that node has
+  /// left the cluster file.
   package func owner(of volume: String) -> NodeName? { origin(of: volume, isPlain: false)?.node }
 
   /// Parses the node and generation from a volume's name.
   ///
-  /// Pass true for `isPlain` if the volume is known to be of format 1.
+  /// Pass true for `isPlain` if the name is known to have no digest, as in `NODE-N.qcow2`.
   package func origin(of volume: String, isPlain: Bool) -> (node: NodeName, generation: Int)? {
     var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
     if ["seed", "console"].contains(parts.last) { parts.removeLast() }

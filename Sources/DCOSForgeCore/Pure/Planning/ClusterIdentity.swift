@@ -34,7 +34,7 @@ package final class ClusterIdentity: Sendable {
       defined?.path
       ?? disk.flatMap { disk in disk.lastIndex(of: "/").map { String(disk[..<$0]) } }
     // If both paths are the same directory, the existing spelling is kept, because domains and
-    // overlays refer to their files by it.
+    // qcow2 overlays refer to their files by that spelling.
     let named = hypervisor.poolPath.flatMap { existing?.isSamePath(as: $0) == true ? nil : $0 }
     let activePath: String? = defined.flatMap { $0.isActive ? $0.path : nil }
     return PoolDefinition(

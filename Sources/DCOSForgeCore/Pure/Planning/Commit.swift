@@ -38,15 +38,16 @@ package enum Commit: Hashable, Sendable {
 /// subsequent increment of the nodes' generations. After an interruption, any later run replaces a
 /// VM that has both the consent and an outdated generation, and keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
-  /// This is each node's highest existing generation, including that of its kept disks, so that the
-  /// next generation starts with empty disks.
+  /// This is each node's highest existing generation, including that of any disks left by its
+  /// removed VMs, so that the next generation starts with empty disks.
   package private(set) var generations: [NodeName: Int] = [:]
   /// These masters have no data that the wipe could lose.
   package let mastersWithoutData: Set<NodeName>
   fileprivate let nodesWithoutDisk: Set<NodeName>
   fileprivate let isWipeCommand: Bool
 
-  /// Returns nil unless the request has a wipe that is not committed yet.
+  /// Creates the decision for a requested wipe, and returns nil if the request has no wipe that
+  /// still needs to be recorded.
   package init?(
     _ wanted: WantedCluster, _ request: Request, _ replacement: Replacement,
     _ observed: ObservedCluster

@@ -74,18 +74,20 @@ struct ConvergencePlanner {
     }
     let stepRefusals = conflicts.erasureRefusals(steps) + files.refusals + retirementRefusals
     var refusals = nodeRefusals() + stepRefusals.map { Refusal($0) }
-    // Without the keys, the VMs may be someone else's, so no other advice about them is safe.
+    // Without the cluster's SSH keys, the VMs may be someone else's, so no other advice about them
+    // is safe.
     if let error = inventory.ownership.missingKeys,
       refusals.contains(where: { $0.error.code == .keysMissing })
     {
       return Plan(refusing: error.asRefusal)
     }
-    // A lost majority of masters is reported only if no other refusal, such as that of a renamed
-    // master, may explain it.
+    // A lost majority of masters is reported only if no other refusal, such as one about a renamed
+    // master, may explain the loss.
     if refusals.allSatisfy(\.isFixedByNewVM), let refusal = recovery.refusal {
       refusals = [Refusal(refusal)]
     }
-    // A VM is replaced only once nothing else is refused, so those refusals come last.
+    // Refusals that replacing a VM would resolve come last, because a VM is replaced only once
+    // nothing else is refused.
     let blocking = refusals.filter { !$0.isFixedByNewVM }
     let replaceable = refusals.filter(\.isFixedByNewVM)
     var plan = Plan(
@@ -126,7 +128,8 @@ struct ConvergencePlanner {
     let files = files.checks(steps, selected)
     let vms = MachineRefusals(inventory: inventory)
     steps.removeAll { $0.id.kind.stage > .machines && $0.id.kind != .markGone }
-    // Without a health check before the erasure, another master may have failed unnoticed.
+    // The quorum is checked again before a master's old disks are erased, because this plan has no
+    // health check and another master may have failed unnoticed.
     let masters = selected.filter {
       machines.removals.needsQuorumGuard($0)
         && $0.vm?.metadata.pending.contains(.uninstalled) == false
@@ -157,7 +160,7 @@ struct ConvergencePlanner {
     steps += machines.withLayers(nodeStates, installation.packagesForLayers).flatMap {
       nodeSteps($0) + settings.steps($0)
     }
-    // 3. Install or upgrade DC/OS: the bootstrap node, the masters, the quorum gate, the agents.
+    // 3. Install or upgrade DC/OS: the bootstrap node, the masters, the quorum check, the agents.
     steps += installation.installSteps + upgrades.steps + installation.scriptSteps
     // 4. Recover a lost majority of masters, and agents that keep their data disks.
     steps += recovery.steps(nodeStates) + nodeStates.flatMap(reimages.steps)
@@ -224,7 +227,8 @@ struct ConvergencePlanner {
   }
 
   private var unseen: [NodeName: String] {
-    // A restart is planned even for an unreachable node, so its steps are not a guess.
+    // Unreachable nodes that are due for a restart are not reported as unseen, because their
+    // restart is planned either way and so is not a guess.
     let restarting = Set(nodeStates.filter(\.needsRollingRestart).map(\.node.name))
     return observed.nodes.filter { !restarting.contains($0.key) }.compactMapValues { inside in
       if case .unreachable(let error) = inside { error.summary } else { nil }
@@ -264,7 +268,9 @@ private struct Refusal {
 }
 
 extension [PlannedStep] {
-  /// A prepared layer only saves time, so the failure to build one must not block other steps.
+  /// These are the steps except those that build a prepared disk image for new VMs.
+  ///
+  /// Such an image only saves time, so the failure to build one must not block other steps.
   fileprivate var withoutLayers: [PlannedStep] {
     filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
   }

@@ -20,13 +20,16 @@ package struct AuthorizeReport: Hashable, Sendable {
     var other: String?
   }
 
-  /// On an existing machine, this file records which cluster and node the machine belongs to.
+  /// On a machine that dcosforge did not create, this file records which cluster and node the
+  /// machine belongs to.
   package static let claimPath = "/var/lib/dcosforge/claim"
 
   /// This is true if the account did not already authorize the key.
   package var isNew: Bool
-  /// This is the machine's existing claim if it belongs to a different node, in which case nothing
-  /// was changed.
+  /// This names the cluster and node that the machine already belongs to if that is not the
+  /// requested node, and is nil otherwise.
+  ///
+  /// If it is set, nothing was changed.
   package var other: String?
 
   /// Throws a `step` error if the script failed or its output is truncated.

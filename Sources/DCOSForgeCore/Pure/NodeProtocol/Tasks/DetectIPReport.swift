@@ -123,10 +123,11 @@ package struct DetectIPReport: Hashable, Sendable {
       disposition: isTimedOut ? .retry : .afterFix, code: .detectIPWrong)
   }
 
-  /// This is a warning if the script is too slow for DC/OS's own check, and nil otherwise.
+  /// This is a warning if the ip-detect script is too slow for DC/OS's own check, and nil
+  /// otherwise.
   ///
-  /// It is not an error, because that check only reports, and an emulated or busy node is slow at
-  /// everything.
+  /// Slowness is not an error, because DC/OS's check only reports it, and an emulated or busy node
+  /// is slow at everything.
   package var slownessWarning: String? {
     guard let fastest = runs.map(\.milliseconds).min(), fastest > Self.limitMilliseconds else {
       return nil

@@ -6,13 +6,14 @@ import ForgeSupport
 package struct DiskSetup: Hashable, Sendable {
   package var disks: [DataDisk]
   package var role: NodeRole
-  /// The disks with these serial numbers must not be formatted.
+  /// The disks with these serial numbers may already contain data, and must not be formatted.
   package var kept: [String] = []
   /// If true, an agent is updated to offer the disks to Mesos.
   ///
   /// This is false before DC/OS is installed, when the agent may already have its resources file.
   package var updatesAgent = true
-  /// If true, a blank disk that is not in ``kept`` may replace a disk that was set up earlier.
+  /// If true, a blank disk whose serial number is not in ``kept`` may be formatted in place of a
+  /// lost disk that was set up earlier.
   package var replacesLost = false
 
   package init(_ disks: [DataDisk], role: NodeRole) {
@@ -25,13 +26,13 @@ package struct DiskSetup: Hashable, Sendable {
 package enum ZooKeeperRepair: Hashable, Sendable {
   /// Lists the corrupt epoch files without changing anything.
   ///
-  /// It lists none if no snapshot is intact either.
+  /// It lists none if the master has snapshots and all of them are damaged too.
   case inspectEpochs
   case repairEpochs
   /// Moves all of ZooKeeper's data aside.
   case reset
-  /// Prints, as ``SystemVolumes``, those of the given volumes that ZooKeeper's data does not
-  /// mention.
+  /// Prints, as ``SystemVolumes``, those of the given Mesos persistent volumes that ZooKeeper's
+  /// data does not mention.
   ///
   /// It changes nothing.
   case listUnknown(volumes: [String])

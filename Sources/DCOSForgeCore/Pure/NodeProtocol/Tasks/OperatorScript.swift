@@ -4,12 +4,12 @@ package import ForgeModel
 package struct OperatorScript: Hashable, Sendable {
   package let name: String
   package let content: String
-  /// A node records this digest of the phase and content, so that the same content runs only once
-  /// in each phase.
+  /// This is a digest of the script's phase and content, which a node records so that the same
+  /// content runs only once in each phase.
   package let digest: String
   let environment: [String]
-  /// The proxy, certificates and repositories in these settings are configured before the script
-  /// runs.
+  /// The proxy, certificates and repositories in these settings are configured on the node before
+  /// the operator's script runs.
   let preparation: Preparation
   let isImported: Bool
 

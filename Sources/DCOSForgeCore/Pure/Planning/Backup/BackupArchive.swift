@@ -22,7 +22,7 @@ package struct BackupArchive: Hashable, Sendable {
   /// This is true if the archive contains the overlay network's replicated log, which dcosforge
   /// 0.2.0 and earlier did not save.
   package var hasOverlay = false
-  /// These stores could not be verified, because their files are in an unknown format.
+  /// These parts of the backup could not be verified, because their files are in an unknown format.
   package var unverified: [BackupStore] = []
   /// The manifest lists these files as ones that could not be saved.
   package var missing = ""
@@ -39,8 +39,8 @@ package struct BackupArchive: Hashable, Sendable {
   /// Returns whether a node runs the DC/OS version that the backup was taken from.
   package func hasVersion(of node: NodeDescription) -> Bool {
     guard release.isEmpty else { return release == node.release }
-    // The DC/OS version determines every package ID except those of the configuration packages, so
-    // the IDs are compared instead.
+    // Without a recorded version, the package IDs are compared instead. The DC/OS version
+    // determines all of them except those of the configuration packages.
     let ids = [packages, node.about.packages].map { links in
       Set(
         links.split(separator: "\n").compactMap { $0.split(separator: "/").last }

@@ -7,7 +7,7 @@ package struct Restoration: Hashable, Sendable {
   package var backup: BackupArchive
   package var stores: [BackupStore]
   /// If true, the restore accepts a backup with a different cluster ID, and replaces the IAM
-  /// database even if it cannot be saved first.
+  /// database even if its current content cannot be saved beforehand.
   package var force = false
   /// If true, the restore may destroy persistent volumes that the backup does not know.
   package var destroysVolumes = false
@@ -21,8 +21,9 @@ package struct Restoration: Hashable, Sendable {
     stores = backup.stores
   }
 
-  /// Creates a restoration that rebuilds the masters from a survivor, whose archive does not exist
-  /// yet.
+  /// Creates a restoration that rebuilds the masters from a surviving master's data.
+  ///
+  /// The backup is a placeholder, because that data has not been archived yet.
   package init(rebuilding spec: ClusterSpec) {
     var backup = BackupArchive(path: "", file: .placeholder, clusterID: "", release: "")
     backup.hasUsers = spec.dcos.version.hasBouncer
@@ -38,7 +39,7 @@ package struct Restoration: Hashable, Sendable {
   /// real ensemble.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
-  /// These stores are replaced while their servers are stopped.
+  /// These databases are replaced while their servers are stopped.
   var offlineStores: [BackupStore] { stores.filter { $0 == .zooKeeper || $0 == .etcd } }
 
   package func request(

@@ -23,8 +23,8 @@ struct RestorePlanner {
     }
     var steps = restoreSteps
     var refusals: [ForgeError] = []
-    // The losses belong to the step that resumes the services, because the schedulers act on their
-    // restored data as soon as they run again.
+    // The lost tasks and volumes are attributed to the step that resumes the services, because the
+    // schedulers act on their restored data as soon as they run again.
     if restoration.stores.contains(.zooKeeper),
       let resume = steps.firstIndex(where: { $0.id.kind == .resumeServices })
     {
@@ -51,8 +51,8 @@ struct RestorePlanner {
     let backup = restoration.backup
     let masters = masters.values.map(\.about)
     let areNew = !masters.contains { $0.clusterID == backup.clusterID }
-    // The log is restored on all masters or on none, because restored replicas could outvote a
-    // replica that knows newer agents.
+    // The overlay network's replicated log is restored on all masters or on none, because restored
+    // replicas could outvote a replica that knows newer agents.
     let areEmpty = masters.allSatisfy { $0.lacksOverlay == true }
     let canFillEmptyReplicas = areEmpty && backup.hasOverlay
     guard restoration.stores.contains(.zooKeeper), areNew || canFillEmptyReplicas else {

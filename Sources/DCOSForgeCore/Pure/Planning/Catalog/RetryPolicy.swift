@@ -10,7 +10,8 @@ package struct RetryPolicy: Hashable, Sendable {
   static let never = RetryPolicy(attempts: 1, firstDelay: .zero)
   /// This policy is for hypervisor calls, which are cheap to repeat.
   package static let hypervisor = RetryPolicy(attempts: 3, firstDelay: .seconds(2))
-  /// This policy is for building a prepared layer, which starts from scratch on every attempt.
+  /// This policy is for building the prepared disk image that backs new VMs, which starts from
+  /// scratch on every attempt.
   static let layer = RetryPolicy(attempts: 2, firstDelay: .seconds(3))
   /// This policy is for node tasks, which are repeated if the connection breaks.
   ///

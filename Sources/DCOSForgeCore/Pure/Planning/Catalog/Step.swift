@@ -48,19 +48,19 @@ package enum StepKind: String, CaseIterable, Sendable {
   /// Stops the masters that survived the loss of a majority, and downloads the newest data among
   /// them.
   case saveSurvivor = "save-survivor"
-  /// Removes a node's VM of an earlier generation.
+  /// Removes the VM that a node had before it was wiped.
   ///
-  /// Its disks are kept unless the pool is too full.
+  /// The VM's disks are kept unless the pool is too full.
   case remove
   /// Saves an agent's checkpoint and erases its system disk, keeping its data disks.
   case reimage
   /// Restarts an agent on the system disk that an interrupted `reimage` step did not get to erase.
   case resumeAgent = "resume-agent"
-  /// Installs the prerequisites on the temporary VM that builds a prepared layer, while the DC/OS
-  /// packages are not yet served.
+  /// Installs the prerequisites on the temporary VM that builds the prepared disk image for new
+  /// VMs, before the bootstrap node serves the DC/OS packages.
   case layerBuilder = "layer-builder"
-  /// Builds a disk with the prerequisites and staged packages, which then backs the system disks of
-  /// new VMs.
+  /// Builds a disk image with the prerequisites and the unpacked DC/OS packages, which then backs
+  /// the system disks of new VMs.
   case preparedLayer = "prepared-layer"
   /// Shuts down a VM.
   case stop
@@ -69,7 +69,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   /// Reverts every VM's disks and definition to a snapshot.
   case revertSnapshot = "revert-snapshot"
   case deleteSnapshot = "delete-snapshot"
-  /// Deletes the selected kept disks on a hypervisor.
+  /// Deletes, on one hypervisor, the selected disks that were kept after their VMs were removed.
   case deleteDisks = "delete-disks"
   /// Removes everything that belongs to the cluster from a hypervisor.
   case destroy
@@ -86,7 +86,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case resolvers = "set-resolvers"
   /// Formats and mounts data disks, and grows file systems to fill their disks.
   case disks
-  /// Sets whether the VMs start with their host, as the cluster file specifies.
+  /// Sets whether the VMs start with their hypervisor, as the cluster file specifies.
   case autostart
   /// Marks the disks that a migration left behind as superseded, so that no VM boots from them.
   case recordMigration = "record-migration"
@@ -102,7 +102,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case prerequisites
   /// Verifies that ip-detect prints the node's address.
   case ipDetect = "ip-detect"
-  /// Verifies that the node can reach the nodes on other hosts.
+  /// Verifies that the node can reach the nodes on other hypervisors.
   case reachPeers = "reach-peers"
   /// Verifies that the cluster is healthy enough to be upgraded.
   case upgradeGate = "upgrade-gate"
@@ -131,12 +131,14 @@ package enum StepKind: String, CaseIterable, Sendable {
   case installMaster = "install-master"
   /// Upgrades DC/OS on the masters, one at a time.
   case upgradeMasters = "upgrade-masters"
-  /// Unpacks a backup on a master, as part of a restore or a rebuild.
+  /// Unpacks a backup on a master, as part of a restore or of rebuilding the masters from a
+  /// survivor.
   case stageBackup = "stage-backup"
-  /// Stops a master's services and replaces their data with the backup's, as part of a restore or a
-  /// rebuild.
+  /// Stops a master's services and replaces their data with the backup's, as part of a restore or
+  /// of rebuilding the masters from a survivor.
   case replaceData = "replace-data"
-  /// Starts a master's services again, as part of a restore or a rebuild.
+  /// Starts a master's services again, as part of a restore or of rebuilding the masters from a
+  /// survivor.
   case resumeServices = "resume-services"
   /// Repairs a corrupt epoch file so that ZooKeeper can load its data.
   ///
@@ -159,7 +161,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case restoreMesos = "restore-mesos"
   /// Restarts the node's services that cache data which the restore replaced.
   case restartClients = "restart-clients"
-  /// Clears a master's record of an unfinished rebuild.
+  /// Clears the marker on a master that says that rebuilding the masters from a survivor is
+  /// unfinished.
   case finishRebuild = "finish-rebuild"
   /// Registers an agent under a new ID, if it cannot use its old ID and runs no tasks.
   case resetAgent = "reset-agent"

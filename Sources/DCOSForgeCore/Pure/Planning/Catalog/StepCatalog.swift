@@ -187,8 +187,8 @@ package enum StepCatalog {
     StepRow(
       .upgradeGate, .once, stage: .bootstrap, retry: .never, typicalDuration: .seconds(5),
       limit: \.preflight, changes: false,
-      // The gate must wait for these steps, or it would occupy the concurrency slot that they need
-      // to make the cluster healthy.
+      // The health check before an upgrade must wait for these steps. Otherwise it could use up the
+      // concurrency limit and block the very steps that make the cluster healthy.
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
         .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
@@ -201,8 +201,8 @@ package enum StepCatalog {
     StepRow(
       .uploadInstaller, .each(.bootstrap), stage: .bootstrap, lane: .transfers, retry: .node,
       typicalDuration: .seconds(5), limit: \.transfer,
-      // A data disk or a script may mount the installer's directory. Waiting for the backup ensures
-      // that a refused upgrade keeps the old installer.
+      // A data disk or an operator's script may mount a file system at the installer's directory.
+      // Waiting for the backup ensures that a refused upgrade keeps the old installer.
       requires: [.step(.reachable), .step(.disks), .step(.preScripts), .step(.backup)]),
     StepRow(
       .generate, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true,
@@ -241,8 +241,8 @@ package enum StepCatalog {
         .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
       ], input: .installerChecksum),
 
-    // The staging command times out before the step does, and the node is then installed without
-    // staged packages.
+    // The command that unpacks the packages in advance times out before the step does, and the node
+    // is then installed without them.
     StepRow(
       .stagePackages, .each(.members), stage: .preflight, lane: .installs, retry: .never,
       typicalDuration: .seconds(70), limit: { $0.install + $0.answer + .seconds(60) },

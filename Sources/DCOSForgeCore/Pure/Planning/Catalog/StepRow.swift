@@ -102,7 +102,8 @@ package struct StepRow: Sendable {
     case some(StepKind, of: Nodes, String)
     /// Waits for every step of every other kind, except the listed kinds.
     case everything(but: [StepKind])
-    /// Waits for the steps in ``RejoinGates``, if the same run reinstalls the node.
+    /// If the same run reinstalls the node, waits for the steps that verify that the node can be
+    /// reinstalled (``RejoinGates``).
     case rejoinGates
   }
 }
@@ -119,8 +120,8 @@ package enum StepValue: String, Sendable {
 /// A concurrency limit that steps count against, named after its key under `parallel` in the
 /// cluster file.
 ///
-/// Every step also counts against `steps`. The separate limit `preparations` counts nodes rather
-/// than steps.
+/// Every step also counts against `parallel.steps`. The separate limit `parallel.preparations`
+/// counts nodes rather than steps.
 package enum Lane: Int, CaseIterable, Sendable {
   case steps, machines, transfers, installs
 

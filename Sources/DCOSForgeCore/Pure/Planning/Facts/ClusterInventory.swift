@@ -21,7 +21,8 @@ final class ClusterInventory: Sendable {
   /// This maps each hypervisor to the volumes in the cluster's pool, and has no entry for a pool
   /// that is not active.
   let volumes: [String: Set<String>]
-  /// This maps each hypervisor to the volumes that belong to prepared layers.
+  /// This maps each hypervisor to the volumes that belong to prepared disk images, which back the
+  /// system disks of new VMs.
   let layers: [String: Set<String>]
   /// On these hypervisors, the cluster's pool contains none of the VMs' disks.
   let hypervisorsWithEmptyPool: Set<String>
@@ -78,7 +79,8 @@ final class ClusterInventory: Sendable {
   var request: Request { blueprint.request }
   var replacement: Replacement { blueprint.replacement }
 
-  /// This is true if any hypervisor has a VM, kept disk or pool of the cluster.
+  /// This is true if any hypervisor has a VM or pool of the cluster, or a disk left by one of its
+  /// removed VMs.
   var hasObjects: Bool {
     !owned.isEmpty || !keptDisks.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
   }
@@ -107,8 +109,8 @@ final class ClusterInventory: Sendable {
     }
   }
 
-  /// Returns the disk's overlays that are in the same pool as its volume, from the top of the chain
-  /// down.
+  /// Returns the disk's qcow2 overlays that are in the same pool as its volume, from the top of the
+  /// chain down.
   func overlayVolumes(of disk: DivergedDisk) -> [VolumeID] {
     let volume = disk.volume
     guard let usage = diskUsage[volume.hypervisor],
@@ -134,8 +136,8 @@ final class ClusterInventory: Sendable {
     return metadata.hasCompletedFirstBoot && !awaitsFirstQuorum
   }
 
-  /// Returns one erased disk for each agent that can never return once the given kept disks are
-  /// erased.
+  /// Returns one disk from `erased` for each agent that has no VM or other disk left, and so can
+  /// never return after the erasure.
   func lastDisksOfAgents(among erased: [KeptDisk]) -> [KeptDisk] {
     let ids = Set(erased.map(\.id))
     let staying =
@@ -155,11 +157,11 @@ final class ClusterInventory: Sendable {
   }
 }
 
-/// A VM's disk that has gained overlays, or was replaced by a copy, since dcosforge created its
-/// volume.
+/// A VM's disk that has gained qcow2 overlays, or was replaced by a copy, since dcosforge created
+/// its volume.
 struct DivergedDisk {
   let volume: VolumeID
-  /// This is nil for the system disk.
+  /// This describes the data disk, and is nil if the disk is the system disk.
   let data: DataDisk?
   /// These are the paths of the overlays above the volume, or of the copy that replaced it.
   let files: [String]

@@ -9,7 +9,8 @@ package struct ClusterOwnership: Sendable {
   private let spec: ClusterSpec
   private var keys: ClusterKeys
   package let vms: [(record: DomainRecord, metadata: VMMetadata)]
-  /// This is the VMs' metadata or, if no VM exists, the copies stored with the kept disks.
+  /// This is the VMs' metadata or, if no VM exists, the copies stored with the disks that removed
+  /// VMs left behind.
   private let vmMetadata: [VMMetadata]
   private var userKey: String
 
@@ -50,9 +51,9 @@ package struct ClusterOwnership: Sendable {
   /// `adopt` need not compare cluster IDs, because it erases nothing and has to log in to the nodes
   /// anyway.
   package func refusal(comparingIDs: Bool) -> ForgeError? {
-    // VMs are also checked in groups by user key, because another cluster may be on just one of
-    // several hosts. A group of only agents is ignored, because `adopt` does not update agents that
-    // have left the cluster file.
+    // VMs are also checked in groups by user key, because another cluster of the same name may be
+    // on just one of several hypervisors. A group that consists only of agents is ignored, because
+    // `adopt` does not update the key of agents that have left the cluster file.
     let groups = Dictionary(grouping: vms.map(\.metadata)) { $0.parts[.userKey] }.values
       .filter { !$0.allSatisfy(\.mayRetire) }
     let foreign = ([vmMetadata] + groups).filter { !isOwn($0, comparingIDs: comparingIDs) }
@@ -88,7 +89,7 @@ package struct ClusterOwnership: Sendable {
     let hasID = vmMetadata.contains { $0.clusterID == spec.id }
     guard vmMetadata.contains(where: isInFile) else {
       // No VM matches the cluster file. That is legitimate if all agents were removed from it, and
-      // the other nodes are existing machines or have no VM.
+      // the other nodes have no VM or were not created by dcosforge.
       return vmMetadata.isEmpty || hasKey && hasID && vmMetadata.allSatisfy(\.mayRetire)
     }
     return hasKey || hasID || !comparingIDs

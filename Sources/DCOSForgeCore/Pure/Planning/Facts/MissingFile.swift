@@ -60,8 +60,8 @@ extension WantedCluster {
     guard !missing.isEmpty, plan.refusals.isEmpty else { return nil }
     var kinds = Set(plan.steps.map(\.id.kind))
     let bootstrap = plan.steps.filter { $0.id.node != nil && $0.id.node == spec.bootstrap?.name }
-    // A wipe of the bootstrap node needs the installer files, or no node could be installed
-    // afterward.
+    // A wipe of the bootstrap node needs the installer files, because without them no node could be
+    // installed afterward.
     if kinds.contains(.remove), bootstrap.contains(where: { $0.id.kind == .machine }) {
       kinds.formUnion([.generate, .serve])
     }

@@ -20,9 +20,10 @@ struct NodeState {
   /// This is the metadata for the new domain if the node reuses its system disk, and nil otherwise.
   var restoredMetadata: VMMetadata?
   let storage: NodeStorage
-  /// This says how the plan handles missing disks.
+  /// This says how the plan handles the node's missing disks.
   ///
-  /// It stays `intact` if the VM's transition takes precedence.
+  /// It stays `intact`, even if disks are missing, when the action planned for the VM takes
+  /// precedence.
   private(set) var outcome = NodeStorage.Outcome.intact
   private var replacementError: ForgeError?
   /// This is true if a reimage that keeps the node's data disks is planned or unfinished.
@@ -55,8 +56,8 @@ struct NodeState {
     guard let vm, !keepsDataDisks else { return }
     let isSelected = request.reimaging.contains(name)
     keepsDataDisks = isSelected || vm.metadata.isReimaging
-    // A reimage that left a broken installation is started again, because replacing the VM would
-    // mark the agent gone.
+    // A reimage that left a broken installation is started again, because replacing the VM instead
+    // would mark the agent gone in Mesos.
     if isSelected
       || vm.metadata.isReimaging && brokenNodeRefusal != nil
         && storage.missing.allSatisfy({ $0.data == nil })
@@ -103,10 +104,11 @@ struct NodeState {
     }
   }
 
-  /// This is true if the node's VM is of an earlier generation, and is about to be removed.
+  /// This is true if the node's VM predates the node's latest wipe, and is about to be removed.
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
-  /// This is true if blank disks replace missing ones without starting a new generation.
+  /// This is true if blank disks replace the node's missing disks, while the node keeps its
+  /// generation number and its other disks.
   var replacesDisks: Bool {
     let replacesSystemDisk = outcome == .newSystemDisk && !storage.hasCheckpoint
     return outcome == .newDataDisks || replacesSystemDisk
@@ -234,8 +236,8 @@ extension [NodeState] {
       return nodeState
     }
     let members = map { $0.node.role == .bootstrap ? $0 : assuming($0) }
-    // If any node needs to be installed, the bootstrap node gets no such assumption, because the
-    // installation must know what it serves.
+    // If any node needs to be installed, the bootstrap node is not assumed to be set up, because
+    // the installation must know what the bootstrap node serves.
     return members.contains { $0.installReason != nil } ? members : map(assuming)
   }
 

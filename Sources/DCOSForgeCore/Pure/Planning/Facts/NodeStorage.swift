@@ -12,7 +12,7 @@ struct NodeStorage {
 
   struct Disk {
     let id: VolumeID
-    /// This is nil for the system disk.
+    /// This describes the data disk, and is nil if the disk is the system disk.
     let data: DataDisk?
     let presence: Presence
 
@@ -24,13 +24,14 @@ struct NodeStorage {
     ///
     /// If the domain is missing, a new one is defined over the disks.
     case intact
-    /// A disk was deleted, and the running QEMU process has its last copy open.
+    /// A disk was deleted, and its only remaining copy is the file that the running QEMU process
+    /// has open.
     case lastCopy
     /// DC/OS is reinstalled on a new system disk, and the surviving data disks are kept.
     case newSystemDisk
     /// The system disk is kept, and blank disks replace the missing data disks.
     case newDataDisks
-    /// The node starts a new generation, and any disks of the old generation are kept.
+    /// The node gets a new VM with new disks, as after a wipe, and any old disks are kept.
     case replacement
     /// The node has no domain and no known disks to reuse.
     case empty
@@ -54,7 +55,8 @@ struct NodeStorage {
     case (.on, _): missing.isEmpty && missingBacking.isEmpty ? .intact : .lastCopy
     case (.off, .missing): hasData ? .newSystemDisk : .replacement
     case (.undefined, .missing): hasData ? .newSystemDisk : .empty
-    // The step checks for disks again once the pool is active.
+    // The pool cannot be listed, so the step that creates the VM checks for disks again once the
+    // pool is active.
     case (.undefined, .unlisted): .empty
     case (.off, .present), (.off, .unlisted), (.undefined, .present):
       lacksData ? outcomeWithoutDataDisks : .intact

@@ -32,33 +32,37 @@ package struct ObservedCluster: Sendable {
   package var masterOrder: [NodeName] = []
   /// This determines which masters can go down without losing the quorum.
   ///
-  /// It is read only if the request takes a master down.
+  /// It is nil unless the request takes a master down.
   package var quorum: QuorumGuard?
-  /// The masters' health is read only for a plan that ``AvailabilityGuards`` must check.
+  /// This is the masters' health, which is nil unless ``AvailabilityGuards`` needs it to check the
+  /// plan.
   package var masterHealth: ClusterHealth?
   /// These describe the masters' DC/OS installations.
   ///
-  /// Like ``survey``, they are read only for `restore`.
+  /// Like ``survey``, they are read only when the command is `restore`.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
-  /// The surviving master has no record of these persistent volumes, so a rebuild would destroy
-  /// them.
+  /// The surviving master has no record of these persistent volumes, so rebuilding the masters from
+  /// its data would destroy them.
   ///
-  /// They are read only for a rebuild.
+  /// The set is empty unless such a rebuild is planned.
   package var volumesLostByRebuild: Set<PersistentVolume> = []
   /// This is the `genconf/` on the bootstrap node.
   ///
-  /// It is read only if the recorded inputs differ from the local configuration.
+  /// It is fetched only if the configuration inputs that the nodes have recorded differ from the
+  /// local configuration.
   package var generatedConfig: GenconfFiles?
-  /// The Mesos leader's list of agents is read only for `up`.
+  /// This is the Mesos leader's list of agents, which is fetched only when the command is `up`.
   package var agentList: AgentsReport?
-  /// These changes were made on nodes outside dcosforge.
+  /// These changes were made to the nodes' DC/OS outside dcosforge.
   ///
-  /// The planner fills this in when it translates the nodes' recorded inputs.
+  /// The planner fills this in when it converts the configuration inputs that the nodes have
+  /// recorded to the current format.
   var drifts: [NodeName: NodeDrift] = [:]
-  /// These nodes run a configuration that dcosforge generated.
+  /// These nodes run a DC/OS configuration that dcosforge generated.
   ///
-  /// The planner fills this in when it translates the nodes' recorded inputs.
+  /// The planner fills this in when it converts the configuration inputs that the nodes have
+  /// recorded to the current format.
   var generatedNodes: Set<NodeName> = []
   /// These nodes respond although no hypervisor has their VM.
   package var nodesRespondingWithoutVM: Set<NodeName> = []
@@ -71,8 +75,8 @@ package struct ObservedCluster: Sendable {
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
   /// This has the state of the agents that will be restarted or erased.
   package var agents: [NodeName: AgentStateReport] = [:]
-  /// This list from the Mesos leader is read only if a disk is to be erased whose agent did not
-  /// respond.
+  /// This is the Mesos leader's list of agents, which is fetched only if the disk of an agent that
+  /// did not respond is to be erased.
   package var listedAgents: AgentsReport?
 
   package init(
@@ -108,7 +112,7 @@ package struct ObservedCluster: Sendable {
       next: [.startHypervisor], code: .libvirtOutOfReach)
   }
 
-  /// The host facts are keyed by hypervisor name.
+  /// These are the facts about each hypervisor's machine, keyed by hypervisor name.
   package var hosts: [String: HostFacts] { hypervisors.mapValues(\.host) }
 
   /// Returns the volumes in the pools with this UUID on all hypervisors.
@@ -133,7 +137,8 @@ package struct ObservedHypervisor: Sendable {
   package var isPoolUndefined = false
   /// These unrelated files are in the directory where the cluster's pool would be created.
   package var foreignFiles: [String] = []
-  /// This is the free space that the pool's file system reports, which only `doctor` reads.
+  /// This is the free space that the pool's file system reports, and is queried only by the
+  /// `doctor` command.
   package var freeSpace: ByteCount?
   package var domains: [DomainRecord]
   /// This maps each other pool that may contain data disks to its volumes.
@@ -141,9 +146,10 @@ package struct ObservedHypervisor: Sendable {
   /// Inactive pools are left out.
   package var dataPools: [String: Set<String>] = [:]
   package var keptDisks: [KeptDisk] = []
-  /// The snapshots of all domains are read only if a VM or disk is to be removed.
+  /// These are the snapshots of all domains, which are listed only if a VM or disk is to be
+  /// removed.
   package var snapshots: [SnapshotRecord] = []
-  /// This has the disk images that may be overlays, and their backing files, keyed by path.
+  /// This has the disk images that may be qcow2 overlays, and their backing files, keyed by path.
   package var files: [String: VolumeRecord] = [:]
 
   package init(

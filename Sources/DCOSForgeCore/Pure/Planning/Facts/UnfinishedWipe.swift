@@ -17,14 +17,15 @@ package struct UnfinishedWipe: Hashable, Sendable {
   package let node: NodeName
   let progress: Progress
   var canBeUndone = true
-  /// This names the kept disks that the wipe was going to erase.
+  /// This names the old VM's disks that the wipe was going to erase.
   ///
-  /// It is empty if they are all of the node's kept disks.
+  /// It is empty if the wipe was going to erase every disk left by the node's removed VMs.
   private(set) var diskNames: [String] = []
   /// This is the old VM's host key, and is set only while that VM exists.
   package private(set) var hostKey: [UInt8]?
 
-  /// Returns the unfinished wipes that the VMs and kept disks reveal, in cluster file order.
+  /// Returns the unfinished wipes that the VMs and the disks of removed VMs reveal, in cluster file
+  /// order.
   package static func all(
     in spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
     keptDisks: [KeptDisk]

@@ -13,7 +13,7 @@ package struct WantedCluster: Hashable, Sendable {
   /// node pulls the image.
   package var nginxArchive: LocalArtifact?
   package var genconf: GenconfFiles
-  /// The contents of the site's certificates and scripts are keyed by path.
+  /// These are the contents of the operator's certificates and scripts, keyed by path.
   package var siteFiles: [String: String] = [:]
   /// This is false for the built-in default cluster, which has no cluster file.
   package var isFromFile = false
@@ -65,8 +65,8 @@ package struct LocalArtifact: Hashable, Sendable {
   package var sum: SHA256Sum
   /// This is a disk image's virtual size, and is nil for any other file.
   package var virtualSize: ByteCount?
-  /// This is the DC/OS version of an installer that was recovered from a node, and is nil for any
-  /// other file.
+  /// This is the DC/OS version of an installer that was rebuilt from a node's packages, and is nil
+  /// for any other file.
   package var recoveredVersion: DCOSVersion?
   /// This is the DC/OS version of an installer that was built from the commit of a published
   /// release.

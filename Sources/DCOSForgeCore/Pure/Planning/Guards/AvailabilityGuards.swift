@@ -70,9 +70,9 @@ package struct AvailabilityGuards {
     return !causes.isEmpty && isStarting ? nil : health
   }
 
-  /// These agents lose their tasks or their registration under the plan.
+  /// These agents lose their tasks or their Mesos registration under the plan.
   ///
-  /// The list is empty if the agent guard does not apply.
+  /// The list is empty if the command or the plan is exempt from the check that agents can rejoin.
   private var agents: [NodeName] {
     guard applies, masterSteps.isEmpty else { return [] }
     let steps = plan.steps.filter { step in
@@ -87,7 +87,7 @@ package struct AvailabilityGuards {
       "the masters have no quorum, so an agent that goes down may not rejoin", agents, blocker)
   }
 
-  /// Returns the wiped nodes whose removal or reimage waits for a gate of the given kind.
+  /// Returns the wiped nodes whose removal or reimage waits for a step of the given kind.
   private func wipedNodes(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
@@ -97,8 +97,8 @@ package struct AvailabilityGuards {
       blueprint.replacement.nodes.union(request.reimaging).contains)
   }
 
-  /// This refusal keeps a wipe from being committed if one of its rejoin gates is already known to
-  /// fail.
+  /// This refusal stops a wipe before anything is recorded if the nodes are already known to be
+  /// unable to rejoin, because the bootstrap node is unreachable or a master is unhealthy.
   var rejoinRefusal: ForgeError? {
     if let bootstrap = spec.bootstrap?.name, let seen = plan.unseen[bootstrap],
       case let nodes = wipedNodes(after: .serve), !nodes.isEmpty

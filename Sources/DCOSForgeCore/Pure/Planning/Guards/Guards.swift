@@ -18,7 +18,8 @@ enum Guard: CaseIterable {
 /// Evaluates every ``Guard`` against one plan.
 struct Guards {
   let inventory: ClusterInventory
-  /// This is the cluster as it was actually observed, without the effects of the plan's commit.
+  /// This is the cluster as it was actually observed, without the metadata changes that the plan
+  /// records before its first step.
   let observed: ObservedCluster
   let plan: Plan
 
@@ -35,8 +36,8 @@ struct Guards {
     return switch kind {
     case .selection: request.selectionRefusal(spec, replacing: inventory.replacement.nodes)
     case .hypervisors: hypervisorRefusal
-    // Without the keys, a wipe could drain no agent, and the remaining nodes would have different
-    // keys than the new ones.
+    // Without the cluster's SSH keys, a wipe could drain no agent, and the remaining nodes would
+    // have different keys than the new ones.
     case .keys: (commitsWipe ? inventory.ownership.obstacle : missingKey)?.asRefusal
     case .lastCopy: lastCopyRefusal
     case .recoveredInstaller:
@@ -74,9 +75,10 @@ struct Guards {
     return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
   }
 
-  /// This error is set if the request has to log in to a node whose keys are missing.
+  /// This error is set if the request has to log in to a node whose SSH keys are missing.
   ///
-  /// A restart and a snapshot end with a login, and the quorum guard starts with one.
+  /// A restart and a snapshot end with a login, and stopping a master starts with one to check the
+  /// quorum.
   private var missingKey: ForgeError? {
     let missing = inventory.blueprint.wanted.keys.missing
     return switch request.action {
@@ -105,8 +107,8 @@ struct Guards {
     where !includesAllVMs(nodes) && !running.isDisjoint(with: masters(among: nodes)): break
     default: return nil
     }
-    // Two runs that reach disjoint sets of hosts could each take a master down. Requiring a
-    // majority of the masters' VMs lets only one of them proceed.
+    // Two runs that reach disjoint sets of hypervisors could each take a master down. Requiring a
+    // majority of the masters' VMs to be reachable lets only one run proceed.
     let vms = spec.nodes(.master).count { $0.existing == nil }
     guard !request.force, !hidden.isEmpty, hidden.count * 2 >= vms else { return nil }
     var refusal = observed.hostError("too many masters on unreachable hypervisors", on: hidden)

@@ -24,8 +24,8 @@ struct RejoinGates {
     guard !erasures.isEmpty else { return steps }
     var steps = steps
     for gate in steps.map(\.id) where Self.kinds.contains(gate.kind) {
-      // Steps that the gate itself depends on are skipped to avoid a cycle. For example, `quorum`
-      // needs a master that is being replaced.
+      // Steps that the verifying step itself depends on do not wait for it, which avoids a cycle.
+      // For example, `quorum` needs a master that is being replaced.
       let needed = ancestors(of: gate, among: steps)
       for index in erasures
       where !needed.contains(steps[index].id) && !steps[index].requires.contains(gate) {

@@ -12,20 +12,20 @@ struct InstallPlanner {
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// Up to this many agents on blank VMs are installed without a canary, because waiting for one
-  /// would take longer than reimaging them all.
+  /// Up to this many agents on newly created VMs are installed without first trying one as a
+  /// canary, because waiting for the canary would take longer than reimaging them all.
   private static let maxAgentsWithoutCanary = 5
 
   var packagesForLayers: LayerPlanner.Packages {
-    // An upgrade generates the packages only after its gate, which waits for every new VM, so
-    // layers cannot wait for the packages.
+    // An upgrade generates the packages only after its health check, which waits for every new VM.
+    // The prepared disk images for those VMs therefore cannot wait for the packages.
     guard upgrade.nodes.isEmpty, !defersUpgrade,
       let bootstrap = nodeStates.first(where: { $0.node.role == .bootstrap }),
       !bootstrap.isAssumedInstalled
     else { return .unavailable }
     guard let serve = bootstrapSteps(bootstrap).last else { return .served }
-    // Across hosts, waiting for the packages would deadlock: the masters would wait in
-    // `reach-peers` for an agent that is waiting for its layer.
+    // With several hypervisors, waiting for the packages would deadlock: the masters would wait in
+    // `reach-peers` for an agent that is waiting for its prepared disk image.
     return blueprint.request.extent.lastStage < .bootstrap || spansHosts
       ? .unavailable : .servedBy(serve.id)
   }
@@ -38,8 +38,8 @@ struct InstallPlanner {
     var steps: [PlannedStep] = []
     let isPrepared = nodeState.keepsSystemSetup
     if !isPrepared, let reason = prerequisiteReason(nodeState) {
-      // ip-detect runs first, so that an existing machine with an unexpected address is left
-      // unchanged.
+      // ip-detect runs before anything else, so that a machine that dcosforge did not create is
+      // left unchanged if it has an unexpected address.
       let addressCheck = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
       steps.append(step(.prerequisites, node.name, reason: reason, requires: addressCheck))
     }
@@ -82,8 +82,8 @@ struct InstallPlanner {
   private func bootstrapSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node.name
     let current = nodeState.facts?.generated == blueprint.generation.inputs
-    // A deferred upgrade must not generate, because later runs take the generated files as evidence
-    // that the upgrade's backup exists.
+    // If an upgrade is due but this run cannot perform it, `dcos_generate_config.sh` must not run,
+    // because later runs take the generated files as evidence that the upgrade's backup exists.
     guard current || !defersUpgrade else { return [] }
     var steps: [PlannedStep] = []
     if !current || !upgrade.nodes.isEmpty {
@@ -93,7 +93,8 @@ struct InstallPlanner {
           ? "DC/OS has not been generated"
           : "configuration or installer changed since the last run")
       let asked = referenceNodes.map { StepID(.reachable, $0) }
-      // On an existing machine, the prerequisites step checks the free space before the upload.
+      // On a machine that dcosforge did not create, the prerequisites step checks the free space
+      // before the installer is uploaded.
       let spaceCheck = nodeState.node.existing == nil ? [] : [StepID(.prerequisites, node)]
       steps.append(step(.uploadInstaller, node, reason: reason, requires: spaceCheck))
       steps.append(
@@ -139,9 +140,9 @@ struct InstallPlanner {
     return steps + agentSteps(agents)
   }
 
-  /// Returns the steps that stage packages.
+  /// Returns the steps that unpack the DC/OS packages on nodes ahead of the installation.
   ///
-  /// The masters go first so that they have the bootstrap node to themselves, and the agents stage
+  /// The masters go first so that they have the bootstrap node to themselves, and the agents unpack
   /// while the quorum forms.
   private func stagingSteps(_ due: [NodeState]) -> [PlannedStep] {
     guard spec.dcos.stagesPackages else { return [] }
@@ -155,8 +156,8 @@ struct InstallPlanner {
 
   /// Returns the steps that install the agents, with public agents last.
   ///
-  /// If a failure would affect more than a few blank VMs, the first agent is a canary, and the
-  /// others start only after the Mesos leader lists it.
+  /// Unless there are only a few agents and all have new disks, the first agent is a canary, and
+  /// the others start only after the Mesos leader lists it.
   private func agentSteps(_ agents: [NodeState]) -> [PlannedStep] {
     let needsCanary =
       agents.count > Self.maxAgentsWithoutCanary || !agents.allSatisfy(\.hasOnlyNewDisks)
@@ -178,7 +179,8 @@ struct InstallPlanner {
     }
   }
 
-  /// A recovered installer is verified against these few nodes, which may already run DC/OS.
+  /// An installer that was rebuilt from a node's packages must reproduce the configuration of these
+  /// few nodes, which may already run DC/OS.
   ///
   /// The list is empty for any other installer.
   private var referenceNodes: [NodeName] {
@@ -195,8 +197,8 @@ struct InstallPlanner {
   /// These steps run the operator's scripts that have not yet succeeded on their nodes.
   ///
   /// A script may restart anything, so installed masters run theirs one at a time and stop at the
-  /// first failure. After the installation, the masters and the bootstrap node also wait for the
-  /// agents that depend on them.
+  /// first failure. The post-installation scripts of the masters and the bootstrap node also wait
+  /// for the agents, which depend on those nodes.
   var scriptSteps: [PlannedStep] {
     guard !spec.site.scripts.isEmpty else { return [] }
     let agents = spec.nodes.filter(\.role.isAgent).flatMap {
@@ -212,8 +214,8 @@ struct InstallPlanner {
           nodeState.facts?.scripts.contains($0.digest) != true
         }
         guard !due.isEmpty, !nodeState.isAssumedInstalled else { return nil }
-        // ip-detect runs first, so that an existing machine with an unexpected address is left
-        // unchanged.
+        // ip-detect runs before the operator's scripts, so that a machine that dcosforge did not
+        // create is left unchanged if it has an unexpected address.
         var requires = isAfter || node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
         if node.role == .master, isAfter || nodeState.facts?.dcos.isFinished == true {
           requires += lastMaster

@@ -11,8 +11,8 @@ struct TrialPlanner {
   let hasLostMajority: Bool
   let step: StepFactory
 
-  /// The trial covers the agents that this run installs, and those that a failed or interrupted run
-  /// left untested.
+  /// These steps run a test task on the agents that this run installs, and on those that a failed
+  /// or interrupted run left untested.
   var steps: [PlannedStep] {
     let checks: [HealthComponent] = [.taskLaunch, .marathon]
     guard request.command.canRunStep(.trial), !mayHavePendingRestore,
@@ -29,10 +29,10 @@ struct TrialPlanner {
     return [trial.with(.trial(agents: agents.map(\.node.name), excluded: uninspected))]
   }
 
-  /// This is true if the cluster's data may still have to be restored.
+  /// This is true if the cluster's data may still have to be restored from a backup.
   ///
-  /// The trial is then skipped, because a new resource offer can make Marathon destroy persistent
-  /// volumes that it does not know.
+  /// No test task is then launched, because a new resource offer can make Marathon destroy
+  /// persistent volumes that it does not know.
   private var mayHavePendingRestore: Bool {
     let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.installReason != nil }
     let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.installReason == nil }
@@ -55,6 +55,6 @@ extension Plan {
 extension LimitSpec {
   /// At most this many agents are tested at once, because Marathon allows only 100 deployments.
   package static let trialBatch = 40
-  /// One batch takes at most this long, even if every timeout expires.
+  /// Testing one batch of agents takes at most this long, even if every timeout expires.
   package static let trialLimit = Duration.seconds(600)
 }

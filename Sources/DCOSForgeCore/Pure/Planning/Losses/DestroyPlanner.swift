@@ -77,7 +77,7 @@ struct DestroyPlanner {
     return refusals
   }
 
-  /// Returns the plan that erases the given kept disks and unused prepared layers.
+  /// Returns the plan that erases the given disks of removed VMs and unused prepared disk images.
   func plan(deleting ids: [VolumeID], unreachable: [String: ForgeError]) -> Plan {
     let byID = Dictionary(grouping: inventory.keptDisks, by: \.id)
     let disks = ids.compactMap { byID[$0]?.first }
@@ -128,8 +128,8 @@ extension ClusterIdentity {
     }.map(\.name)
   }
 
-  /// Returns the volumes in the cluster's pool that `destroy` deletes, starting with those of
-  /// format 1.
+  /// Returns the volumes in the cluster's pool that `destroy` deletes, starting with those whose
+  /// names have no digest.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)
@@ -137,7 +137,7 @@ extension ClusterIdentity {
   }
 
   /// Returns whether `destroy --keep-image` keeps the volume, which it does for a base image and
-  /// for a sealed prepared layer over one.
+  /// for a finished prepared disk image that is backed by one.
   package static func isImage(_ volume: String, among volumes: [String]) -> Bool {
     Blueprint.isBaseImage(volume) || PreparedLayer.isSealed(volume, among: volumes)
   }

@@ -1,7 +1,7 @@
 package import ForgeModel
 
-/// Tracks which domains and overlays depend on each file of one hypervisor, to decide whether a
-/// disk may be written or erased.
+/// Tracks which domains and qcow2 overlays depend on each file of one hypervisor, to decide whether
+/// a disk may be written or erased.
 ///
 /// Both the planner and `LossGate` consult it.
 package struct DiskUsage: Sendable {
@@ -16,7 +16,7 @@ package struct DiskUsage: Sendable {
   private let identity: ClusterIdentity
   private let pools: [PoolRecord]
   private let files: [String: VolumeRecord]
-  /// The uses are keyed by file name.
+  /// These are the domains' uses of each disk file, keyed by file name.
   private var uses: [String: [Use]] = [:]
   /// The paths of the overlays are keyed by the file name of their backing file.
   private var overlays: [String: [String]] = [:]

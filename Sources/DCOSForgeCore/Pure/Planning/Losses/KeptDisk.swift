@@ -13,8 +13,8 @@ package struct KeptDisk: Hashable, Sendable {
   package var volume: VolumeRecord
   /// This is the last metadata of the VM that the disk belonged to.
   package var metadata: VMMetadata?
-  /// The seed image is read only for a disk without ``metadata``, as kept by dcosforge 0.1.0 and
-  /// earlier.
+  /// This is the address and keys from the VM's seed image, which is read only when the disk has no
+  /// ``metadata``, as with disks kept by dcosforge 0.1.0 and earlier.
   package var seed: SeedIdentity?
   /// This is true if `wipe --undo` would return the node to this disk.
   ///
@@ -54,7 +54,8 @@ extension [KeptDisk] {
 }
 
 extension ClusterIdentity {
-  /// Returns the kept disks on a hypervisor, without their sizes and modification times.
+  /// Returns the cluster's disks on a hypervisor that are attached to none of its VMs, without
+  /// their sizes and modification times.
   package func keptDisks(on hypervisor: String, _ found: ObservedHypervisor) -> [KeptDisk] {
     let vms = owned(among: found.domains)
     let attached = Set(vms.flatMap(disks).map(\.id))
@@ -79,8 +80,8 @@ extension ClusterIdentity {
     }
   }
 
-  /// Returns the kept system disk that `wipe --undo` would return a node to, given the node's
-  /// current VM and its kept disks.
+  /// Returns the old system disk that `wipe --undo` would return a node to, given the node's
+  /// current VM and the disks left by its removed VMs.
   package func formerSystemDisk(
     before vm: (record: DomainRecord, metadata: VMMetadata)?, among disks: [KeptDisk]
   ) -> KeptDisk? {

@@ -32,7 +32,8 @@ package struct Loss: Hashable, Sendable {
     case services
     /// These are changes that were made to the node's DC/OS outside dcosforge.
     case drift
-    /// This is the ability to undo a wipe, which is lost if the wipe erases the old disks first.
+    /// This is the ability to undo a wipe, which is lost if the wipe erases the old disks before it
+    /// creates the new VM.
     case undo
     /// This is the cluster's pool or network on a hypervisor.
     case shared(String, hypervisor: String)
@@ -105,7 +106,8 @@ package struct Consent: Sendable {
     /// No additional loss is allowed, because an operator at a terminal agreed to exactly what was
     /// shown.
     case nothingElse
-    /// No operator can be prompted, so only losses that would not need confirmation are allowed.
+    /// No operator can be prompted, so every loss is allowed unless a workload would lose access to
+    /// its data.
     case allButData
     /// Every loss except an erasure is allowed, because the command was given `--yes`.
     case allButErasures

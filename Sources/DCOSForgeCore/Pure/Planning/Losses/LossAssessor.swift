@@ -90,7 +90,8 @@ struct LossAssessor {
     disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
   }
 
-  /// Returns the losses of a diverged disk's extra files.
+  /// Returns the losses of the qcow2 overlays or copies that a disk has gained since dcosforge
+  /// created it.
   ///
   /// Overlays in the volume's pool are erased with it, while files elsewhere are only detached
   /// because dcosforge does not own them.

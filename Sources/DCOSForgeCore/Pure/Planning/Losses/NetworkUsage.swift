@@ -66,7 +66,8 @@ package struct NetworkUsage: Sendable {
     if let refusal = duplicateRefusal(node) { return refusal }
     let conflictingDomain =
       (domainsByMAC[mac, default: []] + domainsByAddress[address, default: []]).first { domain in
-        // virt-clone copies the ownership metadata but changes the MAC address.
+        // A stopped clone is not a conflict, because virt-clone copies the ownership metadata but
+        // changes the MAC address.
         let isIdleClone = domain.metadata?.cluster == identity.spec.name && !domain.state.isOn
         return (domain.state.isOn || isNew) && !isIdleClone
           && identity.owned(among: [domain]).first?.metadata.node != node

@@ -163,10 +163,9 @@ package struct NodesReport: Hashable, Sendable {
   package var leader: String
   /// The agents come first and the masters last, each sorted by address.
   package var members: [Member]
-  /// This explains why Mesos-DNS could not list the masters, so that they were taken from the
-  /// cluster file.
+  /// This is the reason why Mesos-DNS could not list the masters, or nil if it listed them.
   ///
-  /// It is nil if Mesos-DNS listed them.
+  /// After such a failure, the masters are taken from the cluster file.
   package var mesosDNSFailure: String?
 
   private struct Master: Decodable {

@@ -79,7 +79,8 @@ package struct AgentStateReport: Hashable, Sendable {
   package var id: String
   /// The agent process started at this time, in seconds since 1970.
   var startTime: Double?
-  /// These are the IDs of the running tasks, excluding dcosforge's trial tasks.
+  /// These are the IDs of the running tasks, excluding the test tasks that dcosforge itself
+  /// launches.
   package var running: Set<String> = []
   /// This has the name of each running task, or its ID if it has no name.
   package var runningNames: [String] = []

@@ -7,7 +7,8 @@ package struct Workload: Hashable, Sendable {
   package enum Kind: String, CaseIterable, Sendable {
     case app, pod, group, job
 
-    /// The plural also names this kind's directory in an export.
+    /// This is the plural of the kind's name, which also names the kind's directory when workloads
+    /// are exported.
     package var plural: String { rawValue + "s" }
 
     /// These fields of a GET response are not part of the definition.
@@ -36,7 +37,8 @@ package struct Workload: Hashable, Sendable {
   package let id: String
   package let content: JSONValue
 
-  /// Returns nil if the item has no ID.
+  /// Creates a definition from one item of a Marathon or Metronome response, and returns nil if the
+  /// item has no ID.
   init?(_ kind: Kind, response: JSONValue) {
     guard let id = response["id"]?.text else { return nil }
     self.kind = kind
@@ -47,7 +49,8 @@ package struct Workload: Hashable, Sendable {
     }
     let job = response.removing(kind.readOnly.union(["schedules"]))
     let kept = JSONValue.array(schedules.map { $0.removing(["nextRunAt"]) })
-    // The Python CLI's `dcos job add` fails on an empty list.
+    // A job without schedules gets no `schedules` field, because the Python CLI's `dcos job add`
+    // fails on an empty list.
     content =
       schedules.isEmpty ? job : job.adding([JSONValue.Member(name: "schedules", value: kept)])
   }

@@ -90,6 +90,8 @@ package struct Workloads: Hashable, Sendable {
     return [UInt8](data)
   }
 
+  /// Parses the definitions of one kind from a response body.
+  ///
   /// Returns nil unless every item has a unique ID, so that no definition is silently dropped.
   private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
     guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }

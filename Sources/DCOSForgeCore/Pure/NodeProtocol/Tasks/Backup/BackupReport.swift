@@ -12,7 +12,7 @@ package struct BackupRequest: Hashable, Sendable {
   package var cluster: String
   /// These other masters are queried if a service on this master does not respond.
   package var peers: [IPv4Address] = []
-  /// If true, a database that cannot be dumped is left out instead of failing the backup.
+  /// If true, a database that cannot be dumped is omitted from the backup instead of failing it.
   package var isPartial = false
   /// If true, the services are stopped, so Mesos's replicated logs are saved but the IAM database
   /// cannot be dumped.
@@ -43,7 +43,8 @@ package struct BackupReport: Hashable, Sendable {
     package var sum: String
     /// The size is in bytes.
     @InRange<NodeNumbers.Size> package var size: Int64
-    /// This names the files that a scheduler or database failed to provide.
+    /// This names the files that the backup lacks because a scheduler or database failed to provide
+    /// them.
     package var missing = ""
     package var hasOlderSnapshots = false
     package var log: String
@@ -63,8 +64,8 @@ package struct BackupReport: Hashable, Sendable {
   package var path: String
   package var sum: SHA256Sum
   package var size: ByteCount
-  /// This names the files that a scheduler or database failed to provide, and is empty if the
-  /// backup is complete.
+  /// This names the files that the backup lacks because a scheduler or database failed to provide
+  /// them, and is empty if the backup is complete.
   package var missing: String
   /// This is true if ZooKeeper has more than one complete snapshot on the node.
   package var hasOlderSnapshots: Bool

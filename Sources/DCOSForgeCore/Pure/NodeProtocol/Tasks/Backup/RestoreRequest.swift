@@ -5,20 +5,23 @@ import ForgeSupport
 package struct RestoreRequest: Hashable, Sendable {
   /// The phases of a restore, in the order in which they run.
   package enum Part: String, CaseIterable, Sendable {
-    /// In a rebuild, this stops a surviving master's services, keeps them stopped across reboots,
-    /// and records its last zxid.
+    /// When the masters are rebuilt from a survivor, this stops a surviving master's services,
+    /// keeps them stopped across reboots, and records its last zxid.
     case fenceSource = "fence_source"
-    /// In a rebuild, this keeps a new master's databases from starting once they are installed.
+    /// When the masters are rebuilt from a survivor, this keeps a new master's databases from
+    /// starting once they are installed.
     case fenceTarget = "fence_target"
     /// Verifies that there is space for the archive and its unpacked content.
     case space
-    /// Unpacks the archive next to the live data, removing all sessions and making the current
-    /// masters the members.
+    /// Unpacks the archive next to the live data.
+    ///
+    /// In the unpacked ZooKeeper data, it closes all sessions and sets the member lists of
+    /// CockroachDB and etcd for the current masters.
     case stage
     /// Stops ZooKeeper, etcd and their clients, keeps them stopped across reboots, and swaps in the
-    /// staged data by renaming.
+    /// unpacked backup data by renaming.
     case replace
-    /// Starts the services that were stopped.
+    /// Starts the services that the earlier phases stopped.
     case resume
     /// Writes etcd's v2 keys back, on the first master only.
     case keys
@@ -26,7 +29,7 @@ package struct RestoreRequest: Hashable, Sendable {
     case users
     /// Restarts the services that have cached the replaced data, on every master and agent.
     case clients
-    /// Removes the ``RebuildState``.
+    /// Removes the master's ``RebuildState``, which marks the rebuild of the masters as finished.
     case finish
   }
 
@@ -38,7 +41,7 @@ package struct RestoreRequest: Hashable, Sendable {
   package var stores = BackupStore.allCases
   /// ZooKeeper continues from at least this epoch, which must be the same on all masters.
   package var epoch: Int64 = 0
-  /// If true, the IAM database is replaced even if it cannot be saved first.
+  /// If true, the IAM database is replaced even if its current content cannot be saved beforehand.
   package var force = false
   /// If true, the archive comes from a surviving master rather than a backup, and the IAM database
   /// is emptied.
@@ -56,13 +59,14 @@ package struct RestoreRequest: Hashable, Sendable {
   }
 }
 
-/// A master's recorded part in an unfinished rebuild of the masters from a survivor's data.
+/// The role that a master has recorded for itself in an unfinished rebuild of the masters from a
+/// survivor's data.
 package enum RebuildState: String, Codable, Sendable {
   /// This master is the survivor, and its services are stopped.
   case source
   /// This master is new, and has not received the survivor's data yet.
   case target
-  /// All masters have staged the survivor's data, and this master has started to swap it in.
+  /// All masters have unpacked the survivor's data, and this master has started to swap it in.
   case committed
 }
 

@@ -27,7 +27,8 @@ package struct CloudInit: Sendable {
   package init(_ spec: ClusterSpec, keys: ClusterKeys) {
     self.spec = spec
     self.keys = keys
-    // A duplicate of the cluster's key is dropped, because its options could restrict that key.
+    // If the operator's keys include the cluster's own key, that duplicate is dropped, because its
+    // options could restrict dcosforge's logins.
     let own = AuthorizedKey(keys.userPublicLine)?.blob
     let listed = spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init).filter { $0.blob != own }
     logins = [keys.userPublicLine] + listed.compactMap(\.seedLine)
@@ -97,8 +98,8 @@ package struct CloudInit: Sendable {
     let hostname: String
     let fqdn: String
     let preserveHostname = false
-    // cloud-init's own template would map the host name to 127.0.1.1, and ZooKeeper and Mesos would
-    // listen there.
+    // cloud-init must not manage `/etc/hosts`, because its template would map the host name to
+    // 127.0.1.1, and ZooKeeper and Mesos would listen there.
     let manageHosts = false
     var files: [File]
     let hostKeys: [String: String]

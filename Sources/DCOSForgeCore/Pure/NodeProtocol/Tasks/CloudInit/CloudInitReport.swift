@@ -81,8 +81,8 @@ package struct CloudInitReport: Sendable {
       throw error
     }
     let errors = Self.read(Problems.self, record.result)?.errors ?? []
-    // An existing machine's cloud-init was not configured by dcosforge, so nothing is required of
-    // it.
+    // On a machine that dcosforge did not create, it did not configure cloud-init either, so
+    // nothing is required of cloud-init.
     if node.existing == nil { try checkNeeds(of: node, record, errors) }
     warnings += errors.map { error in
       Self.module(of: error).map { "cloud-init module \($0) failed: \(Self.reason(of: error))" }
@@ -116,8 +116,8 @@ package struct CloudInitReport: Sendable {
     if let name = record.hostname, name.prefix(while: { $0 != "." }) != node.name.description {
       try require(Self.nameModules, else: "the hostname is \(Self.line(name))")
     }
-    // Less than half means that the file system was not grown, because other partitions and file
-    // system overhead take far less.
+    // A root file system of less than half the disk was not grown, because other partitions and
+    // file system overhead take far less than half.
     if let bytes = record.rootBytes?.wrappedValue, bytes > 0, bytes < node.size.disk.bytes / 2 {
       let problem =
         "the root file system spans only \(ByteCount(bytes: bytes).rounded) of the disk's "

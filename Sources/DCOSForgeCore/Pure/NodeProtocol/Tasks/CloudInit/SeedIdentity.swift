@@ -8,7 +8,8 @@ package struct SeedIdentity: Hashable, Sendable {
   package let hostKey: [UInt8]
   package let userPublicLine: String
 
-  /// Returns nil unless ``CloudInit`` generated the image's files.
+  /// Extracts the identity from a seed image's bytes, and returns nil unless ``CloudInit``
+  /// generated the image's files.
   ///
   /// The image can be searched as plain bytes, because ISO 9660 stores each file contiguously and
   /// uncompressed.

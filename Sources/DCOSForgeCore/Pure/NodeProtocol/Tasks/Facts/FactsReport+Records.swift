@@ -55,7 +55,8 @@ extension FactsReport {
     }
   }
 
-  /// The identity of an existing machine, and what runs on it before DC/OS is installed.
+  /// The identity of a machine that dcosforge did not create, and what runs on it before DC/OS is
+  /// installed.
   package struct MachineRecord: Codable, Hashable, Sendable {
     static let kind = "machine"
 

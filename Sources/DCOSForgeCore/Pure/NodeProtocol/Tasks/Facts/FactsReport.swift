@@ -14,24 +14,28 @@ package struct FactsReport: Hashable, Sendable {
   package var installedFrom: String?
   /// This is the active DC/OS version, or nil if none is active.
   package var release: DCOSVersion?
-  /// The node reports its active configuration only if that may differ from ``installedFrom``.
+  /// This is the DC/OS configuration that is active on the node, which the node reports only if it
+  /// may differ from ``installedFrom``.
   package var active: ActiveConfiguration?
-  /// Only an existing machine reports this record.
+  /// This identifies a machine that dcosforge did not create, and is nil for dcosforge's own VMs.
   package var machine: MachineRecord?
-  /// `keys` and `resolvers` are nil for an existing machine.
+  /// `keys` and `resolvers` are a VM's authorized SSH keys and DNS resolvers, and are nil for a
+  /// machine that dcosforge did not create.
   package var keys: KeysReport?
   package var resolvers: ResolversReport?
-  /// Only a master reports this record.
+  /// This has a master's active DC/OS version and since when it can take part in elections, and is
+  /// nil on other nodes.
   package var master: MasterRecord?
-  /// Only an installed agent reports its attributes.
+  /// These are the Mesos attributes of an installed agent, and are nil on other nodes.
   package var attributes: AttributeRecord?
-  /// This is nil unless a rebuild of the masters is unfinished.
+  /// This is the master's role in an unfinished rebuild of the masters from a survivor's data, or
+  /// nil if there is no such rebuild.
   package var rebuild: RebuildState?
   /// On the bootstrap node, these are the ``GenerateRequest/inputs`` of the last successful run of
   /// the generator.
   package var generated: String?
-  /// On the bootstrap node, this is the SHA-256 of `dcos_install.sh`, provided that the container
-  /// is serving the last generated files.
+  /// On the bootstrap node, this is the SHA-256 of `dcos_install.sh`, provided that the nginx
+  /// container is serving the last generated files.
   package var served: SHA256Sum?
   /// These are the digests of the operator's scripts that have succeeded on the node.
   package var scripts: Set<String> = []

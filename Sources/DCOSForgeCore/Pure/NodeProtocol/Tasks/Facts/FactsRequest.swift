@@ -10,8 +10,8 @@ package struct FactsRequest: Hashable, Sendable {
   /// The task compares the nginx container with these settings, which are set only for the
   /// bootstrap node.
   package var serving: NginxSettings?
-  /// If true, the node is an existing machine, and also reports its identity and what else runs on
-  /// it.
+  /// If true, the node is a machine that dcosforge did not create, and it also reports its identity
+  /// and what else runs on it.
   package var isExisting: Bool
   /// This is the login account of a VM.
   ///

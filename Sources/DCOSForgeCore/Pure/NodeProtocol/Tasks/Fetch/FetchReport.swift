@@ -103,7 +103,8 @@ package struct FetchReport: Hashable, Sendable {
     bootstrapID = ReportText.trimmed(latest.text)
     archiveBytes = Self.contentLength(archive.text)
     bytesPerSecond = Double(sample.bytes) / max(sample.seconds, 0.001)
-    // A small sample is too short to measure speed.
+    // The speed is judged only if at least 512 KiB were downloaded, because a shorter transfer
+    // cannot measure it.
     if sample.bytes >= 1 << 19, bytesPerSecond < Self.minimumBytesPerSecond {
       throw ForgeError(
         .step, "the bootstrap node is too slow", on: node.description,
@@ -119,7 +120,7 @@ package struct FetchReport: Hashable, Sendable {
       + NodeReport.line(URLsRecord.kind, urls) + NodeReport.end
   }
 
-  /// This one-line summary is written to the journal.
+  /// This one-line summary is written to the journal of the dcosforge run.
   package var summary: String {
     "dcos_install.sh \(installerBytes) bytes, bootstrap \(bootstrapID)"
       + (archiveBytes.map { " \($0) bytes" } ?? "") + ", \(Int(bytesPerSecond / 1000)) kB/s"

@@ -26,8 +26,8 @@ package struct GenerateReport: Hashable, Sendable {
   package var findings: [GenerationFinding]
   /// There is one upgrade script for each version in ``GenerateRequest/releases``.
   package var scripts: [UpgradeScript] = []
-  /// This is the end of the installer's output if it failed to reproduce ``GenerateRequest/proof``,
-  /// and nil otherwise.
+  /// This is the end of the installer's output if the installer failed to reproduce a running
+  /// node's configuration (``GenerateRequest/proof``), and nil otherwise.
   package var verificationFailure: String?
 
   /// The script's `generation` record.
@@ -35,6 +35,10 @@ package struct GenerateReport: Hashable, Sendable {
     static let kind = "generation"
 
     /// The state is `current`, `generated`, `joined`, `failed`, `unproved`, `torn` or `corrupt`.
+    ///
+    /// `joined` means that the script waited for a run that was already in progress, `unproved`
+    /// that the installer did not reproduce a running node's configuration, `torn` that the run was
+    /// killed, and `corrupt` that the installer is missing or has the wrong checksum.
     package var state: String
     /// This is the installer's exit status, or nil if it did not finish.
     package var status: Int?

@@ -15,7 +15,7 @@ package struct GenerateRequest: Hashable, Sendable {
   /// These are the current DC/OS versions of the nodes that will be upgraded, and the list is empty
   /// for a new cluster.
   ///
-  /// The files of those versions continue to be served.
+  /// The bootstrap node continues to serve the files of those versions.
   package var releases: [DCOSVersion] = []
   /// This is the installer's file name in ``directory``.
   package var fileName = "dcos_generate_config.sh"
@@ -23,12 +23,15 @@ package struct GenerateRequest: Hashable, Sendable {
   /// has already passed such a verification on this bootstrap node.
   package var proof: Proof?
 
-  /// A running node's `genconf/`, uploaded below ``root``, from which an unverified installer must
-  /// reproduce that node's configuration ID.
+  /// A test in which an unverified installer must reproduce a running node's configuration ID from
+  /// that node's `genconf/`, which is uploaded below ``root``.
   package struct Proof: Hashable, Sendable {
     /// This is the ID of the running node's `dcos-config` package.
     package let id: PackageID
-    /// This directory below ``root`` must exist, even if it is empty.
+    /// This directory below ``root`` holds the custom check programs, or is just `genconf` if there
+    /// are none.
+    ///
+    /// It must exist, even if it is empty.
     package let directory: String
 
     package init(id: PackageID, directory: String) {
@@ -36,8 +39,9 @@ package struct GenerateRequest: Hashable, Sendable {
       self.directory = directory
     }
 
-    /// Each configuration gets its own subdirectory of the installer's directory, so that it cannot
-    /// pick up another configuration's files.
+    /// This is the directory in which the test runs, relative to the installer's directory.
+    ///
+    /// Each configuration gets its own, so that it cannot pick up another configuration's files.
     package var root: String { "proof/\(id)" }
   }
 

@@ -27,7 +27,8 @@ extension HealthReport {
     case dns
     /// Runs DC/OS's own checks.
     case checks
-    /// Reads the exit status of the previous timer run of DC/OS's checks.
+    /// Reads the exit status of the previous run of DC/OS's checks, which a systemd timer starts
+    /// periodically.
     ///
     /// It is reported only while the next run is in progress.
     case previousChecks = "previous-checks"
@@ -39,9 +40,9 @@ extension HealthReport {
     case ages
     /// Runs `ping` once for each other master.
     case echoes
-    /// Reads the clock with `timedatectl` as a last resort.
+    /// Reads the clock with `timedatectl` after the other methods have failed.
     ///
-    /// It is reported only if that fails too.
+    /// The result is reported only if `timedatectl` fails too.
     case timedatectl
   }
 

@@ -51,10 +51,10 @@ package struct HealthReport: Hashable, Sendable {
   /// This is false if the caller's timeout expired before the script finished.
   package var isComplete = true
   package var installation: InstallationRecord
-  /// The node reports its active configuration only if that may differ from what dcosforge
-  /// recorded.
+  /// This is the DC/OS configuration that is active on the node, which the node reports only if it
+  /// may differ from what dcosforge recorded.
   ///
-  /// Gates do not request it.
+  /// The health checks within a run's steps do not request it.
   package var active: ActiveConfiguration?
   /// This is the node's time at the start and end of the script.
   package var time: TimeRecord?
@@ -99,8 +99,8 @@ package struct HealthReport: Hashable, Sendable {
   package var nameServers: [NameServerRecord]
   /// This is the result of DC/OS's own checks, or nil if they were not run.
   package var checks: OutcomeRecord?
-  /// This is the exit status of the previous run of DC/OS's checks, and is set only while the timer
-  /// is running them again.
+  /// This is the exit status of the previous run of DC/OS's checks, and is set only while their
+  /// systemd timer is running them again.
   package var previousChecks: Int?
   package var probes: [HealthProbe.Kind: HTTPResult]
   /// This has the failed commands whose results are not stored in another property.
@@ -109,7 +109,7 @@ package struct HealthReport: Hashable, Sendable {
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
   /// confirmed.
   ///
-  /// Older entries are left out because they may be stale.
+  /// Older entries are ignored because they may be stale.
   package struct Neighbour: Hashable, Sendable {
     package var address: IPv4Address
     package var mac: MACAddress

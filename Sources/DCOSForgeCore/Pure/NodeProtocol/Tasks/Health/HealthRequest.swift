@@ -14,7 +14,8 @@ package struct HealthRequest: Hashable, Sendable {
   }
 
   package var role: NodeRole
-  /// Mesos and ZooKeeper listen on this address of the node, and not on the loopback interface.
+  /// This is the node's own address, on which Mesos and ZooKeeper listen instead of on the loopback
+  /// interface.
   package var address: IPv4Address
   /// On a master, these are the addresses of the other masters.
   package var peers: [IPv4Address]
@@ -26,8 +27,8 @@ package struct HealthRequest: Hashable, Sendable {
   package var resolvers: [IPv4Address]
   /// If true, DC/OS's own checks are run.
   ///
-  /// Otherwise the result of their last timer run is used, and they are run only if that run
-  /// failed.
+  /// Otherwise the result of their last periodic run is used, and they are run again only if that
+  /// run failed.
   package var runsChecks: Bool
   /// If true, each peer is pinged until 50 replies have arrived, for at most two seconds.
   package var pingsPeers: Bool

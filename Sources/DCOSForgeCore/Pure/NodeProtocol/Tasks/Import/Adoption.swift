@@ -3,16 +3,17 @@ package struct Adoption: Hashable, Sendable {
   package var claim: String
   /// These are the configuration inputs that the node's DC/OS was installed from.
   ///
-  /// If empty, the node's record is left unchanged.
+  /// If this is empty, the inputs that the node has stored are left unchanged.
   package var inputs = ""
   /// This is the ID of the DC/OS configuration that ``inputs`` describes.
   package var id = ""
-  /// These are an agent's attributes from the cluster file, which are written together with the
-  /// node's first record.
+  /// These are an agent's Mesos attributes from the cluster file, which the node stores only when
+  /// it also stores ``inputs``.
   package var attributes: String?
-  /// The node had this claim and these inputs when it was inspected.
+  /// `oldClaim` and `oldInputs` are the ownership claim and the configuration inputs that the node
+  /// had stored when it was inspected.
   ///
-  /// The script replaces only these values, and no others that it may find.
+  /// The script overwrites each stored value only if it is still the same.
   package var oldClaim = ""
   package var oldInputs = ""
 

@@ -1,7 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// An operation on the lease that an imported cluster stores on a master.
+/// An operation on the lease that a master of an imported cluster stores to keep concurrent
+/// dcosforge runs out.
 ///
 /// Another run's lease is never replaced or removed.
 package enum LeaseRequest: Hashable, Sendable {

@@ -23,7 +23,8 @@ package struct NodeDescription: Hashable, Sendable {
     package var masters = ""
     /// The cluster ID is empty before the first quorum, and on some agents.
     package var clusterID = ""
-    /// On an adopted node, this is its ``ClusterSpec/claim(of:)``.
+    /// On an adopted node, this names the cluster and node that the machine belongs to
+    /// (``ClusterSpec/claim(of:)``).
     package var claim = ""
     /// This lists the targets of the links in `/opt/mesosphere/active`, one per line.
     package var packages = ""
@@ -32,10 +33,10 @@ package struct NodeDescription: Hashable, Sendable {
     package var isEnterprise = false
     /// This names the cloud provider whose template created the node, and is empty on premises.
     package var provider = ""
-    /// This is true if dcosforge has recorded the inputs that DC/OS was installed or generated
-    /// from.
+    /// This is true if the node stores dcosforge's list of the configuration inputs that DC/OS was
+    /// installed or generated from.
     package var hasRecord = false
-    /// This is true if the node's replica of the overlay network's log is empty.
+    /// This is true if the node's replica of the overlay network's replicated log is empty.
     package var lacksOverlay: Bool?
 
     package init(hostname: String, address: String) {

@@ -4,7 +4,7 @@ package import ForgeModel
 package struct InstallReport: Hashable, Sendable {
   /// This is false if DC/OS was already installed.
   package var changed: Bool
-  /// The summary is written to the journal.
+  /// This summary is written to the journal of the dcosforge run.
   package var summary: String
 
   /// The script's `install-result` record.
@@ -13,6 +13,10 @@ package struct InstallReport: Hashable, Sendable {
 
     /// The state is `unchanged`, `installed`, `joined`, `failed`, `torn`, `broken`, `outdated` or
     /// `other-role`.
+    ///
+    /// `joined` means that the script waited for an installation that was already in progress,
+    /// `torn` that the installer was killed, and `outdated` that DC/OS is installed from different
+    /// configuration inputs.
     package var state: String
     /// This is the installer's exit status, or nil if it did not finish.
     package var status: Int?
@@ -21,7 +25,7 @@ package struct InstallReport: Hashable, Sendable {
     package var dcos: String
     /// This lists the node's role files, separated by spaces.
     package var roles: String
-    /// This describes the evidence for the state in `dcos`.
+    /// This describes what was found on the node that led to the state in `dcos`.
     package var detail: String
     /// This is the end of the installer's output.
     package var log: String

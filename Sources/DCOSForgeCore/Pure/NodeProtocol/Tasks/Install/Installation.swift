@@ -17,7 +17,8 @@ package struct Installation: Hashable, Sendable {
   /// Both are empty if it has none.
   package var region = ""
   package var zone = ""
-  /// If false, any packages that were staged on the node are discarded.
+  /// If false, any DC/OS packages that were unpacked on the node ahead of the installation are
+  /// discarded.
   package var usesStagedPackages = true
 
   package init(

@@ -30,7 +30,9 @@ package struct LogReport: Sendable {
   private var rest: [UInt8] = []
   private var isSkipping = false
   private var received = 0
-  /// This counts lines of every kind, and none are parsed beyond ``ReportText/lineLimit``.
+  /// This counts the lines read so far, whether or not they are log entries.
+  ///
+  /// Lines beyond ``ReportText/lineLimit`` are not parsed.
   private var lines = 0
   /// This is the start of the last line that was not a log entry.
   private var lastNonEntryLine: [UInt8] = []

@@ -20,7 +20,7 @@ package struct LogRequest: Hashable, Sendable {
   /// If nil, reading starts at the oldest entry.
   package var start: Start?
   package var isThisBootOnly = false
-  /// If true, systemd's own messages about the units are left out.
+  /// If true, systemd's own messages about the units are omitted from the output.
   package var omitsSystemd = false
   /// Reading resumes after this position, which is a journal cursor or a container log's timestamp.
   package var cursor: String?

@@ -32,7 +32,7 @@ package struct AttributeRecord: Codable, Hashable, Sendable {
 
   /// The agent gets this `MESOS_ATTRIBUTES` value at its next start.
   package var configured = ""
-  /// These attributes were in the cluster file when it was last applied.
+  /// These are the agent's attributes that dcosforge last applied from the cluster file.
   ///
   /// dcosforge 0.1.0 and earlier did not record them.
   package var applied: String?
@@ -47,20 +47,21 @@ package struct AttributeRecord: Codable, Hashable, Sendable {
 /// A request for one phase of changing an agent's attributes.
 package struct AttributeRequest: Hashable, Sendable {
   package enum Part: String, Sendable {
-    /// Records `text` as pending, and starts an agent that an interrupted change left stopped.
+    /// Records `text` as the pending attribute change, and starts an agent that an interrupted
+    /// change left stopped.
     case begin
     /// Restarts the agent with the attributes `text`.
     case extend
     /// Kills the agent's tasks, and restarts it under a new ID with the attributes `text`.
     case replace
-    /// Records `text` as applied.
+    /// Records `text` as the applied attributes, which finishes the change.
     case end
   }
 
   package var part: Part
   package var role: NodeRole
   package var text: String
-  /// The `replace` phase sets this zone, or keeps the current zone if this is empty.
+  /// The `replace` phase sets this fault domain zone, or keeps the current zone if this is empty.
   package var zone = ""
 
   package init(_ part: Part, _ text: String, role: NodeRole) {

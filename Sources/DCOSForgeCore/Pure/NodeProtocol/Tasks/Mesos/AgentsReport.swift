@@ -35,7 +35,7 @@ package struct AgentsReport: Hashable, Sendable {
     package var volumes: Set<PersistentVolume> = []
     /// This is the agent's `MESOS_HOSTNAME`, or nil if that equals its address.
     package var customHostname: String?
-    /// This is true if the agent has too little free CPU or memory for a trial task.
+    /// This is true if the agent has too little free CPU or memory for dcosforge's test task.
     package var isFull = false
     package var cpus: Double
     /// The agent offers this much memory, in MiB.
@@ -194,7 +194,7 @@ package struct AgentsReport: Hashable, Sendable {
       agent.registrationTime = slave.reregistered ?? slave.registered
       if slave.hostname != slave.address { agent.customHostname = slave.hostname }
       if let cpus = slave.used?.cpus, let memory = slave.used?.memory {
-        // Mesos rounds to three decimals.
+        // Half a thousandth is added as a tolerance, because Mesos rounds to three decimals.
         let freeCPUs: Double = agent.cpus - cpus + 0.0005
         agent.isFull = freeCPUs < TrialRequest.cpus || agent.memory - memory < TrialRequest.memory
       }
@@ -242,7 +242,8 @@ package struct AgentsReport: Hashable, Sendable {
       .map { $0.shortened(to: 80).escaped }
   }
 
-  /// Returns whether the agent at an address has joined the cluster, with the evidence.
+  /// Returns whether the agent at an address has joined the cluster, with a description of what was
+  /// observed.
   package func standing(of address: IPv4Address) -> Standing {
     guard agents != nil else { return .notYet(source) }
     let mine = self.agents(at: address)

@@ -22,8 +22,8 @@ package enum MesosRepair: Hashable, Sendable {
   case saveAgent(NodeRole)
   /// Undoes `saveAgent`, so that the agent runs again on the same system disk.
   case resumeAgent(NodeRole)
-  /// Prepares a new system disk for use with kept data disks, restoring the archive at
-  /// ``checkpointPath`` if it exists.
+  /// Prepares an agent's new system disk for use with its old data disks, restoring the agent's
+  /// checkpoint from ``checkpointPath`` if that archive exists.
   case restoreAgent(mounts: [String])
 
   package static let checkpointPath = "/var/lib/dcosforge/checkpoint.tar"

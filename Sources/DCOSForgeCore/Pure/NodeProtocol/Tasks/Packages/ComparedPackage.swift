@@ -1,27 +1,34 @@
 package import ForgeModel
 import ForgeSupport
 
-/// A package on the node that it is recovered from, checked against a second node.
+/// A DC/OS package on the source node, from which an installer is being rebuilt, compared with the
+/// same package on a second node.
 ///
-/// Nodes keep no checksums of their packages, so only the comparison shows an edit by hand.
+/// Nodes keep no checksums of their packages, so only the comparison reveals a manual edit.
 package struct ComparedPackage: Sendable {
   package let id: PackageID
   let info: PackageListing.Info
-  /// What the source node has written for itself; it may hold the cluster's data.
+  /// These paths are excluded from the rebuilt installer, because the source node wrote them after
+  /// the installation and they may hold the cluster's data.
   private var excluded: [String] = []
-  /// The bytes of the files that are recovered.
+  /// This is the total size, in bytes, of the files that go into the rebuilt installer.
   package private(set) var size: Int64 = 0
   private var entryCount = 0
-  /// Changes with any file that is recovered.
+  /// This digest covers the path and content of every file that goes into the rebuilt installer.
   package private(set) var digest = SHA256Sum(hashing: [])
 
-  /// The files that may not be DC/OS's own on the source node, as `PACKAGE/PATH`.
+  /// These files on the source node may differ from DC/OS's originals, and are listed as
+  /// `PACKAGE/PATH`.
   package private(set) var suspect: [String] = []
-  /// Those that only the second node has changed or added.
+  /// These files were changed or added only on the second node, and are listed as `PACKAGE/PATH`.
   package private(set) var changedElsewhere: [String] = []
-  /// Those that are not recovered, without Python's caches.
+  /// These files are excluded from the rebuilt installer, and are listed as `PACKAGE/PATH`.
+  ///
+  /// Python's caches are excluded too, but not listed.
   package private(set) var leftOut: [String] = []
 
+  /// Compares a package's files on the two nodes.
+  ///
   /// Without a second node, every file that was written after the installation is suspect.
   package init(_ id: PackageID, source: PackageListing, second: PackageListing?) {
     self.id = id
@@ -32,7 +39,8 @@ package struct ComparedPackage: Sendable {
       let other = others[path]
       let name = "\(id.name)/\(path)"
       let isState = Self.isState(path)
-      // nginx needs its directories, but could not write to subdirectories that belong to root.
+      // nginx's `_temp` directories are kept, because it needs them. Their subdirectories are
+      // excluded, because nginx could not write to them once they belong to root.
       let isUsed =
         own.isDirectory
         ? own.isWritten && path.contains("_temp/")
@@ -60,7 +68,8 @@ package struct ComparedPackage: Sendable {
     digest = SHA256Sum(hash)
   }
 
-  /// Whether services write there while they run: Python, Admin Router's nginx and dcos-net.
+  /// Returns whether the path is one that running services write to, such as the caches, logs and
+  /// dumps of Python, Admin Router's nginx and dcos-net.
   private static func isState(_ path: String) -> Bool {
     let parts = path.split(separator: "/")
     let words = parts.last?.split(separator: ".") ?? []
@@ -70,7 +79,9 @@ package struct ComparedPackage: Sendable {
       || parts.contains { ["__pycache__", "log", "logs"].contains($0) || $0.hasSuffix("_temp") }
   }
 
-  /// The limit leaves 16 KiB an entry for tar's headers and long names.
+  /// This is the request for a tar archive of the package without its excluded paths.
+  ///
+  /// Its size limit allows 16 KiB per entry for tar's headers and long names.
   package var archive: PackageRequest {
     .archive(id, excluding: excluded, limit: Int(size) + (entryCount + 64) << 14)
   }

@@ -14,8 +14,8 @@ package struct DCOSBuild: Hashable, Sendable {
     var packages: String
   }
 
-  /// These packages are excluded because the generator creates them for each cluster, and they
-  /// contain its secrets and check programs.
+  /// These packages are not counted as part of the build, because `dcos_generate_config.sh` creates
+  /// them for each cluster, and they contain that cluster's secrets and check programs.
   private static let generated = ["dcos-config", "dcos-metadata", "custom-check-bins"]
   /// This limit leaves ample room, because DC/OS has about 90 packages.
   private static let packageLimit = 200
@@ -72,8 +72,8 @@ package struct DCOSBuild: Hashable, Sendable {
 }
 
 extension ForgeError {
-  /// Returns the refusal to recover an installer during an unfinished upgrade, when the result
-  /// could be of either version.
+  /// Returns the refusal to rebuild an installer from a node's packages during an unfinished
+  /// upgrade, when the result could be of either DC/OS version.
   package static func unfinishedUpgrade(_ observed: String, on subject: String) -> ForgeError {
     ForgeError(
       .refused, "an upgrade is unfinished", on: subject, observed: observed,

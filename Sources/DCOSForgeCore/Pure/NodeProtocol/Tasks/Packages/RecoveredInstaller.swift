@@ -4,15 +4,16 @@ import ForgeSupport
 /// Generates the shell script at the start of a `dcos_generate_config.sh` that was rebuilt from a
 /// node's packages.
 package struct RecoveredInstaller: Sendable {
-  /// Every recovered installer starts with this text (see docs/formats.md).
+  /// Every installer that was rebuilt from a node's packages starts with this text (see
+  /// docs/formats.md).
   private static let marker = "#!/bin/bash\n# Recovered installer, format 1, of DC/OS "
 
-  /// This package contains the generator and pkgpanda.
+  /// This package contains DC/OS's configuration generator and pkgpanda.
   private static let generator = "dcos-image"
 
   package let build: DCOSBuild
-  /// The bootstrap archive contains these packages, which are the generator and all its
-  /// dependencies.
+  /// The bootstrap archive contains these packages, which are DC/OS's configuration generator and
+  /// all its dependencies.
   private var core: [ComparedPackage] = []
 
   /// Throws a `refused` error if a required package is missing.
@@ -35,7 +36,8 @@ package struct RecoveredInstaller: Sendable {
     }
   }
 
-  /// Returns the DC/OS version from the start of a recovered installer, or nil for any other file.
+  /// Returns the DC/OS version from the start of an installer that was rebuilt from a node's
+  /// packages, or nil for any other file.
   package static func version(ofFile head: [UInt8]) -> DCOSVersion? {
     guard head.starts(with: marker.utf8) else { return nil }
     let text = head.dropFirst(marker.utf8.count).prefix { $0 != 0x0A }

@@ -18,7 +18,9 @@ package struct PreflightFinding: Hashable, Sendable {
   package var detail: String
   /// The fix is empty if none is needed or known.
   package var fix: String
-  /// The code is normally set only for dcosforge's own checks, because the installer's failures are
+  /// This code classifies the problem.
+  ///
+  /// It is normally set only for dcosforge's own checks, because the installer's failures are
   /// recognized by their text.
   package var code: FaultCode?
 
@@ -119,7 +121,8 @@ package struct PreflightReport: Hashable, Sendable {
       SocketsRecord.kind, of: action, on: node.description)
     var findings = Self.parse(run, for: installation)
     if state.state != "absent" {
-      // Replace the installer's finding, which does not say what it found.
+      // Replace the installer's finding that DC/OS is already installed, because that finding does
+      // not say what was found.
       findings.removeAll { $0.check == PreflightFinding.installedAlready }
       findings.append(
         PreflightFinding(

@@ -111,7 +111,7 @@ package enum ExhibitorResponse: Hashable, Sendable {
     package var code: Int
     /// This is Exhibitor's text for ``code``.
     package var description: String
-    /// This is also true for a standalone server.
+    /// This is true for the ensemble's leader, and also for a standalone server.
     package var isLeader: Bool
 
     package init(hostname: String, code: Int, description: String, isLeader: Bool) {

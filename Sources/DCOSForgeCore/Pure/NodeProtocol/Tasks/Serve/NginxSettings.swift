@@ -13,7 +13,7 @@ package struct NginxSettings: Hashable, Sendable {
   package var address: IPv4Address
   package var port: Int
 
-  /// This is the `ADDRESS:PORT` that Docker publishes.
+  /// This is the `ADDRESS:PORT` on which Docker publishes the nginx container.
   var published: String { "\(address):\(port)" }
 
   package init(directory: String, image: String, archive: String?, address: IPv4Address, port: Int)

@@ -29,7 +29,9 @@ package struct KeysReport: Codable, Hashable, Sendable {
 }
 
 package struct KeyEdit: Hashable, Sendable {
-  /// This is the cluster's key in Base64, whose lines are never removed.
+  /// This is the cluster's own public key in Base64.
+  ///
+  /// Lines of `authorized_keys` with this key are never removed.
   package var own: String
   /// The lines with these Base64 keys are removed.
   package var remove: [String] = []

@@ -15,16 +15,18 @@ extension NodeScript {
 package struct StageReport: Codable, Hashable, Sendable {
   package enum State: String, Codable, Sendable {
     case staged, present
-    /// Staging was skipped because it does not suit this node or installer.
+    /// The DC/OS packages were not unpacked in advance, because that does not suit this node or
+    /// installer.
     case skipped
-    /// Staging failed, and the staged files were discarded.
+    /// Unpacking the DC/OS packages in advance failed, and the unpacked files were discarded.
     case failed
   }
 
   private static let kind = "stage"
 
   package var state: State
-  /// This single line gives the number of staged packages, or the reason why none are staged.
+  /// This single line gives the number of DC/OS packages that were unpacked in advance, or the
+  /// reason why none were.
   package var detail: String
 
   package init(_ state: State, detail: String) {

@@ -9,7 +9,7 @@ package struct TrialReport: Sendable {
     package var lastTaskFailure: Status?
     var labels: [String: String]?
 
-    /// This identifies the run that created the trial app.
+    /// This identifies the dcosforge run that created this test app.
     ///
     /// It is nil for a user's app, and for an app whose ID is not safe in a URL.
     package var run: String? {
@@ -32,13 +32,13 @@ package struct TrialReport: Sendable {
   private struct List: Decodable { var apps: [App] }
   private struct Note: Codable { var reason: String }
 
-  /// These are the trial apps of all runs, or nil if Marathon did not list them.
+  /// These are the test apps that any dcosforge run created, or nil if Marathon did not list them.
   package private(set) var apps: [App]?
   /// This explains why ``apps`` is nil.
   package private(set) var reason = "no response from Marathon"
   /// This is true if the request was refused, so that retrying would not help.
   package private(set) var isRefused = false
-  /// This is true while Marathon is still killing the run's tasks.
+  /// This is true while Marathon is still killing the test tasks of this dcosforge run.
   package private(set) var isDeploying = false
 
   /// Throws a `step` error if the script failed or its output is truncated.
@@ -79,7 +79,7 @@ package struct TrialResult: Hashable, Sendable {
 
   package var node: NodeName
   package var outcome: Outcome
-  /// The reason is empty if the trial passed.
+  /// This explains why the test task failed on the agent, and is empty if it succeeded.
   package var reason: String
 
   package init(_ node: NodeName, _ outcome: Outcome, _ reason: String = "") {
@@ -88,7 +88,7 @@ package struct TrialResult: Hashable, Sendable {
     self.reason = reason
   }
 
-  /// These remedies apply if the trial failed.
+  /// These remedies apply if the test task failed on the agent.
   package var next: [Remedy] {
     [.external(.fixNode, "fix what `dcosforge logs \(node) --component mesos-agent` reports")]
   }

@@ -4,21 +4,21 @@ import FoundationEssentials
 /// One request in a trial, which runs a small Marathon app on each agent under test.
 package struct TrialRequest: Hashable, Sendable {
   package enum Part: Hashable, Sendable {
-    /// Only checks whether a restore is pending.
+    /// Checks whether the restore of a backup is pending, and does nothing else.
     case check
-    /// Creates an app for each entry, which maps an app ID to an agent's host name, and lists all
-    /// trial apps.
+    /// Creates a test app for each entry, which maps an app ID to an agent's host name, and lists
+    /// all test apps.
     ///
-    /// If `hasVolumes` is true and Marathon has no apps, the node refuses because a restore may be
-    /// pending.
+    /// If `hasVolumes` is true (agents have persistent volumes) and Marathon has no apps, the node
+    /// refuses because the restore of a backup may be pending.
     case launch([String: String], hasVolumes: Bool)
     /// Deletes the apps with these IDs, and lists the remaining ones.
     case delete([String])
   }
 
-  /// The command that started a trial, which is the first word of its run ID.
+  /// The command that launched the test apps, whose name is the first word of the run ID.
   ///
-  /// `up` holds the cluster's lock, and also covers `wipe`.
+  /// `up` holds the cluster's lock, and also stands for `wipe`.
   package enum Origin: String, CaseIterable, Sendable {
     case up, diagnose
   }
@@ -36,14 +36,17 @@ package struct TrialRequest: Hashable, Sendable {
     var backoffSeconds = 60
   }
 
-  /// Trial apps are in Marathon's root group, because on DC/OS 2.2 a new group's role excludes
-  /// public agents (`RoleSettings.scala`).
+  /// The IDs of dcosforge's test apps start with this prefix.
+  ///
+  /// The apps are in Marathon's root group, because on DC/OS 2.2 a new group's role excludes public
+  /// agents (`RoleSettings.scala`).
   package static let prefix = "/dcosforge-trial-"
   package static let label = "DCOSFORGE_TRIAL"
-  /// The master deletes a run's apps after this long without a request from that run.
+  /// The master deletes a dcosforge run's test apps after this long without a request from that
+  /// run.
   package static let inactivityTimeout = Duration.seconds(30)
   static let cpus = 0.01
-  /// A trial task uses this much memory, in MiB.
+  /// Each test task uses this much memory, in MiB.
   static let memory = 32.0
 
   package var part: Part
@@ -57,7 +60,8 @@ package struct TrialRequest: Hashable, Sendable {
     self.master = master
   }
 
-  /// Returns whether a Mesos task belongs to a trial app, whose ID is a prefix of the task's ID.
+  /// Returns whether a Mesos task belongs to one of dcosforge's test apps, judging by the app ID at
+  /// the start of the task's ID.
   static func owns(task id: String) -> Bool {
     Origin.allCases.contains { "/\(id)".hasPrefix("\(Self.prefix)\($0.rawValue)-") }
   }

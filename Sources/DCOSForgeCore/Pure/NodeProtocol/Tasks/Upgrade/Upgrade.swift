@@ -10,7 +10,8 @@ package struct Upgrade: Hashable, Sendable {
   /// There is an upgrade script for each DC/OS version that the nodes run, and always at least one.
   package var scripts: [UpgradeScript]
   package var part = Part.exchange
-  /// An agent stores this list of its running tasks (``AgentStateReport/note``).
+  /// This is the list of an agent's running tasks (``AgentStateReport/note``), which the agent
+  /// stores on its disk.
   ///
   /// It is used only with ``Part/begin``.
   package var tasks = ""
@@ -21,8 +22,8 @@ package struct Upgrade: Hashable, Sendable {
     case begin
     /// Switches DC/OS to the new packages, and leaves the upgrade marked as unfinished.
     case exchange
-    /// Invalidates the agent's stored task list, after the outcome of those tasks has been
-    /// reported.
+    /// Invalidates the task list that the agent stored before the upgrade, once the operator has
+    /// been shown what became of those tasks.
     case reported
     /// Marks the upgrade as finished, after the node has been verified.
     case end

@@ -17,6 +17,11 @@ package struct UpgradeReport: Hashable, Sendable {
 
     /// The state is `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`,
     /// `other-release`, `failed` or `torn`.
+    ///
+    /// `current` means that the node is already upgraded, `present` that the packages were already
+    /// fetched, `network-manager` that NetworkManager would keep dcos-net from starting,
+    /// `other-release` that no upgrade script exists for the node's version, and `torn` that the
+    /// upgrade was killed.
     package var state: String
     /// This is the exit status of the upgrade command, or nil if it did not run or did not finish.
     package var status: Int?

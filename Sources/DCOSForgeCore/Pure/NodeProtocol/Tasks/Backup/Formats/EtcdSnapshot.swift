@@ -5,7 +5,7 @@ import ForgeSupport
 ///
 /// The format follows `clientv3/snapshot/v3_snapshot.go` of etcd-io/etcd 3.4.
 package final class EtcdSnapshot {
-  /// The magic number is at offset 16 of the first meta page.
+  /// This is bbolt's magic number, which is at offset 16 of the first meta page.
   private static let magic: [UInt8] = [0xED, 0xDA, 0x0C, 0xED]
 
   private var head: [UInt8] = []

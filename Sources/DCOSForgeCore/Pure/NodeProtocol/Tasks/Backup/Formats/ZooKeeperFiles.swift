@@ -64,8 +64,10 @@ struct ZooKeeperSnapshot {
 /// As in ZooKeeper, reading stops at the preallocated zeros or at a partial record. The format
 /// follows `FileTxnLog.java` of apache/zookeeper.
 struct ZooKeeperLog {
-  /// A server rejects a longer record unless its `jute.maxbuffer` was raised, so a longer record
-  /// counts as corrupt until its checksum has been verified.
+  /// This is the longest record, in bytes, that a ZooKeeper server accepts unless its
+  /// `jute.maxbuffer` was raised.
+  ///
+  /// A longer record counts as corrupt until its checksum has been verified.
   private static let defaultMaxRecordLength = 0xFFFFF + 1024
   private static let recordLimit = 64 << 20
   /// This limits the number of gap-free zxid ranges in a log.

@@ -8,7 +8,7 @@ struct ZooKeeperTree {
     case header, sessions(left: Int), acls(left: Int), nodes, end, broken
   }
 
-  /// These two limits bound memory use.
+  /// `recordLimit` (bytes per record) and `nodeLimit` (znodes) bound memory use.
   ///
   /// The parents of znodes beyond `nodeLimit` are not checked.
   private static let recordLimit = 64 << 20
