@@ -16,7 +16,7 @@ import Testing
       .init(hostname: "10.2.0.\($0)", id: "S\($0)", isActive: true, cpus: 1, memory: 512)
     }, source: "10.1.1.49")
 
-  /// When 100 callers wait at once, only one queries the leader.
+  /// When 100 callers want the agent list at once, only one of them queries the Mesos leader.
   ///
   /// Callers that need a newer list must wait for the next query.
   @Test func concurrentCallersShareOneQueryForTheAgentList() throws {
@@ -54,7 +54,7 @@ import Testing
 
   /// A list of 100 agents is refetched at most every five seconds, and never while it satisfies the
   /// caller.
-  @Test func listOfHundredAgentsIsRefetchedOnlyAfterADelayAndWhenInsufficient() throws {
+  @Test func listOfHundredAgentsIsRefetchedOnlyWhenOldEnoughAndInsufficientForTheCaller() throws {
     let questions = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock
       let listing = AgentListCache()

@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func onFullDiskOnlySpaceFreeingCommandRunsAndTakesLeaseOnceSpaceReturns() throws {
+  @Test func fullDiskAllowsOnlyASpaceFreeingCommandWhichTakesTheLeaseOnceThereIsRoom() throws {
     let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.next == [.freeHostSpace])
@@ -52,7 +52,7 @@ import Testing
     #expect(holder.withLock { $0 } == "mine" && cluster.state.leases.isEmpty)
   }
 
-  @Test func runWithoutSpaceForLeaseFailsAsLockedWhenAnotherRunHoldsIt() throws {
+  @Test func runWithNoDiskSpaceForItsLeaseFailsAsLockedWhenAnotherRunHoldsTheLease() throws {
     let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
     let during = #expect(throws: ForgeError.self) {
       try runSpaceFreeingCommand(cluster) {
@@ -116,17 +116,19 @@ import Testing
     #expect(error?.category == .locked)
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(66)) }
     try Run.body(on: cluster) {}
-    // A run that waits for the lease takes it over without a second attempt.
+    // A run that was told to wait for the lease takes it over when it expires, so the operator need
+    // not run the command again.
     cluster.plantLease(OtherHolders.alice(on: cluster))
     try Run.body(on: cluster, waiting: .seconds(70)) {}
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
-  @Test func leaseLeftByEarlierRunFromSameOriginIsTakenOverImmediately() throws {
+  @Test func leaseLeftByEarlierRunThatHeldTheSameLockFileIsTakenOverImmediately() throws {
     let cluster = SimulatedCluster(seed: 5)
     var lease = OtherHolders.alice(on: cluster)
     lease.origin = Run.origin
-    // The heartbeat is recent, which does not matter for a lease from the same origin.
+    // The recent heartbeat does not matter. The lease's holder had the same local lock that this
+    // run now holds, so that holder has ended.
     cluster.plantLease(lease)
     let notes = try Run.body(on: cluster) {
       #expect(cluster.state.now.sinceStart < .seconds(1))
@@ -315,8 +317,9 @@ import Testing
 
   // MARK: Late renewals
 
-  /// The arguments start the stall before the lease is read, before the first step, and between
-  /// later steps.
+  /// Each argument is the start of the stall in milliseconds.
+  ///
+  /// The values fall before the lease is read, before the first step, and between later steps.
   @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
   func upSurvivesA36SecondHypervisorStall(_ milliseconds: Int) throws {
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
@@ -326,8 +329,9 @@ import Testing
     #expect(cluster.state.leases.isEmpty)
   }
 
-  /// Only the hypervisor that stores the lease stalls, so any delay of the work comes from the
-  /// lease's fence, which blocks new work while a renewal is late.
+  /// Only the hypervisor that stores the lease stalls, and the work does not use that hypervisor.
+  ///
+  /// Any delay therefore comes from the rule that no new work starts while a lease renewal is late.
   @Test(arguments: ["call", "node", "step"])
   func newWorkIsPausedWhileLeaseRenewalIsLate(_ work: String) throws {
     let cluster = SimulatedCluster(seed: 31)
@@ -350,7 +354,8 @@ import Testing
           plan, of: "lab", within: wanted.spec.parallel, as: "up", cluster.context()
         ) { _, _ in .unchanged("") }
       }
-      // The first two renewals after the stall may have raced with a takeover.
+      // The work waits for the first two renewals after the stall, because they may have raced with
+      // a takeover by another run.
       #expect((.seconds(33) ... .seconds(35)).contains(cluster.clock.now.since(zero)))
       try await cluster.clock.sleep(for: .seconds(2))
     }
@@ -438,7 +443,7 @@ import Testing
 
   // MARK: Failed calls and killed runs
 
-  /// The call fails either before or after it takes effect.
+  /// The hypervisor call fails either before or after it takes effect.
   ///
   /// In both cases, no lease may remain to block the next run.
   @Test(arguments: 1...12, [false, true])
@@ -451,7 +456,7 @@ import Testing
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
-  @Test func nextRunFromSameOriginTakesOverKilledRunsLeaseImmediately() throws {
+  @Test func nextRunWithTheSameLockFileTakesOverKilledRunsLeaseImmediately() throws {
     for (index, pause) in [0, 1, 5, 40, 4999, 5003, 5010, 30_000].enumerated() {
       let cluster = SimulatedCluster(seed: 16 + UInt64(index))
       #expect(throws: Simulation.Failure.self) {

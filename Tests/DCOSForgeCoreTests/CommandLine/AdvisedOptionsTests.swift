@@ -32,13 +32,13 @@ import Testing
       ("dcosforge destroy -c b", "dcosforge destroy --state-dir s -c b"),
       ("dcosforge explain x", nil), ("dcosforge waits", nil), ("/var/lib/dcosforge up", nil),
     ] as [(String, String?)])
-  func givenOptionsAreInsertedAfterEachSuggestedCommandThatAcceptsThem(
+  func configAndStateDirOptionsAreAddedToEachSuggestedCommandThatAcceptsThem(
     _ text: String, _ expected: String?
   ) {
     #expect(with { text.advised } == expected ?? text)
   }
 
-  @Test func suggestedImportNamesClusterFileFromEnvironmentButNeverStandardInput() {
+  @Test func suggestedImportCommandNamesClusterFileFromEnvironmentButNeverStandardInput() {
     let text = "dcosforge import m; dcosforge adopt"
     #expect(
       with(config: nil, variable: "v") { text.advised }
@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func optionsAreInsertedInAdviceButNotInObservedOutputOrJournal() throws {
+  @Test func usersOptionsAreAddedToCommandsInAdviceButNotInObservedOutputOrJournal() throws {
     let text = "run `dcosforge up`"
     let error = ForgeError(.step, "failed", observed: text, advice: text)
     let event = Event(
@@ -95,7 +95,7 @@ import Testing
     #expect(journal.ranges(of: text).count == 2)
   }
 
-  @Test func executableRepeatsGivenOptionsQuotedInSuggestedCommands() async throws {
+  @Test func suggestedCommandsRepeatTheUsersOptionsWithShellQuoting() async throws {
     try await Executable.inDirectory { tool in
       let made = try await tool.run("init", "-c", "my lab.yaml").standardError
       let next = try #require(made.firstMatch(of: /next: (dcosforge .*)/)).1

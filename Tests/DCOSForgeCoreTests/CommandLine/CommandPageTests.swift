@@ -78,8 +78,8 @@ import Testing
 
   // MARK: Help texts
 
-  /// A sample is enough, because dumping the help already makes ArgumentParser validate every
-  /// command declaration.
+  /// Checking a sample of the commands is enough, because dumping the help already makes
+  /// ArgumentParser validate every command declaration.
   @Test func helpOptionSucceedsForSampledCommands() async throws {
     let commands = try await HelpDump.commands()
     try await Executable.inDirectory { tool in

@@ -27,7 +27,7 @@ import Testing
     return result.standardOutput.split(separator: "\n").map(String.init)
   }
 
-  @Test func bashCompletesNodeNamesExplainIDsAndRunNumbers() async throws {
+  @Test func bashCompletesNodeNamesRunNumbersAndIDsForTheExplainCommand() async throws {
     try await Executable.inDirectory { tool in
       let nodes =
         "{names: b1, role: bootstrap, address: 10.1.1.8}, "

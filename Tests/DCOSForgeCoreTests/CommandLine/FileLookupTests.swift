@@ -18,7 +18,9 @@ import Testing
     ("dcosforge.yaml", "dcosforge.yml"), ("dcosforge.yaml", "DCOSForge.yaml.txt"),
     ("genconf/cluster.yaml", "genconf/config.yml"), ("genconf/ip-detect", "genconf/ip_detect.sh"),
   ])
-  func validateFailsAndPointsToFileWithSimilarName(_ name: String, _ near: String) async throws {
+  func validateReportsAMissingFileAndPointsToAFileWithASimilarName(_ name: String, _ near: String)
+    async throws
+  {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try move(tool, name, to: near)
@@ -46,7 +48,9 @@ import Testing
   @Test(arguments: [
     ["config", "show"], ["endpoints", "--no-check"], ["validate", "-o", "github"],
   ])
-  func readOnlyCommandSaysWhenItUsesTheBuiltInCluster(_ arguments: [String]) async throws {
+  func readOnlyCommandSaysWhenItFallsBackToTheBuiltInDefaultCluster(_ arguments: [String])
+    async throws
+  {
     try await Executable.inDirectory { tool in
       let result = try await tool.run(arguments)
       #expect(result.standardError.ranges(of: "using the built-in cluster dcos_gsi").count == 1)

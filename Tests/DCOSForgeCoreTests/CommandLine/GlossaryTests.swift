@@ -17,7 +17,7 @@ import Testing
       .filter { Glossary.fault($0) == nil }
   }
 
-  @Test func glossaryExplainsEveryCaseOfPrintedEnums() {
+  @Test func glossaryExplainsEveryEnumCaseThatCommandsPrint() {
     #expect(missing(Problem.Kind.self, from: Glossary.problems) == [])
     #expect(missing(Problem.Resolution.self, from: Glossary.resolutions) == [])
     #expect(missing(FaultCode.self, from: Glossary.codes) == [])

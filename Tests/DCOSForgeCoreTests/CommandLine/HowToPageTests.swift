@@ -5,10 +5,12 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Runs the examples in the manual, each `##` section in a new directory that `init` has filled.
+/// Runs the examples in the manual.
 ///
-/// - A `yaml` block is appended to the file that its first line names. If it has a `version` key,
-///   it replaces the file.
+/// Each `##` section runs in a new directory that contains the files that `dcosforge init` writes.
+///
+/// - A `yaml` block is appended to the file that its first line names. If the block has a `version`
+///   key, it replaces the file.
 /// - An `sh` block is run. An `sh exit=3` block must exit with that code.
 /// - A `text` block after an `sh` block is the complete expected output, where `…` matches any
 ///   text.

@@ -24,7 +24,7 @@ import Testing
       unreachable: [:], warnings: [])
   }
 
-  @Test func importCreatesAndRemovesEmptyCheckDirectoryWithoutRewritingFiles() throws {
+  @Test func importCreatesAndRemovesEmptyCheckBinsDirectoryWithoutRewritingOtherFiles() throws {
     let scratch = try Scratch()
     let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
     for exists in [true, false] {

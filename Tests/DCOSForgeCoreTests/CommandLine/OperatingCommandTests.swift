@@ -69,11 +69,12 @@ import Testing
   }
 
   /// The fake `ssh` prints the last four hex digits of its mask of ignored signals, which include
-  /// SIGPIPE.
+  /// the bit for SIGPIPE.
   ///
-  /// The higher digits are left out because the C library ignores two signals there.
+  /// It omits the higher digits because they cover two signals that the C library ignores.
   ///
-  /// The directory named `ssh` comes first in `PATH` and must be skipped.
+  /// The first entry of `PATH` contains a directory named `ssh`, which the search for the program
+  /// must skip.
   @Test func sshRestoresSignalsAndOpenFileLimitBeforeExecutingOpenSSH() async throws {
     try await Executable.inDirectory { tool in
       try installFakeProgram(
@@ -90,7 +91,8 @@ import Testing
     }
   }
 
-  /// A large cluster needs a high limit, because dcosforge opens a connection to each node.
+  /// A large cluster needs a high limit on open files, because dcosforge opens a connection to each
+  /// node.
   @Test func commandRaisesSoftOpenFileLimitAtStartup() async throws {
     try await Executable.inDirectory { tool in
       try installFakeProgram(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")

@@ -60,8 +60,8 @@ import Testing
     }
   }
 
-  /// Unless dcosforge guards against it, a descriptor that the runtime opens would reuse the number
-  /// of the closed one.
+  /// Unless dcosforge guards against it, the next file that the runtime opens would take the
+  /// descriptor number of the closed standard output.
   @Test(arguments: ["endpoints --no-check", "config schema", "ssh --config --state-dir s"])
   func closedStandardOutputFailsOnlyCommandsThatPrintAResult(_ command: String) async throws {
     try await Executable.inDirectory { program in

@@ -157,7 +157,7 @@ import Testing
     }
   }
 
-  @Test func copyReplacesResolversAndDropsProxiesThatItCannotReach() throws {
+  @Test func copyReplacesUnreachableResolversAndDropsUnreachableProxies() throws {
     let source = try spec(Self.file)
     let other = try spec("version: 1")
     let proxies = "use_proxy: 'true'\nhttp_proxy: http://p\nno_proxy: [.corp]\nhttps_proxy: http://"

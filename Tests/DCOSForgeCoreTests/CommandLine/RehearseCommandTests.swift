@@ -6,7 +6,8 @@ import Testing
 
 /// Tests the exit codes and output of `dcosforge rehearse`.
 @Suite(.limited(.io)) struct RehearseCommandTests {
-  /// The requested kill never happened, so the rehearsal must not report success.
+  /// The rehearsal is asked to kill the simulated run at a point that the run never reaches, so it
+  /// must not report success.
   @Test func rehearseFailsWhenKillPointIsBeyondTheEndOfTheRun() async throws {
     try await Executable.inDirectory { tool in
       let killed = try await tool.run("rehearse", "--kill-at", "20")
@@ -35,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func failureSharedByNodesIsPrintedOnceOnLiveBoardAndOnceInSummary() async throws {
+  @Test func sameFailureOnSeveralNodesIsPrintedOnceInLiveProgressAndOnceInSummary() async throws {
     try await Executable.inDirectory { tool in
       let faults = (1...3).map { "--fault cloud-init-fails=lxzk0\($0)" }.joined(separator: " ")
       let script = "stty cols 100 rows 40; dcosforge rehearse --watch \(faults)"

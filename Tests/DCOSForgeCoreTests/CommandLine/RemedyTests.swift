@@ -72,7 +72,7 @@ import Testing
       error.detailLines == ["→ revert the change", "  or \(Remedy.wipe("a1").text)", "  a note"])
   }
 
-  @Test func knownFaultRemedyIsAdaptedToTheNodesRoleAndKind() throws {
+  @Test func knownFaultRemedyDependsOnTheNodesRoleAndWhetherItIsAnExistingMachine() throws {
     var node = Self.node
     node.role = .publicAgent
     node.existing = ExistingMachine(hostKey: [])

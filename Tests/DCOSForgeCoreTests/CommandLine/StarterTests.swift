@@ -44,9 +44,9 @@ import Testing
     }
   }
 
-  /// A script may run `init` again before each `up`, so the nodes' inputs must not depend on which
-  /// version of `init` wrote the files.
-  @Test func starterGenconfYieldsSameGenerationInputsAsOlderStarterFiles() async throws {
+  /// A user's script may run `init` again before each `up`, so the inputs to DC/OS's configuration
+  /// generator must not depend on which version of `init` wrote the files.
+  @Test func genconfFromInitGivesDCOSGeneratorTheSameInputsAsFilesFromAnOlderInit() async throws {
     try await Executable.inDirectory { tool in
       _ = try await tool.run("init", "--name", "north", "--cidr", "10.2.0.0/24")
       let written = try tool.read("genconf/cluster.yaml") + tool.read("genconf/ip-detect")
@@ -95,7 +95,7 @@ import Testing
     }
   }
 
-  @Test(arguments: ["  ", "# laptop"]) func starterSkipsBlankAndCommentLinesInPublicKeyFile(
+  @Test(arguments: ["  ", "# laptop"]) func initSkipsBlankAndCommentLinesInPublicKeyFile(
     line: String
   ) throws {
     let key = Samples.publicLine(7)

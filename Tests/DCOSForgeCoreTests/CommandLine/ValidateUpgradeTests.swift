@@ -26,9 +26,9 @@ import Testing
 
   private struct Outcome {
     var status: CommandResult.Status
-    /// This contains only the findings with the requested IDs.
+    /// These are the reported findings that have one of the IDs that the test asked for.
     var findings: [Finding]
-    /// This is the standard output of the same command in text format.
+    /// This is what `validate` prints to standard output in text format.
     var summary: String
   }
 

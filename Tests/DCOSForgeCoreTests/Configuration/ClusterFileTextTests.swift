@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 
 @Suite(.limited(.cpu)) struct ClusterFileTextTests {
-  @Test func starterFileEqualsDefaultsExceptForDownloadsAndAutostart() {
+  @Test func fileThatInitWritesMatchesTheDefaultsExceptForDownloadsAndAutostart() {
     let reading = readClusterFile(Samples.starter)
     #expect(reading.findings == [])
     var cluster = reading.cluster
@@ -19,8 +19,9 @@ import Testing
     #expect(cluster != nil && cluster == readClusterFile("version: 1").cluster)
   }
 
-  @Test func starterFileListsEveryKeyAndIsValidWhenFullyUncommented() throws {
-    // The `hypervisors` list is left out because it cannot be combined with the `hypervisor` key.
+  @Test func fileThatInitWritesListsEveryKeyAndIsValidWhenFullyUncommented() throws {
+    // The `hypervisors` list is removed from the file because it cannot be combined with the
+    // `hypervisor` key.
     let lines = Samples.starter.split(separator: "\n", omittingEmptySubsequences: false)
       .filter { !$0.hasPrefix("#hypervisors:") && !$0.hasPrefix("#  - {name: hv") }
     // A commented-out key follows the `#` directly, or after two spaces if it is nested. Prose
@@ -49,7 +50,7 @@ import Testing
     #expect(paths(try #require(reading.settings), "") == paths(keys, ""))
   }
 
-  @Test func uncommentingOneStarterSettingIsValidOrNamesItsCommentedParent() {
+  @Test func uncommentingOneSettingGivesAValidFileOrAnErrorNamingItsCommentedOutParent() {
     // The reader rejects the placeholder checksum, so it is replaced with a plausible one.
     let lines = Samples.starter
       .replacing(String(repeating: "0", count: 64), with: String(repeating: "a", count: 64))

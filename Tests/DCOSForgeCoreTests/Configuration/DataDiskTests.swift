@@ -28,7 +28,7 @@ import Testing
     #expect(texts.map { DataDisk.list(in: $0 ?? "") } == spec.nodes.map(\.size.dataDisks))
   }
 
-  @Test func changeDescriptionListsOnlyTheDataDisksThatDiffer() {
+  @Test func descriptionOfADataDiskChangeListsOnlyTheDisksThatDiffer() {
     let change = MachineChange(
       .dataDisks, made: "/a 1GiB xfs, /b 1GiB xfs, /c 1GiB xfs",
       wanted: "/a 1GiB xfs, /b 2GiB xfs, /d 1GiB ext4 ssd", role: .agent)

@@ -16,7 +16,9 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func savedDomainIsResumedByStartAndDiscardedByDestroy(_ backEnd: HypervisorBackEnd) async throws {
+  func startResumesASavedDomainAndDestroyDiscardsItsSavedState(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       try await world.createDomainPrerequisites()
       let uuid = world.domain().uuid

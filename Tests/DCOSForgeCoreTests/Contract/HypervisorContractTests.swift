@@ -136,7 +136,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func overlayRequiresAnExistingBackingVolumeThatIsNotLarger(_ backEnd: HypervisorBackEnd)
+  func qcow2OverlayRequiresAnExistingBackingVolumeNoLargerThanItself(_ backEnd: HypervisorBackEnd)
     async throws
   {
     try await backEnd.inWorld { world in
@@ -154,11 +154,14 @@ import Testing
     }
   }
 
-  /// A prepared layer is itself an overlay.
+  /// A prepared layer is a disk image that node disks use as their backing file, and is itself a
+  /// qcow2 overlay.
   ///
   /// Its seal is an empty volume that marks the layer as complete.
   @Test(arguments: HypervisorBackEnd.all)
-  func overlayCanBeBackedByAPreparedLayer(_ backEnd: HypervisorBackEnd) async throws {
+  func qcow2OverlayCanBeBackedByAPreparedImageThatIsItselfAnOverlay(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       let pool = world.pool().name
       try await world.hypervisor.ensurePool(world.pool())

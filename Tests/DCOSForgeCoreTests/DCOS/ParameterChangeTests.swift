@@ -14,7 +14,8 @@ import Testing
     #expect(ParameterChange.of(name) == .documented)
   }
 
-  /// Each argument pairs a parameter with a phrase that the reason must contain.
+  /// Each argument pairs a parameter with a phrase that must appear in the explanation of why
+  /// changing it is risky.
   @Test(arguments: [
     ("docker_stop_timeout", "when it starts"), ("ui_banner", "when it starts"),
     ("mesos_max_completed_frameworks", "when it starts"), ("oauth_client_id", "log in again"),
@@ -76,7 +77,8 @@ import Testing
     #expect(undecided.map(\.name) == [])
   }
 
-  /// A row whose name matches no parameter would silently have no effect.
+  /// A row of the classification table whose name matches no parameter would silently have no
+  /// effect.
   @Test func everyNameInTheClassificationTableIsAKnownParameter() {
     let known = GenconfParameters.all.map(\.name) + ["installer"]
     for name in ParameterChange.rows.flatMap(\.names) where !name.hasPrefix("genconf/") {

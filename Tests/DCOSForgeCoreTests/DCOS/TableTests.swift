@@ -173,7 +173,7 @@ import Testing
     }
   }
 
-  @Test func versionSpecificQuirksChangeAtTheExactPatchRelease() {
+  @Test func knownDCOSQuirksStartAndEndAtTheExactPatchRelease() {
     let broken = [(11, 11, 12), (12, 4, 5), (13, 3, 4)]
     for (minor, last, fixed) in broken {
       #expect(DCOSVersion(1, minor, last).misreadsDockerVersion)

@@ -182,7 +182,9 @@ import Testing
     #expect(try path("2.2.1", "2.2.2") == nil, "a release that never was")
   }
 
-  /// This longer path skips 1.13.0 to 1.13.8, and DC/OS's tables allow each of its steps.
+  /// This upgrade path is longer than the shortest one.
+  ///
+  /// It skips 1.13.0 to 1.13.8, and DC/OS's tables allow each of its steps.
   @Test func longerPathThatSkipsProblematicReleasesIsDocumentedAtEveryStep() {
     let path = [
       DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4), DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5),

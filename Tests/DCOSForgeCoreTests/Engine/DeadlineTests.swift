@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func expiredDeadlineKeepsTheWorksOwnTimeoutError() async {
+  @Test func expiredDeadlineRethrowsATimeoutErrorThatTheCanceledWorkThrows() async {
     let own = ForgeError(.timeout, "lxzk02 was never reached")
     #expect(await outcome(ofWorkEndingWith: own) == own)
   }

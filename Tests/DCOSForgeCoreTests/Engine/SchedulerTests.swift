@@ -29,7 +29,7 @@ import Testing
     return places.map { plan.steps[$0].id }
   }
 
-  @Test func failedStepSkipsAllDependentStepsWithTheOriginalCause() {
+  @Test func failedStepCausesAllDependentStepsToBeSkippedWithItAsTheCause() {
     let plan = Plan(steps: [step(a), step(b, requires: [a]), step(c, requires: [b])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(advance(&run, plan, ending: .failed(ForgeError(.hypervisor, "no"))) == [a])
@@ -40,7 +40,7 @@ import Testing
     #expect(run.records.count == 3)
   }
 
-  @Test func stepThatIsOnlyOrderedAfterAFailedStepStillRuns() {
+  @Test func stepThatFollowsAFailedStepButDoesNotRequireItStillRuns() {
     let plan = Plan(steps: [step(a), step(b, after: [a])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(advance(&run, plan, ending: .failed(ForgeError(.hypervisor, "no"))) == [a])
@@ -56,7 +56,7 @@ import Testing
     #expect(run.start().isEmpty)
   }
 
-  @Test func stepThatWaitsForAnUnplannedStepFailsWithInternalError() {
+  @Test func stepThatWaitsForAStepMissingFromThePlanFailsWithInternalError() {
     let plan = Plan(steps: [step(b, after: [a]), step(c, requires: [b])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(run.start().isEmpty)
@@ -79,9 +79,9 @@ import Testing
     #expect(run.start().isEmpty)
   }
 
-  /// A VM starts booting in its `machine` step, so it occupies the slot even before its `reachable`
-  /// step starts.
-  @Test func nodeKeepsItsPreparationSlotUntilItIsReachable() {
+  /// A VM starts booting in its `machine` step, so it counts toward the limit on concurrent node
+  /// preparations even before its `reachable` step starts.
+  @Test func nodeCountsTowardTheLimitOnConcurrentPreparationsUntilItIsReachable() {
     let nodes = (1...3).map { Samples.name("n\($0)") }
     let plan = Plan(
       steps: nodes.map { step(StepID(.machine, $0)) }
@@ -99,7 +99,7 @@ import Testing
     #expect(advance(&run, plan) == steps(.reachable, nodes.suffix(1)))
   }
 
-  @Test func stepAllowedToExceedPreparationLimitStartsWithoutAFreeSlot() {
+  @Test func stepExemptFromTheLimitOnConcurrentPreparationsStartsWhenTheLimitIsReached() {
     var steps = ["lxb001", "lxb002", "lxzk01"].map { step(StepID(.machine, Samples.name($0))) }
     steps[2].mayExceedPreparationLimit = true
     let plan = Plan(steps: steps)

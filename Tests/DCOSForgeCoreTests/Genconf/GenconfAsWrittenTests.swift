@@ -65,7 +65,7 @@ import Testing
       ])
   }
 
-  @Test func exceedingTheParsersNestingLimitIsNotReportedAsADCOSVerdict() {
+  @Test func exceedingDcosforgesOwnYAMLNestingLimitIsNotReportedAsARejectionByDCOS() {
     let evaluation = Genconf.evaluate("a: " + String(repeating: "[", count: 100))
     #expect(evaluation.verdict == nil && evaluation.findings.map(\.source) == [.dcosforge])
   }
@@ -77,7 +77,7 @@ import Testing
     #expect(found.allSatisfy { $0.severity == .warning })
   }
 
-  @Test func findingForFilledInAddressNamesItsClusterFileKey() {
+  @Test func findingForAddressTakenFromTheClusterFileNamesTheKeyInThatFile() {
     let found = findings([("resolvers", nil)]) { spec in
       spec.network.resolvers = [Samples.address("127.0.0.1")]
       spec.site.proxy = ProxySpec(url: "http://172.17.0.1:3128")

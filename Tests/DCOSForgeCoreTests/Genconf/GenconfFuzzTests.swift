@@ -7,7 +7,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Checks that the evaluator handles randomly mutated files quickly and explains every rejection.
+/// Checks that the evaluator of DC/OS's `config.yaml` handles randomly mutated files quickly and
+/// explains every rejection.
 ///
 /// `DCOSFORGE_FUZZ` sets the number of inputs. The sequence of inputs is the same in every run of a
 /// build.

@@ -26,8 +26,8 @@ import Testing
   @Test(arguments: [
     ("own-oauth-provider", "accepted", []),
     ("proxy-without-no_proxy", "rejected", ["11 error invalid-value no_proxy"]),
-    // On every node, docker0 claims the whole range, so traffic to such an address never leaves the
-    // node.
+    // On every node, the docker0 bridge claims its whole address range, so traffic to an address in
+    // that range never leaves the node.
     ("resolver-in-docker-bridge", "accepted", ["10 error network-overlap resolvers"]),
     ("bootstrap-in-docker-bridge", "accepted", ["1 error network-overlap bootstrap_url"]),
     (
@@ -51,8 +51,8 @@ import Testing
     Genconf.evaluate(Genconf.file(changes), version)
   }
 
-  /// Each argument has the changes, the DC/OS version, and the expected line and key of each
-  /// finding.
+  /// Each argument has the changes to a valid `config.yaml`, the DC/OS version, and the expected
+  /// line and key of each finding.
   ///
   /// The unchanged file has 8 lines.
   @Test(
@@ -154,7 +154,7 @@ import Testing
     #expect(fix([("calico_network_cidr", "x")], "invalid-value", "2.2.1").contains("IPv4 network"))
   }
 
-  @Test func missingDefaultIPDetectSuggestsOnlyAddingTheFile() {
+  @Test func findingForMissingIPDetectAtTheDefaultPathSuggestsOnlyAddingTheFile() {
     let evaluated = Genconf.evaluate(
       Genconf.file([]), contents: Genconf.contents(hasIPDetect: false))
     #expect(evaluated.findings.map(\.fix) == ["add the file"])
@@ -171,7 +171,7 @@ import Testing
   }
 
   @Test(arguments: [("1.12.0", false), ("1.13.0", true)])
-  func deadLoginHintWarnsThatDisablingOAuthTurnsAuthenticationOff(
+  func defunctLoginProviderFindingWarnsThatDisablingOAuthTurnsAuthenticationOff(
     _ version: String, _ hasUsers: Bool
   ) throws {
     let findings = evaluate([("oauth_enabled", "true")], version).findings
@@ -181,7 +181,7 @@ import Testing
     #expect(login.message.contains("nobody") != hasUsers)
   }
 
-  @Test func deadLoginFindingNamesOnlyKeysThatStillUseTheDefunctProvider() throws {
+  @Test func defunctLoginProviderFindingNamesOnlyTheKeysThatStillPointToIt() throws {
     let on = ("oauth_enabled", "true")
     let all = try #require(evaluate([on]).findings.first)
     #expect(all.position?.line == 8 && !all.message.contains("oauth_issuer_url"))

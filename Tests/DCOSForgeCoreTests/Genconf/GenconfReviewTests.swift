@@ -106,7 +106,7 @@ import Testing
     #expect(plant.id.map { ids.contains($0) } ?? ids.isEmpty, "\(evaluated.findings)")
   }
 
-  @Test func valueThatBreaksGenerationIsFlaggedButVerdictStaysAccepted() {
+  @Test func valueThatPassesDCOSValidationButBreaksGenerationIsAcceptedAndFlagged() {
     let evaluated = Genconf.evaluate(Genconf.file([("cluster_name", "\"a\\nb\"")]))
     #expect(evaluated.verdict == .accepted && evaluated.failsInGeneration)
     #expect(!Genconf.evaluate(Genconf.file([])).failsInGeneration)
@@ -265,7 +265,7 @@ import Testing
 
   // MARK: Silenced findings and the ip-detect script
 
-  @Test func silencingHidesOwnFindingsButNotDCOSErrors() {
+  @Test func silencingHidesDcosforgesOwnFindingsButNotDCOSErrors() {
     let text = Genconf.file([("gc_delay", "banana"), ("check_time", "maybe")])
     let evaluated = Genconf.evaluate(text, silenced: ["bad-duration", "invalid-value"])
     #expect(evaluated.findings.map(\.id) == ["invalid-value"])

@@ -200,7 +200,7 @@ import Testing
     }
   }
 
-  @Test func spanOfBackportedParameterStartsAtADifferentPatchOnEachBranch() throws {
+  @Test func backportedParameterExistsFromADifferentPatchReleaseOnEachBranch() throws {
     let span = GenconfSpan.backported9
     let holds = ["1.11.9", "1.11.13", "1.12.2", "1.13.0", "2.2.1"]
     let fails = ["1.11.8", "1.12.0", "1.12.1"]

@@ -6,8 +6,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Compares the evaluator's verdicts with those recorded from the real configuration code of each
-/// DC/OS release.
+/// Compares dcosforge's verdicts on DC/OS configurations with those recorded from the real
+/// configuration code of each DC/OS release.
 @Suite(.limited(.cpu)) struct GenconfSampleTests {
   struct RecordedVerdict: Decodable {
     var versions: [String]
@@ -74,7 +74,7 @@ import Testing
     #expect(Self.differences(TestSize.every(8, of: cases)) == [])
   }
 
-  /// The file contains the verdicts of all 41 releases.
+  /// `own_verdicts.json` contains the verdicts of all 41 releases, grouped by verdict.
   ///
   /// Only the first and last release of each group are evaluated, because the rules change there.
   @Test func evaluatorMatchesRecordedDCOSVerdictsForHandwrittenConfigs() throws {
@@ -84,7 +84,7 @@ import Testing
     #expect(Self.differences(TestSize.every(8, of: cases), edges: true) == [])
   }
 
-  @Test func comparisonDetectsATamperedVerdict() throws {
+  @Test func comparisonWithRecordedVerdictsDetectsAnAlteredOne() throws {
     var cases = Array(try Self.cases("config_verdicts.json").prefix(1))
     cases[0].verdicts[0].verdict = "reject"
     #expect(Self.differences(cases).count == cases[0].verdicts[0].versions.count)

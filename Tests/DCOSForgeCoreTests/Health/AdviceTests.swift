@@ -57,8 +57,9 @@ import Testing
     ("something unheard of", "dcosforge-generate.log"),
     ("master_list: Must be a list", "fix the DC/OS configuration"),
   ])
-  func generateFailureBlamesTheConfigurationOnlyForParameterErrors(_ log: String, _ advice: String)
-  {
+  func failedDCOSGenerationIsBlamedOnTheConfigurationOnlyForParameterErrors(
+    _ log: String, _ advice: String
+  ) {
     let record = GenerateReport.Record(state: "failed", status: 125, installer: false, log: log)
     let report = GenerateReport(changed: true, findings: GenerateReport.findings(record))
     #expect(report.failure(on: KnownFaultTests.master)?.advice.contains(advice) == true)

@@ -21,7 +21,9 @@ import Testing
   }
 
   @Test(arguments: [("lxzk01", HealthState.fail), ("lxzk02", .warn), ("lxb002", .warn)])
-  func lostLargePacketsAreBlamedOnMTUAndFailOnlyOnTheLeader(source: String, state: HealthState) {
+  func lostLargePacketsAreBlamedOnMTUAndAreAFailureOnTheLeaderButAWarningElsewhere(
+    source: String, state: HealthState
+  ) {
     var sample = HealthSample()
     sample.loseLargePackets(from: source, to: "lxb001")
     let check = sample.check(.connectivity, on: source)
@@ -32,7 +34,7 @@ import Testing
           + "the node's 1500") == true)
   }
 
-  @Test func failedMasterServiceOutranksBlockedPathToAnAgentAsFirstCause() {
+  @Test func failedMasterServiceOutranksBlockedPathToAnAgentAsRootCause() {
     var sample = HealthSample()
     sample.block("lxzk01", ["lxb001"], [5051])
     sample.change("lxzk02") { $0.units["dcos-marathon.service"]?.active = "inactive" }
@@ -51,7 +53,7 @@ import Testing
     #expect(quorum.blocker(upgrading: master) != nil)
   }
 
-  @Test func zooKeeperWithoutElectionListenerMakesASinglePointOfFailure() {
+  @Test func zooKeeperNotListeningOnItsElectionPortIsReportedAsASinglePointOfFailure() {
     var sample = HealthSample()
     for (master, port) in zip(masters, [3888, 2181, 3888]) {
       sample.change(master) {
@@ -76,7 +78,7 @@ import Testing
     #expect(reason?.contains("lxzk02 cannot reach lxzk03 on TCP 3888") == true)
   }
 
-  @Test func blockedElectionPortIsFirstCauseWhenZooKeeperIsOutsideTheQuorum() {
+  @Test func blockedElectionPortIsRootCauseWhenZooKeeperIsOutsideTheQuorum() {
     var sample = HealthSample()
     sample.change("lxzk02") { $0.zooKeeper = .notServing }
     sample.block("lxzk02", ["lxzk01"], [2888, 3888])

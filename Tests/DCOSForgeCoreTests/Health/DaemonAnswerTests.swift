@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test(arguments: [("lxzk03", unit), ("lxb001", "dcos-mesos-slave.service")])
-  func stoppedUnitOutranksStartingUnitAsFirstCause(node: String, unit: String) throws {
+  func stoppedUnitOutranksStartingUnitAsRootCause(node: String, unit: String) throws {
     var sample = HealthSample()
     sample.exhibitor("lxzk01", code: 1)
     sample.change("lxzk01") { $0.ages[Self.unit] = 40 }
@@ -70,7 +70,7 @@ import Testing
     #expect(check?.state == .warn && check?.evidence.contains(" 1 s ") == true)
   }
 
-  @Test func adviceForExistingMachineNeverMentionsVirsh() {
+  @Test func adviceForAMachineThatDcosforgeDidNotCreateNeverMentionsVirsh() {
     var node = Samples.spec.nodes(.master)[0]
     node.existing = ExistingMachine(hostKey: [])
     for fault in KnownFaults.machines + KnownFaults.nodes {

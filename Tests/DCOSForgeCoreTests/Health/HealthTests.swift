@@ -16,9 +16,9 @@ import Testing
     #expect(health.nodes.allSatisfy { $0.state == .ok })
   }
 
-  /// The output is cut off after each line in turn.
+  /// The node's health report is cut off after each line in turn.
   ///
-  /// Completed checks count, the rest are unknown, and none is reported as failed.
+  /// Completed checks keep their results, the rest are unknown, and none is reported as failed.
   @Test(arguments: ["lxzk02", "lxb001"]) func truncatedOutputOfSlowNodeLeavesRemainingChecksUnknown(
     _ name: String
   )
@@ -54,7 +54,7 @@ import Testing
     HealthProbe.Kind.exhibitor, .mesosMaster, .mesosDNS, .leaderName, .marathon, .jobs,
     .adminRouter, .cosmos,
   ])
-  func unreachableEndpointIsReportedAsTheFirstCause(_ kind: HealthProbe.Kind) {
+  func unreachableEndpointIsReportedAsTheRootCause(_ kind: HealthProbe.Kind) {
     var sample = HealthSample()
     sample.answer("lxzk02", kind) {
       $0.status = 7
@@ -117,7 +117,7 @@ import Testing
     #expect(sample.health.verdict == .degraded)
   }
 
-  /// When other Mesos masters are stopped, they are the first cause, not the elected master that
+  /// When other Mesos masters are stopped, they are the root cause, not the elected master that
   /// waits for them.
   @Test func clusterIsDownWhenElectedMasterHasNotRecoveredItsRegistry() {
     var sample = HealthSample()
@@ -140,7 +140,7 @@ import Testing
     #expect(node[.agentRouter]?.evidence == "DC/OS 1.11.13, expected 1.11.2")
   }
 
-  @Test func firstCauseIsTheEarliestFailureInTroubleshootingOrder() {
+  @Test func rootCauseIsTheEarliestFailureInTroubleshootingOrder() {
     var sample = HealthSample()
     // Mesos-DNS and every later component fail on one master. One more master and an agent also
     // have a failure.
@@ -248,7 +248,8 @@ import Testing
     var majority = one
     majority.kill("lxzk02")
     #expect(majority.health.verdict == .unknown)
-    // The unreachable master may be the leader, so the verdict cannot be determined.
+    // The unreachable master may be the leader, so the cluster's overall health cannot be
+    // determined.
     var leader = HealthSample()
     leader.kill("lxzk01")
     #expect(leader.health.verdict == .unknown)
@@ -365,7 +366,7 @@ import Testing
     ("dns", .dnsForwarder),
     ("zookeeper", .exhibitor), ("detect", .address),
   ])
-  func checkThatDidNotFinishIsUnknownAndNotAFirstCause(
+  func checkThatDidNotFinishIsUnknownAndNotARootCause(
     _ record: String, _ component: HealthComponent
   ) throws {
     let node = Samples.spec.nodes(.master)[0]

@@ -51,7 +51,7 @@ import Testing
     #expect(unread.health.verdict == .unknown)
   }
 
-  @Test func unreachableHypervisorDegradesClusterWithoutAFirstCause() {
+  @Test func unreachableHypervisorDegradesClusterButIsNotNamedAsRootCause() {
     var sample = HealthSample()
     for node in sample.nodes { sample.seen[node.name]?.machine = .unknown("no libvirtd") }
     #expect(sample.health.verdict == .degraded && sample.health.firstCause == nil)
@@ -64,7 +64,7 @@ import Testing
     #expect(sample.health.summary.hasSuffix("sudo: a password is required"))
   }
 
-  @Test func unreachableHypervisorIsTheFirstCauseWhenItsNodesAreUnreachable() {
+  @Test func unreachableHypervisorIsTheRootCauseWhenItsNodesAreUnreachable() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxb001"] {
       sample.kill(name)
@@ -82,7 +82,7 @@ import Testing
     #expect(sample.health.verdict == .unknown)
   }
 
-  @Test func unmanagedDomainInPlaceOfANodesVMIsTheFirstCause() {
+  @Test func unmanagedDomainInPlaceOfANodesVMIsTheRootCause() {
     var sample = HealthSample()
     sample.seen[Samples.name("lxb001")]?.machine = .foreign
     #expect(sample.health.firstCause?.description == "machine on lxb001")
@@ -107,12 +107,12 @@ import Testing
     sample.seen[Samples.name("lxb002")]?.knownAddresses = [Samples.address("10.1.1.14")]
     #expect(sample.health.firstCause?.description == "ssh on lxb002")
     sample.change("lxzk01") { $0.neighbours = [] }
-    // When the VM has its planned address, SSH itself is the cause.
+    // When the VM has its planned address, SSH itself is reported as the cause of the failed login.
     sample.seen[Samples.name("lxb002")]?.knownAddresses = [Samples.address("10.1.1.14")]
     #expect(sample.health.firstCause?.description == "ssh on lxb002")
   }
 
-  /// If a node took the address, that node is the cause.
+  /// If another node took a node's IP address, the node that took it is reported as the root cause.
   ///
   /// If a host outside the cluster took it, the failure is reported on the address's rightful
   /// owner.
@@ -220,7 +220,9 @@ import Testing
   }
 
   @Test(arguments: [(30, "healthy"), (28_800, "healthy, with warnings: clock")])
-  func clockOffsetFromOnlyTheWorkstationIsAtMostAWarning(seconds: Int64, summary: String) {
+  func nodeClocksThatAgreeButDifferFromTheWorkstationCauseAtMostAWarning(
+    seconds: Int64, summary: String
+  ) {
     var sample = HealthSample()
     sample.sleep(seconds: seconds, isNoticed: false)
     #expect(sample.health.summary == summary)
@@ -333,7 +335,7 @@ import Testing
     #expect(part(sample.health, "lxb002", .docker)?.waitsOn == nil)
   }
 
-  @Test func bootstrapNodeIsListedLastAndIsFirstCauseOnlyIfNoOtherNodeFails() {
+  @Test func bootstrapNodeIsListedLastAndIsRootCauseOnlyIfNoOtherNodeFails() {
     var sample = HealthSample()
     sample.kill("lxcm02")
     sample.change("lxb003") { $0.disks = [] }

@@ -28,9 +28,9 @@ import Testing
       .fault(of: vm, isSilent: isSilent)
   }
 
-  @Test func healthyHostIsNotBlamedForAnUnresponsiveNode() { #expect(fault() == nil) }
+  @Test func healthyHypervisorIsNotBlamedForAnUnresponsiveNode() { #expect(fault() == nil) }
 
-  @Test mutating func detachedVMIsReportedOnlyWhenTheNodeIsUnresponsive() {
+  @Test mutating func vmDetachedFromItsBridgeIsReportedOnlyWhenTheNodeIsUnresponsive() {
     vm.isDetached = true
     #expect(fault()?.code == .vmDetached)
     #expect(fault(isSilent: false) == nil)
@@ -60,7 +60,7 @@ import Testing
     #expect(fault()?.remedy?.command == "ip link set vnet3 up")
   }
 
-  @Test mutating func disabledForwardingWarnsOnlyOnANATNetwork() {
+  @Test mutating func disabledIPForwardingCausesAWarningOnlyOnANATNetwork() {
     network.localBridge?.isForwarding = false
     #expect(fault(isSilent: false)?.state == .warn)
     spec.mode = .isolated

@@ -109,7 +109,8 @@ extension KnownFaultTests {
         + "Marathon 1.10.0; use --accepted_resource_roles_default_behavior, instead."),
   ]
 
-  /// These lines come from services that start normally, but resemble the sign of a known fault.
+  /// These lines come from services that start normally, but resemble a message that identifies a
+  /// known fault.
   private static let healthyLines: [JournalSample] = [
     .init(nil, .dnsForwarder, "net.ipv6.conf.spartan.disable_ipv6 = 0"),
     .init(
@@ -130,7 +131,7 @@ extension KnownFaultTests {
     }
   }
 
-  @Test func unrecoveredRegistryIsRecognizedWithoutTheJournal() {
+  @Test func unrecoveredMesosRegistryIsRecognizedWithoutTheJournal() {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {
       $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
@@ -146,7 +147,8 @@ extension KnownFaultTests {
     #expect(KnownFaults.of(ForgeError(.step, "failed", observed: observed))?.id == nil)
   }
 
-  /// The first master of every installation logs this message while it waits for the other masters.
+  /// The first master of every installation logs such an error while it waits for the other
+  /// masters.
   @Test(arguments: [
     ("dcos-net", 90, false), ("dcos-net", 5, true), ("dcos-net-watchdog", 90, true),
   ])

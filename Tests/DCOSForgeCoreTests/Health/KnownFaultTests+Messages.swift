@@ -31,7 +31,7 @@ extension KnownFaultTests {
     }
   }
 
-  @Test func knownFaultsAreNotMatchedAgainstOwnSummaryOrAdviceText() {
+  @Test func knownFaultsAreNotMatchedAgainstDcosforgesOwnSummaryOrAdviceText() {
     let summary = "cloud-init: No space left on device, is not an SSH server"
     #expect(KnownFaults.of(ForgeError(.step, summary, advice: summary)) == nil)
     let entries = Set(KnownFaults.all.compactMap(\.code))
@@ -57,7 +57,7 @@ extension KnownFaultTests {
 }
 
 @Suite(.limited(.cpu)) struct KnownFaultSignTests {
-  @Test func signDescriptionsKeepTheWordingThatExplainPrints() {
+  @Test func descriptionOfAFaultsIdentifyingMessagesNamesTheirSourceAndQuotesThem() {
     let places: [KnownFault.Sign.Place] = [.journal(.exhibitor), .error, .hypervisorError]
     #expect(
       places.map { KnownFault.Sign($0, "a", "b").description } == [

@@ -38,7 +38,8 @@ enum FaultInjection: Sendable {
   static let master = Samples.name("lxzk02")
   static let agent = Samples.name("lxb001")
 
-  /// Returns a fault that makes the node print `record` instead of its real record of that kind.
+  /// Returns a fault that makes a node's script print `record` instead of its real output record of
+  /// that kind.
   private static func reports(
     _ node: NodeName, _ kind: String, _ record: some Encodable & Hashable
   ) -> Fault {
@@ -95,7 +96,8 @@ enum FaultInjection: Sendable {
     .error(ForgeError(.hypervisor, "cannot start the network", observed: message))
   }
 
-  /// Returns a workstation error whose text also matches the sign of a different known fault.
+  /// Returns an error on the workstation whose text also matches a message that identifies a
+  /// different known fault.
   private static func local(_ category: ForgeError.Category, _ text: String, _ code: FaultCode)
     -> FaultInjection
   {
@@ -482,7 +484,7 @@ enum FaultInjection: Sendable {
     #expect(found?.id == id)
   }
 
-  /// Returns the known fault of the first cause or, if there is no first cause, of the first
+  /// Returns the known fault that matches the root cause or, if there is no root cause, the first
   /// component that is not OK.
   private static func recognised(in health: ClusterHealth) -> KnownFault? {
     let parts = health.nodes.flatMap(\.components)

@@ -33,7 +33,7 @@ import Testing
     #expect(sample(["lxzk01": Self.replies(from: 50, numbers) + error]).health.isHealthy)
   }
 
-  @Test func masterThatLosesPingsWithAllPeersIsTheFirstCause() {
+  @Test func masterThatLosesPingsWithAllPeersIsTheRootCause() {
     let first = Self.replies(from: 49, [1, 7])
     let second = Self.replies(from: 50, Self.lossy)
     let third = Self.replies(from: 51, Self.lossy)

@@ -21,10 +21,10 @@ import Testing
     return spec
   }
 
-  /// Returns the guard's refusal to wipe the masters at the indices `going` and the nodes `others`,
-  /// or nil if it allows that.
+  /// Returns the quorum guard's refusal to wipe the masters at the indices `going` and the nodes
+  /// `others`, or nil if it allows that.
   ///
-  /// `standings` has one element for each master, in order.
+  /// `standings` gives each master's status in the ZooKeeper ensemble, in order.
   private func refusal(
     _ going: [Int], of standings: [Standing], also others: [String] = []
   ) -> ForgeError? {
@@ -66,7 +66,7 @@ import Testing
     #expect(refusal([4], of: [first, .leads, .follows, .follows, dead]) == nil)
   }
 
-  @Test func onlyMasterMayBeWipedOnlyTogetherWithAllOtherNodes() {
+  @Test func soleMasterMayBeWipedOnlyTogetherWithAllOtherNodes() {
     let refused = refusal([0], of: [.leads])
     #expect(refused?.observed.contains("m1 is the only master") == true)
     #expect(refused?.advice.contains("wipe --all") == true)
@@ -101,7 +101,7 @@ import Testing
 
   /// If any master sees a serving ZooKeeper server, an ensemble exists regardless of the VMs'
   /// metadata.
-  @Test func ensembleMayBeServingIfAnyMasterSeesAServingServer() {
+  @Test func guardAssumesEnsembleMayBeServingIfAnyMasterSeesAServingZooKeeper() {
     let masters = Samples.spec.nodes(.master)
     func round(_ answer: ZooKeeperResponse) -> QuorumRound {
       QuorumRound([
@@ -118,7 +118,7 @@ import Testing
     #expect(!QuorumGuard.mayBeServing(QuorumRound([:])))
   }
 
-  @Test func reportOfTheMasterBeingWipedIsIgnoredWhenDeterminingStandings() {
+  @Test func reportOfTheMasterBeingWipedIsIgnoredWhenDeterminingWhichMastersServe() {
     let masters = Samples.spec.nodes(.master)
     func reading(_ index: Int, _ modes: [ZooKeeperResponse]) -> QuorumReport {
       QuorumReport(

@@ -174,7 +174,7 @@ struct QuorumSample {
 
   /// The port of one master is blocked, so that master sees its own server but the other masters do
   /// not.
-  @Test func masterWithBlockedPortIsTheFirstReason() {
+  @Test func masterWithBlockedPortIsListedFirstAmongReasonsForAnUnverifiedQuorum() {
     var sample = QuorumSample()
     sample.set(.unreachable("timed out"), of: 2, seenBy: [0, 1])
     sample.exhibitor(of: 0) { $0[2].code = 1 }
@@ -274,7 +274,7 @@ struct QuorumSample {
     #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 2, 0)).contains("its local ZooKeeper"))
   }
 
-  @Test func evaluationAgreesWithIndependentImplementationOnRandomRounds() {
+  @Test func evaluationAgreesWithIndependentImplementationOnRandomMasterReports() {
     var random = SeededNumbers(seed: 20_260_101)
     var proved = 0
     for _ in 0..<3_000 {
@@ -285,7 +285,7 @@ struct QuorumSample {
       #expect(isProved == satisfiesQuorumDefinition(sample))
       if isProved { proved += 1 }
     }
-    // The random rounds must produce both outcomes often.
+    // The random sets of reports must often verify the quorum and often fail to verify it.
     #expect((300...2_700).contains(proved))
   }
 
@@ -301,7 +301,8 @@ struct QuorumSample {
     case 0, 1:
       sample.set(answers[random.below(answers.count)], of: server, seenBy: [observer])
     case 2:
-      // This change keeps the round consistent, because all masters see the same new leader.
+      // This change keeps the masters' reports consistent, because all masters see the same new
+      // leader.
       for index in 0..<count where count > 1 {
         sample.set(
           .serving(index == server ? .leader : .follower, zxid: ""), of: index,
@@ -359,7 +360,8 @@ struct QuorumSample {
 @Suite(.limited(.cpu)) final class QuorumGateTests {
   private var now = Duration.zero
 
-  /// Advances the time by `pause`, and returns the time span of a round that is read instantly.
+  /// Advances the time by `pause`, and returns the time span of one poll of all masters that takes
+  /// no time.
   private func nextRound(after pause: Duration = .seconds(5)) -> ClosedRange<Duration> {
     now += pause
     return now...now
@@ -370,7 +372,7 @@ struct QuorumSample {
     return if case .open = state { true } else { false }
   }
 
-  @Test func quickRoundsOpenTheGateOnlyAfterTenSeconds() {
+  @Test func rapidPollsConfirmTheQuorumOnlyAfterTenSeconds() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)
     let opened = (0...10).map { _ in opens(&gate, good, after: 1) }
@@ -378,14 +380,14 @@ struct QuorumSample {
   }
 
   @Test(arguments: [(3, true), (2, false)])
-  func threeQuickRoundsOpenTheGateOnlyIfEveryServerJoinedLongAgo(settled: Int, isOpen: Bool) {
+  func threeRapidPollsConfirmTheQuorumOnlyIfEveryServerJoinedLongAgo(settled: Int, isOpen: Bool) {
     var sample = QuorumSample()
     for observer in 0..<settled { sample.change(observer) { $0.isSettled = true } }
     var gate = QuorumGate(masters: sample.masters)
     #expect((1...3).map { _ in opens(&gate, sample, after: 1) } == [false, false, isOpen])
   }
 
-  @Test func roundsWithOnlyExhibitorLaggingCountTowardTheTimeButNotTheRounds() {
+  @Test func pollsWhereOnlyExhibitorLagsCountTowardTheMinimumTimeButNotAsGoodPolls() {
     let good = QuorumSample()
     var lagging = good
     lagging.exhibitor(of: 0) { $0[0].code = 1 }
@@ -396,7 +398,7 @@ struct QuorumSample {
     #expect(opened == [false, false, false, false, true])
   }
 
-  @Test func threeConsecutiveGoodRoundsOpenTheGate() {
+  @Test func threeConsecutiveGoodPollsConfirmTheQuorum() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)
     #expect(gate.feed(good.round, readDuring: nextRound()) == .awaiting(good: 1, seen: []))
@@ -409,7 +411,7 @@ struct QuorumSample {
     #expect(leader.description == "lxzk02" && evidence.count == 3)
   }
 
-  @Test func badRoundResetsTheCountOfGoodRounds() {
+  @Test func badPollResetsTheCountOfGoodPolls() {
     let good = QuorumSample()
     var bad = good
     bad.set(.notServing, of: 0, seenBy: [0, 1, 2])
@@ -425,7 +427,7 @@ struct QuorumSample {
     }
   }
 
-  @Test func leaderChangeResetsTheCountOfGoodRounds() {
+  @Test func leaderChangeResetsTheCountOfGoodPolls() {
     let one = QuorumSample(leader: 1)
     let other = QuorumSample(leader: 2)
     var gate = QuorumGate(masters: one.masters)

@@ -31,7 +31,7 @@ import Testing
     #expect(excerpt.map(\.message) == ["java.io.IOException: x"])
   }
 
-  @Test func errorIsOutdatedByAManualStartButNotByAnAutomaticRestart() {
+  @Test func loggedErrorBecomesOutdatedAfterAManualStartButNotAfterAnAutomaticRestart() {
     let manual = journal(["error", ">Starting Exhibitor..."])
     let loop = journal(["error", ">Scheduled restart job", ">Starting Exhibitor..."])
     #expect(manual.predatesStart(manual.entries[0]) && !loop.predatesStart(loop.entries[0]))

@@ -44,7 +44,7 @@ import Testing
     #expect(sample.health.faultCode == .dockerStuck)
   }
 
-  @Test(arguments: [true, false]) func localCurlErrorMakesTheVerdictUnknownAndIsQuoted(
+  @Test(arguments: [true, false]) func curlErrorOnTheProbingNodeMakesTheVerdictUnknownAndIsQuoted(
     isComplete: Bool
   ) {
     var sample = HealthSample()

@@ -35,8 +35,8 @@ import Testing
     let health = try bench.readStatus()
     guard health.summary != "healthy" else { return "\(fault): plainly healthy" }
     guard case .pathBlocked(_, _, let port) = fault else { return nil }
-    // The remaining checks skip failing executors, which only cause a warning because their
-    // symptoms can also have harmless causes.
+    // The remaining checks do not apply to failing executors. `status` reports those as a mere
+    // warning, because their symptoms can also have harmless causes.
     let agents = site.agents.compactMap(world.node)
     if health.verdict == .healthy, !agents.allSatisfy(world.taskWouldStart) {
       return "\(fault): no task would start, but \(health.summary)"
@@ -129,8 +129,8 @@ import Testing
       return blocks(others, others, [port])
     }
     cases = TestSize.every(4, of: cases)
-    // Blocking all paths is tested only for the election port. For the other ports, it leaves no
-    // quorum to keep.
+    // Blocking all paths between the masters is tested only for the election port. Doing so for
+    // another port would leave no quorum to keep.
     if port == 3888 { cases.append(all) }
     var failures: [String] = []
     for faults in cases {

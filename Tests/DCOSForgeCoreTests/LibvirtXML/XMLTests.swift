@@ -43,7 +43,7 @@ import Testing
     #expect(!updates.back.contains("portid"))
   }
 
-  @Test func migratableRemovesTheMigratableOffAttributeAndKeepsTheRest() throws {
+  @Test func makingADomainMigratableRemovesMigratableOffAndKeepsTheRestOfItsXML() throws {
     let old = "<domain><title>mine</title><cpu mode='host-passthrough' migratable='off'/></domain>"
     let new = try #require(DomainXML.migratable(old))
     #expect(!new.contains("migratable") && new.contains("host-passthrough") && new.contains("mine"))

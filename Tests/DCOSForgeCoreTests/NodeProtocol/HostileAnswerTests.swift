@@ -19,8 +19,8 @@ import Testing
     let samples = try HostileNumberTests.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
-      // The output limit for workload definitions is ten times this cap, and `ReadScriptTests`
-      // covers it.
+      // The test output is capped at 9 MiB. The output limit for workload definitions is ten times
+      // as large, and `ReadScriptTests` covers that limit.
       let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 5000
       for answer in HostileResponse.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)

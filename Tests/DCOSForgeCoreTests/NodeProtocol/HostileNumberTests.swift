@@ -363,8 +363,8 @@ import Testing
       #expect(fault(sample, output) == nil, "\(sample.task.kind)")
       let places = Self.places(in: output)
       let cases = places.count * Self.wild.count
-      // The step is smaller than the number of extreme values and coprime to it, so every position
-      // in the output is tested.
+      // The loop's stride is smaller than the number of extreme values and coprime to it, so every
+      // number in the output is replaced at least once.
       let step = min(Self.wild.count - 1, max(1, cases / max(1, Self.count / 10)))
       for number in stride(from: 0, to: cases, by: step) {
         let place = places[number / Self.wild.count]

@@ -170,8 +170,8 @@ import Testing
       let step = max(1, places.count * 20 / max(700, HostileNumberTests.count))
       let numbers = stride(from: 0, to: places.count, by: step)
       let sampled = TestSize.every(6, of: numbers)
-      // The sample may miss the strings that a task displays, so such a task is tested further
-      // until one of them is found.
+      // The sampled positions may miss every string that a task displays. For such a task, more
+      // positions are tested until the inserted characters reach a displayed string.
       for number in numbers
       where sampled.contains(number) || quoting.subtracting(reached).contains(sample.task.kind) {
         for chosen in [places[number...number], places[number...]] {

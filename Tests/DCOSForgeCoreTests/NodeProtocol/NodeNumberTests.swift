@@ -56,7 +56,7 @@ import Testing
     #expect(clock?.state == .unknown && clock?.evidence == "was not read")
   }
 
-  @Test func invalidClockInFactsAddsATimeStepToThePlan() throws {
+  @Test func invalidClockReadingFromANodeAddsATimeSynchronizationStepToThePlan() throws {
     let wanted = Samples.wanted()
     let inputs = Blueprint(wanted).generation.inputs
     let well = FactsReport.text(Samples.goodFacts(Self.node, generated: inputs))

@@ -51,7 +51,7 @@ import Testing
 
   /// A wiped agent and an up-to-date bootstrap node together look like an upgrade that has already
   /// started.
-  @Test func driftedMastersStillGetTheGateAndBackupAfterAnAgentWipe() {
+  @Test func driftedMastersStillGetTheHealthCheckAndBackupAfterAnAgentWipe() {
     var file = wanted
     file.keys.hosts[Samples.name("lxb001")]?.generation = 2
     var observed = Samples.complete(file)
@@ -88,7 +88,7 @@ import Testing
     #expect(refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
-  @Test func ipDetectIsTestedBeforeItReplacesAnEditedScript() {
+  @Test func ipDetectFromGenconfIsTestedBeforeItReplacesACopyEditedOnTheNode() {
     var active = active()
     let file = wanted.adding("dns_search: a.b")
     active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
@@ -99,7 +99,7 @@ import Testing
     #expect(fetch?.requires.contains(check) == true)
   }
 
-  @Test func editedScriptWithoutAGenconfFileBlocksOnlyAnUpgrade() {
+  @Test func editedDetectScriptWithNoCounterpartInGenconfBlocksUpgradesButNothingElse() {
     var active = active()
     active.files["generated"] = Array(#""ip_detect_public_contents":"echo a\n...\n""#.utf8)
     active.files["detect_ip_public"] = Array("echo a".utf8)
@@ -111,7 +111,7 @@ import Testing
     #expect(upgrade.refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
-  @Test func recordFromAnEarlierReleaseReportsOnlyDefiniteDrift() {
+  @Test func configurationRecordedByAnEarlierDcosforgeYieldsOnlyDefiniteDrift() {
     func released(_ active: ActiveConfiguration) -> ActiveConfiguration {
       var active = active
       let head = active.record.inputs.split(separator: "\n").prefix(3).map(String.init)
@@ -139,7 +139,7 @@ import Testing
     #expect(!"\(drift.changes) \(drift.inputs.text)".contains("s3cret"))
   }
 
-  @Test func driftOnAMasterIsRevertedOnlyWithAcceptRiskAfterGateAndBackup() {
+  @Test func driftOnAMasterIsRevertedOnlyWithAcceptRiskAfterAHealthCheckAndBackup() {
     let drifted = active("8.8.8.8", "1.1.1.1")
     let refused = plan(wanted, on: ["lxzk02"]) { $0.active = drifted }
     #expect(
@@ -167,7 +167,7 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", true), ("lxzk01", false)])
-  func onlyAnUpgradedMasterMarksAnUpgradeAsStartedAndSkipsTheBackup(done: String, hasGate: Bool) {
+  func backupIsSkippedAsAlreadyTakenOnlyIfAMasterIsAlreadyUpgraded(done: String, hasGate: Bool) {
     let file = wanted.adding("dns_search: a.example")
     let plan = plan(file, on: [done]) { $0.installedFrom = Blueprint(file).generation.inputs }
     #expect(plan.steps.contains { $0.id.kind == .backup } == hasGate)
@@ -191,7 +191,7 @@ import Testing
     }
   }
 
-  @Test func unfinishedAgentUpgradeDoesNotSkipTheGateOrBackupForMasters() {
+  @Test func unfinishedAgentUpgradeDoesNotSkipTheHealthCheckOrBackupForMasters() {
     let plan = plan(wanted.adding("dns_search: a.example"), on: ["lxb001"]) { facts in
       facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished 0123"
     }
@@ -225,7 +225,9 @@ import Testing
   @Test(arguments: [
     ("no_such_parameter", false), ("ssh_user", false), ("http_proxy", false), ("gc_delay", true),
   ])
-  func parameterThatDCOSIgnoresIsNotDriftInARecordWithoutAnID(name: String, isDrift: Bool) {
+  func parameterThatDCOSIgnoresIsNotDriftWhenNoConfigurationIDWasRecorded(
+    name: String, isDrift: Bool
+  ) {
     var active = active()
     active.record.recordedID = ""
     active.record.inputs += "\n\(name) 1days"

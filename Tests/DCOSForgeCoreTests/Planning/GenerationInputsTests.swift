@@ -40,13 +40,16 @@ import Testing
     #expect(!inputs(config).changes(to: inputs(config.replacing("s3cret", with: "other"))).isEmpty)
   }
 
-  /// Returns only the parameter lines of the recorded inputs, without the three header lines.
+  /// Returns the parameter lines that dcosforge records for `config` as inputs to DC/OS's
+  /// configuration generator, without the three header lines.
   private func recorded(_ config: String) -> String {
     inputs(config).text.split(separator: "\n").dropFirst(3).joined(separator: "\n")
   }
 
-  /// Returns the names of the parameters that still differ from `config` after the `lines` that an
-  /// earlier release recorded are translated.
+  /// Returns the names of the parameters whose values differ between `config` and `lines`.
+  ///
+  /// The `lines` were recorded by an earlier dcosforge release, and are first converted to the
+  /// current format.
   private func changes(from lines: String, to config: String) -> [String] {
     var wanted = Samples.wanted()
     wanted.genconf = wanted.genconf.with(config: Array(config.utf8))

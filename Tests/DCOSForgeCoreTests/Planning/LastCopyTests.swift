@@ -25,7 +25,7 @@ import Testing
 
   private var base: String { Blueprint(Samples.wanted()).baseVolume.name }
 
-  @Test func stopRefusesAndAdvisesBlockPullWhenTheBackingLayerIsDeleted() throws {
+  @Test func stopRefusesAndAdvisesBlockPullWhenTheBackingImageIsDeleted() throws {
     #expect(Samples.plan(Self.stop, on: try observed(backing: base)).refusals == [])
     let deleted = try observed(backing: "prepared-0123456789abcdef.qcow2")
     let refusal = try #require(Samples.plan(Self.stop, on: deleted).refusals.first)

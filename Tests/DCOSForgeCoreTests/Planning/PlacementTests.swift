@@ -40,7 +40,7 @@ import Testing
     for node in Samples.spec.nodes { #expect(after[node.name] == before[node.name]) }
   }
 
-  @Test func closedHypervisorGetsOnlyNodesPinnedToIt() {
+  @Test func hypervisorClosedToNewVMsGetsOnlyNodesPinnedToIt() {
     var spec = Samples.spec(on: 3)
     spec.hypervisors[0].isClosed = true
     #expect(placed(spec)["hv1"] == nil)
@@ -131,7 +131,7 @@ import Testing
     #expect(plan.refusals.contains { $0.summary == "VM memory exceeds the configured capacity" })
   }
 
-  @Test func availableMemoryIsTotalMinusForeignVMsRegardlessOfFreeMemory() {
+  @Test func availableMemoryIsTotalMinusUnmanagedVMsRegardlessOfFreeMemory() {
     var host = Samples.empty.only.host
     host.memory = .gibibytes(64)
     host.freeMemory = .gibibytes(1)
@@ -142,7 +142,7 @@ import Testing
       Placement.room(for: Samples.spec, on: ["": host], own + [other]) == ["": .gibibytes(40)])
   }
 
-  @Test func twoMastersMayShareAHypervisorWhenOneOfThreeIsClosed() {
+  @Test func twoMastersMayShareAHypervisorWhenOneOfThreeIsClosedToNewVMs() {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
     let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()

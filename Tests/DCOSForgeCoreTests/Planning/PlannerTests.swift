@@ -78,7 +78,7 @@ import Testing
     }
   }
 
-  @Test func canaryAgentIsSkippedOnlyForAFewBlankVMs() {
+  @Test func canaryAgentIsInstalledFirstUnlessThereAreOnlyAFewAgentsAllOnNewVMs() {
     func followers(_ plan: Plan) -> Int {
       plan.steps.count {
         $0.id.kind == .installAgent && $0.requires.contains(StepID(.join, Samples.name("lxb001")))
@@ -113,7 +113,7 @@ import Testing
     #expect(try #require(step(plan, .installAgent, "lxb002")).requires.contains(StepID(.quorum)))
   }
 
-  @Test func planForANewAgentCoversOnlyThatAgentAndTheQuorumGate() {
+  @Test func planForANewAgentCoversOnlyThatAgentAndTheQuorumVerification() {
     let plan = self.plan(
       Samples.complete { node in
         node.name == Samples.name("lxb003")
@@ -130,17 +130,18 @@ import Testing
     #expect(step(plan, .machine, "lxb003") == nil)
   }
 
-  /// This happens when a run is killed between the last master's installation and the gate.
-  @Test func quorumGateIsPlannedWhileAnyMasterHasNotPassedIt() {
+  /// This happens when a run is killed after it installs the last master and before it verifies the
+  /// ZooKeeper quorum.
+  @Test func quorumVerificationIsPlannedWhileAnyMasterHasNotPassedIt() {
     var observed = Samples.complete()
     #expect(step(plan(observed), .quorum) == nil)
     observed.only.domains[2].metadata?.awaitsQuorumVerification = true
     #expect(plan(observed).steps.map(\.id.kind) == [.quorum, .health])
   }
 
-  /// The masters count as an ensemble unless the hypervisor shows with certainty that the quorum
-  /// gate never opened.
-  @Test func mastersCountAsAnEnsembleUnlessAllAreKnownToAwaitTheGate() {
+  /// The masters count as a ZooKeeper ensemble unless their VM metadata shows with certainty that
+  /// their quorum was never verified.
+  @Test func mastersCountAsAnEnsembleUnlessAllAreKnownToAwaitQuorumVerification() {
     let blueprint = Blueprint(Samples.wanted())
     var domains = Samples.complete().domains
     #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
@@ -163,7 +164,9 @@ import Testing
     }
   }
 
-  @Test(arguments: Stage.allCases) func planLimitedToAStageContainsNoLaterSteps(_ stage: Stage) {
+  @Test(arguments: Stage.allCases) func planLimitedToAPhaseContainsNoStepsOfLaterPhases(
+    _ stage: Stage
+  ) {
     let cut = plan(Samples.empty).until(stage)
     #expect(cut.steps.allSatisfy { $0.id.kind.stage <= stage })
     #expect(cut.steps.contains { $0.id.kind.stage == stage })
@@ -199,9 +202,11 @@ import Testing
     #expect(step(plan, .reachable, "lxb002") != nil && step(plan, .remove, "lxb002") == nil)
   }
 
-  /// Otherwise a later power cut would look like an interrupted first boot, and the installation
-  /// would be lost.
-  @Test func firstResponseIsRecordedInMetadataBeforeAnythingIsInstalled() throws {
+  /// If the VM's first response were not recorded, a later power cut would look like an interrupted
+  /// first boot.
+  ///
+  /// The VM would then be recreated, and the installation lost.
+  @Test func vmsFirstResponseIsRecordedInMetadataBeforeAnythingIsInstalled() throws {
     var observed = Samples.complete()
     observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
     let plan = self.plan(observed)
@@ -230,7 +235,7 @@ import Testing
     Planner(wanted, observed: observed).plan().refusals.map(\.description)
   }
 
-  @Test func planRefusesAForeignDomainWithANodesName() {
+  @Test func planRefusesAnUnmanagedDomainWithANodesName() {
     var observed = Samples.empty
     observed.only.domains = [
       DomainRecord(name: "dcos_gsi-lxb001", uuid: "x", state: .running, metadata: nil)
@@ -252,7 +257,7 @@ import Testing
       refusals(Samples.complete(), wanted: Samples.wanted(spec)).first?.contains("lxzk01") == true)
   }
 
-  @Test func planRefusesForeignNetworksWithTheSameNameOrOverlappingAddresses() {
+  @Test func planRefusesUnmanagedNetworksWithTheSameNameOrOverlappingAddresses() {
     var observed = Samples.empty
     observed.only.networks = [
       NetworkRecord(name: "dcosforge", uuid: "x", isActive: false, cidr: nil, hosts: []),
@@ -418,8 +423,9 @@ import Testing
     #expect(steps.contains(StepID(.drain, agent)) == isDrained)
   }
 
-  /// A pending wipe of another node is not forced along with this one, and the quorum guard runs
-  /// after the drains.
+  /// `--force` does not extend to another node's pending wipe.
+  ///
+  /// The test also checks that the quorum guard runs after the drains.
   @Test func forcedWipeSkipsDrainAndGuardOnlyForTheNamedNodes() {
     var wanted = Samples.wanted()
     let agent = Samples.name("lxb001")

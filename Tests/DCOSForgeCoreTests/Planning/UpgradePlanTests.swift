@@ -95,7 +95,8 @@ import Testing
     #expect(!plan(Samples.wanted(), observed: observed).refusals.isEmpty)
   }
 
-  /// This happens when someone has upgraded one node to a third version.
+  /// This happens when someone has upgraded one node to a version that is neither the other nodes'
+  /// version nor the requested one.
   @Test func upgradeIsRefusedWhileNodesRunTwoDifferentOldVersions() {
     var between = Samples.spec
     var wanted = Samples.spec
@@ -111,7 +112,7 @@ import Testing
         == "all masters and agents must run the same version and configuration before an upgrade")
   }
 
-  @Test func differenceInANewNodesOnlyParameterDoesNotBlockAnUpgrade() {
+  @Test func differenceInAParameterThatAffectsOnlyNewNodesDoesNotBlockAnUpgrade() {
     let later = Blueprint(Samples.wanted().adding("process_timeout: 900")).generation.inputs
     let observed = Samples.complete(Samples.wanted()) { node in
       node.name == Samples.name("lxb003") ? .facts(Samples.goodFacts(node, generated: later)) : nil
@@ -194,7 +195,7 @@ import Testing
   }
 
   /// A new backup would capture a partially upgraded cluster.
-  @Test func interruptedUpgradeResumesWithoutANewGateOrBackup() {
+  @Test func interruptedUpgradeResumesWithoutANewHealthCheckOrBackup() {
     let wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
     var observed = Samples.complete(Samples.wanted())
     var facts = Samples.goodFacts(

@@ -26,7 +26,9 @@ import Testing
     Samples.plan(action, on: observed).losses.filter { $0.key.node == Self.agent }.map(\.detail)
   }
 
-  @Test(arguments: erasing) func lossesListPersistentVolumesByAppAndSize(_ action: Request.Action)
+  @Test(arguments: erasing) func planListsThePersistentVolumesItWouldEraseByAppAndSize(
+    _ action: Request.Action
+  )
     throws
   {
     var state = try #require(AgentStateReport(note: "S1\na\nb\nc"))
@@ -53,7 +55,7 @@ import Testing
     #expect(details(action, observed).contains("persistent volume of app /db (2GiB)"))
   }
 
-  @Test(arguments: erasing) func lossesSayWhenMesosCannotBeQueriedForVolumes(
+  @Test(arguments: erasing) func planSaysWhenMesosCannotBeQueriedForTheVolumesItWouldErase(
     _ action: Request.Action
   ) {
     let details = details(action, Samples.complete())

@@ -40,7 +40,9 @@ import Testing
       evidence == "the leader 10.1.1.50 lists 10.1.1.13 as d2-S0, active, 2 CPUs, 6144 MiB")
   }
 
-  @Test func agentsRecoveredByANewLeaderAreReportedAsAwaited() throws {
+  @Test func agentsThatANewLeaderRecoveredFromItsRegistryAreReportedAsAwaitingReregistration()
+    throws
+  {
     let text = #"{"slaves":[],"recovered_slaves":[{"id":"d2-S0","hostname":"10.1.1.13"},{}]}"#
     let listing = try read(at: leader, slaves: answer(from: leader, text))
     #expect(listing.agents == [] && listing.awaited == ["10.1.1.13"])

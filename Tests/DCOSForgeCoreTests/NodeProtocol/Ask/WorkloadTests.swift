@@ -43,7 +43,7 @@ import Testing
   @Test(arguments: [
     "", "<html>", "[]", "{}", #"{"apps":[{}]}"#, #"{"apps":[{"id":"/a"},{"id":"/a"}]}"#,
   ])
-  func invalidAppsResponseFailsOnlyAppsAndKeepsOtherKinds(_ body: String) {
+  func invalidMarathonAppsResponseFailsOnlyAppsAndKeepsOtherKindsOfWorkload(_ body: String) {
     let workloads = WorkloadSamples.workloads(apps: body)
     #expect(Array(workloads.failures.keys) == [Workload.Kind.app])
     #expect(workloads.definitions == sample.definitions.filter { $0.kind != .app })
@@ -94,7 +94,7 @@ import Testing
     #expect(record.missing == ["job": "no response"])
   }
 
-  @Test func differencesListWhatARestoreWouldRevertRemoveAndRestore() {
+  @Test func comparisonWithABackupListsWorkloadsThatWouldBeRevertedRemovedOrRestored() {
     let live = WorkloadSamples.workloads(
       apps: #"{"apps":[{"id":"/web"},{"id":"/db","mem":2},{"id":"/same","tasksRunning":1}]}"#,
       jobs: "[]")

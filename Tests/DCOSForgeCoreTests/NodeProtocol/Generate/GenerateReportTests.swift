@@ -28,7 +28,7 @@ import Testing
     try read("failed", status: status, installer: installer, log: log).findings
   }
 
-  @Test func reportIsAChangeOnlyIfTheGeneratorRan() throws {
+  @Test func reportIndicatesAChangeOnlyIfTheGeneratorRan() throws {
     #expect(try read("current", installer: true) == GenerateReport(changed: false))
     #expect(try read("generated", status: 0, installer: true) == GenerateReport(changed: true))
     #expect(try read("joined", status: 0, installer: true) == GenerateReport(changed: true))

@@ -14,7 +14,7 @@ import Testing
       for: Samples.installation(), on: node)
   }
 
-  @Test func reportIsAChangeOnlyIfDCOSWasNewlyInstalled() throws {
+  @Test func reportIndicatesAChangeOnlyIfDCOSWasNewlyInstalled() throws {
     #expect(try !read(.init(state: "unchanged", roles: "master")).changed)
     #expect(try read(.init(state: "installed", status: 0, roles: "master")).changed)
     #expect(try read(.init(state: "joined", status: 0, roles: "master")).changed)

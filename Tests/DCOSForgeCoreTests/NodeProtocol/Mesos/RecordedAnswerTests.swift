@@ -55,7 +55,7 @@ import Testing
     #expect(agent.drain == state && agent.isDeactivated && !agent.isActive)
   }
 
-  @Test(arguments: versions) func agentRecoveredFromTheRegistryIsReportedAsAwaited(
+  @Test(arguments: versions) func agentRecoveredFromTheRegistryIsReportedAsAwaitingReregistration(
     _ version: String
   ) throws {
     let list = try agents(version, "recovered")

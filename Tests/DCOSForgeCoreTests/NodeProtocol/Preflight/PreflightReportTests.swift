@@ -83,7 +83,8 @@ import Testing
     #expect(found.first?.fix.contains("overlay2") == true)
   }
 
-  @Test func dockerVersionFailureOnFixedReleaseSuggestsInstallingDocker() throws {
+  @Test func dockerVersionFailureSuggestsInstallingDockerIfTheReleaseReadsVersionsCorrectly() throws
+  {
     let line = "Checking docker version requirement (>= 1.6): FAIL (0.19.0)\n"
     let found = try failures(
       of: SampleOutput.preflight + line, status: 1, version: DCOSVersion(1, 11, 12))
@@ -137,7 +138,7 @@ import Testing
     #expect(try failures(of: SampleOutput.preflight, status: 124).first?.detail == "timed out")
   }
 
-  @Test func ownPortCheckFindsConflictsThatTheInstallerMisses() throws {
+  @Test func dcosforgesPortCheckFindsConflictsThatTheInstallerMisses() throws {
     let sockets = """
       Netid State  Recv-Q Send-Q Local Address:Port Peer Address:Port
       tcp   LISTEN 0      128    *:5050             *:*    users:(("nc",pid=7,fd=3))

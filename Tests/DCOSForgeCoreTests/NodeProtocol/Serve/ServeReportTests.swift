@@ -20,7 +20,7 @@ import Testing
       CommandResult(status: .exited(0), standardOutput: text), serving, on: node)
   }
 
-  @Test func reportIsAChangeOnlyIfTheContainerWasStarted() throws {
+  @Test func reportIndicatesAChangeOnlyIfTheContainerWasStarted() throws {
     #expect(try !read("unchanged").changed)
     #expect(
       try read("started", "the container does not exist").reason == "the container does not exist")
@@ -45,7 +45,9 @@ import Testing
     ("no-answer", "HTTP 403 ", "chmod"), ("no-answer", "HTTP 000 refused", "docker logs"),
     ("of no known kind", "", "docker logs"),
   ])
-  func eachServeFailureGetsSpecificAdvice(_ state: String, _ detail: String, _ advice: String)
+  func eachFailureToServeTheInstallerGetsSpecificAdvice(
+    _ state: String, _ detail: String, _ advice: String
+  )
     throws
   {
     let error = try #require(throws: ForgeError.self) { try read(state, detail) }

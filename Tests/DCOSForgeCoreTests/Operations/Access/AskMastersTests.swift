@@ -21,7 +21,7 @@ import Testing
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
   }
 
-  /// Runs `body` against a simulated cluster, after `after` has modified that cluster.
+  /// Runs `body` against a simulated cluster that the closure `after` has modified first.
   ///
   /// If `up` is false, the VMs exist but DC/OS is not installed.
   private func ask<Answer: Sendable>(

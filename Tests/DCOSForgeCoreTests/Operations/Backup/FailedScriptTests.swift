@@ -15,7 +15,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Tests a healthy cluster on whose nodes the health and quorum scripts fail to run.
+/// Tests a healthy cluster in which the scripts that read health and quorum state fail to run on
+/// the nodes.
 @Suite(.limited(.cpu)) struct FailedScriptTests {
   private static let spec = Samples.spec
   private static let keys = Samples.wanted().keys

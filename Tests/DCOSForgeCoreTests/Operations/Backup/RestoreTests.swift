@@ -82,7 +82,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func restoreResumesAfterBeingKilledAtAnyChange(rebooting: Bool) throws {
+  func restoreResumesAfterDcosforgeIsKilledAfterAnyMutation(rebooting: Bool) throws {
     let whole = cluster()
     #expect(try restore(on: whole).status == .success)
     expectRestored(whole)
@@ -131,7 +131,8 @@ import Testing
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }
 
-  /// Records in the backup the volume `old` on lxb001 and the task that runs on lxb002.
+  /// Adds Mesos listings to the backup that contain the persistent volume `old` on lxb001 and the
+  /// task that runs on lxb002.
   private mutating func listVolumesAndTasks(of cluster: SimulatedCluster) throws {
     let volume = #"{"name":"disk","disk":{"persistence":{"id":"old"}}}"#
     let agent =
@@ -147,7 +148,9 @@ import Testing
   /// The restore queries the agents directly, because there is no leading Mesos master when
   /// ZooKeeper is lost.
   @Test(arguments: [false, true])
-  mutating func restoreRefusesToDestroyVolumeNewerThanTheBackupWithoutItsFlag(isMesosDown: Bool)
+  mutating func restoreRefusesToDestroyAPersistentVolumeNewerThanTheBackupEvenWithForce(
+    isMesosDown: Bool
+  )
     throws
   {
     let agent = Samples.name("lxb001")
@@ -205,7 +208,7 @@ import Testing
     ("simulated", true, "S-10.1.1.13", false), ("lost", true, "S-10.1.1.13", true),
     ("lost", true, "of another cluster", false), ("lost", false, "S-10.1.1.13", false),
   ])
-  mutating func overlayLogIsRestoredOnlyOntoNewMastersOfTheOriginalAgents(
+  mutating func overlayNetworkStateIsRestoredOnlyOntoNewMastersThatServeTheOriginalAgents(
     id: String, hasOverlay: Bool, agent: String, isRestored: Bool
   ) throws {
     backup.clusterID = id

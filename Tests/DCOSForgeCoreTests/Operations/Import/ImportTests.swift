@@ -125,8 +125,8 @@ import Testing
     let refusal = try #require(try plan(old).refusals.first)
     #expect(refusal.observed == "\(Self.drift) on lxzk01, lxzk02, lxzk03, lxb001, lxb002")
     #expect(try status(old).drift.map(\.changes) == [[Self.drift]])
-    // `adopt` must not update the nodes' records, because the drift would then look like a change
-    // in the files.
+    // `adopt` must not update the configuration that is recorded on each node, because the drift
+    // would then look like an edit of the operator's files.
     let report = try adopt(old.spec, genconf: old.genconf)
     #expect(report.status == .refused)
     let seen = report.records.compactMap(\.failure?.observed)
@@ -139,7 +139,7 @@ import Testing
     #expect(try plan(new).warnings.isEmpty && adopt(new.spec).plan.steps.isEmpty)
   }
 
-  @Test func upRevertsDriftOnlyWithAcceptRiskAndPlansGateAndBackup() throws {
+  @Test func upRevertsDriftOnlyWithAcceptRiskAndPlansAHealthCheckAndBackupFirst() throws {
     let wanted = try wanted(adding: Self.bootstrap)
     try adopt(wanted.spec)
     introduceDrift(["lxzk02"])
@@ -149,7 +149,7 @@ import Testing
     #expect(!kinds.contains(.upgradeAgent))
   }
 
-  @Test func importUsesMajorityConfigAndUpFixesDeviatingMasterWithGateAndBackup() throws {
+  @Test func importUsesMajorityConfigAndUpFixesDeviatingMasterAfterHealthCheckAndBackup() throws {
     introduceDrift(["lxzk02", "lxb001"])
     #expect(
       try imported().warnings == [
@@ -206,7 +206,7 @@ import Testing
     #expect(error?.description.contains("first") == true)
   }
 
-  @Test func trialTasksAreNotRunUntilTheClusterIsAdopted() throws {
+  @Test func testTasksAreNotLaunchedOnAnImportedClusterUntilItIsAdopted() throws {
     let spec = try wanted().spec
     let keys = keys
     let results = try Simulation.run(on: cluster) { cluster in
@@ -240,7 +240,7 @@ import Testing
         == first.file.text + "\n# slow link\nlimits: {answer: 60s}\n")
   }
 
-  @Test func adoptionClaimOfAnAgentStaysValidAfterAMasterIsReplaced() throws {
+  @Test func agentsOwnershipMarkerFromAdoptStaysValidAfterAMasterIsReplaced() throws {
     var spec = try wanted().spec
     let agent = Samples.name("lxb001")
     let claim = spec.claim(of: agent)
@@ -344,7 +344,7 @@ import Testing
   }
 
   @Test(arguments: ["variant: enterprise}\n", "}\ndcos: {version: 1.10.11}\n"])
-  func enterpriseOrOldClusterFileIsReadableButAdoptIsRefused(_ rest: String) throws {
+  func clusterFileForEnterpriseOrTooOldDCOSIsReadableButAdoptIsRefused(_ rest: String) throws {
     let text =
       "version: 1\nnodes: [{names: m, role: master, address: 192.0.2.7}]\n"
       + "imported: {cluster_id: a, \(rest)"

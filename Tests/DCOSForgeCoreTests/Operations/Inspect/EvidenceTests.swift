@@ -22,7 +22,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Tests collecting an evidence archive from a simulated cluster and unpacking it.
+/// Tests collecting a diagnostic bundle from a simulated cluster and unpacking it.
 @Suite(.limited(.cpu)) struct EvidenceTests {
   private static let spec = Samples.spec
 
@@ -95,7 +95,7 @@ import Testing
     return files
   }
 
-  @Test func archiveOfHealthyClusterContainsEveryNodesFilesAndIsPrivate() async throws {
+  @Test func bundleOfHealthyClusterContainsEveryNodesFilesAndIsPrivate() async throws {
     let (bundle, took) = try Self.collect(try Self.up(51))
     #expect(took < Evidence.limit)
     try await inDirectory { directory in
@@ -120,7 +120,7 @@ import Testing
     }
   }
 
-  @Test func manifestListsGapsForUnreachableNodeAndMissingDomain() throws {
+  @Test func bundleManifestListsWhatIsMissingForAnUnreachableNodeAndAMissingDomain() throws {
     let cluster = try Self.up(52)
     cluster.powerOff(Samples.name("lxzk02"))
     cluster.change { world in
@@ -137,7 +137,7 @@ import Testing
     #expect(bundle.manifest.contains("nodes/lxzk02/"))
   }
 
-  @Test func nodeEvidenceIsCollectedEvenIfTheHypervisorFails() throws {
+  @Test func nodeDiagnosticsAreCollectedEvenIfTheHypervisorFails() throws {
     let cluster = try Self.up(53)
     let calls = cluster.state.hypervisorCalls
     cluster.plant(.hypervisorCall(calls + 1, afterEffect: false))
@@ -146,7 +146,7 @@ import Testing
     #expect(bundle.files.count { $0.path.hasSuffix("/journal.txt") } == Self.spec.nodes.count)
   }
 
-  @Test func droppedConnectionLosesOnlyThatNodesEvidence() throws {
+  @Test func droppedConnectionLosesOnlyThatNodesDiagnostics() throws {
     let cluster = try Self.up(54)
     let node = Samples.name("lxb002")
     let count = cluster.state.node(node)?.commandCount ?? 0
@@ -156,7 +156,7 @@ import Testing
   }
 
   /// Secrets of every kind are placed in a node's journal, in local files and in an error message.
-  @Test func archiveContainsNoSecrets() async throws {
+  @Test func diagnosticBundleContainsNoSecrets() async throws {
     let cluster = try Self.up(55)
     let planted = Samples.secrets
     let master = Samples.name("lxzk01")
@@ -241,7 +241,7 @@ import Testing
     }
   }
 
-  @Test func stateDirectoryKeepsOnlyTheFiveNewestArchives() async throws {
+  @Test func stateDirectoryKeepsOnlyTheFiveNewestDiagnosticBundles() async throws {
     try await inDirectory { root in
       let directory = try StateDirectory(root: root, cluster: "c")
       for number in 0..<8 {
@@ -263,7 +263,7 @@ import Testing
     }
   }
 
-  @Test func archiveWriteFailsOnUnwritablePathButReplacesAnExistingFile() async throws {
+  @Test func writingABundleFailsOnUnwritablePathButReplacesAnExistingFile() async throws {
     let bundle = EvidenceBundle(of: "c", at: 0, occasion: "t", redaction: Redaction())
     await #expect(throws: ForgeError.self) {
       try await EvidenceArchive.write(bundle, to: "/dev/null/folder/e.tar.gz")
@@ -283,7 +283,7 @@ import Testing
     }
   }
 
-  @Test func onlyTheLastRunIsReadFromTheJournal() async throws {
+  @Test func diagnosticBundleTakesOnlyTheLastRunFromTheJournal() async throws {
     try await inDirectory { root in
       let directory = try StateDirectory(root: root, cluster: "c")
       #expect(throws: ForgeError.self) { try directory.lastRun().get() }
@@ -304,7 +304,7 @@ import Testing
   }
 
   @Test(arguments: ForgeModel.ExitStatus.allCases)
-  func evidenceIsCollectedOnlyForUnexpectedFailures(
+  func diagnosticBundleIsCollectedOnlyForUnexpectedFailures(
     _ status: ForgeModel.ExitStatus
   ) {
     let wanted: [ForgeModel.ExitStatus] = [

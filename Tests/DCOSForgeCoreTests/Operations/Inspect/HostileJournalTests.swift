@@ -143,7 +143,7 @@ import Testing
     #expect(said.withLock { $0.map { $0.contains(Self.tooMany) } } == [true])
   }
 
-  @Test func evidenceBundleOmitsOnlyTheNodeThatHangs() throws {
+  @Test func diagnosticBundleOmitsOnlyTheNodeThatHangs() throws {
     let collects: @Sendable (NodeTask) -> Bool = { $0.kind == .collectEvidence }
     let outcome = try run(printing: nil, for: collects) {
       await Evidence(Self.spec, keys: Self.keys, context: $0, redaction: Redaction())

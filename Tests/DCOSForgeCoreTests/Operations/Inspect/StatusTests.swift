@@ -146,8 +146,8 @@ import Testing
     #expect(health.nodes.allSatisfy { $0[.machine]?.state == .unknown && $0[.ssh]?.state == .ok })
   }
 
-  /// The connections must also be closed after a first Ctrl-C, because `snapshot restore` continues
-  /// past one.
+  /// The SSH connections must be closed even after a first Ctrl-C, because `snapshot restore` keeps
+  /// running after that signal.
   @Test func waitClosesItsConnectionsWhenItTimesOut() throws {
     let cluster = try up(35)
     cluster.plant(.componentFails(Samples.name("lxb001"), .mesosAgent))
@@ -213,7 +213,8 @@ import Testing
     #expect(outcome.value?.observed.contains(word) == true, "\(outcome.value?.observed ?? "")")
   }
 
-  /// A process that started before a repair can still log the fault once.
+  /// One fatal log line is not enough, because a process that started before a repair can still log
+  /// the error once.
   @Test(arguments: [1, 2]) func waitStopsEarlyOnlyWhenAFatalLogLineRepeats(lines: Int) throws {
     let cluster = try up(34)
     let agent = Samples.name("lxb001")

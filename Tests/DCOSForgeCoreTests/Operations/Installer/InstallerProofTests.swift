@@ -10,7 +10,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover how `up` verifies a recovered installer before using it.
+/// These tests cover how `up` verifies a DC/OS installer that was recovered from a node, before it
+/// uses that installer.
 @Suite(.limited(.cpu)) struct InstallerProofTests {
   private var bench: Bench
 
@@ -83,7 +84,7 @@ import Testing
     #expect(try steps(of: recovered).contains(.installMaster))
   }
 
-  @Test func verificationUsesPathsFromTheNodesConfigAndDropsThoseOutsideGenconf() throws {
+  @Test func installerVerificationUsesPathsFromTheNodesConfigExceptThoseOutsideGenconf() throws {
     var about = NodeDescription.Record(hostname: "", address: "")
     var active = ActiveConfiguration()
     about.packages = "/opt/mesosphere/packages/custom-check-bins--1\n"

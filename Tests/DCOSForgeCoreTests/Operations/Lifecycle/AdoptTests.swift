@@ -264,7 +264,7 @@ struct AdoptionBench {
     #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
-  @Test func adoptWithoutAnAuthorizedKeyChangesNothingAndAdvisesIdentity() throws {
+  @Test func adoptWithoutAnAuthorizedKeyChangesNothingAndAdvisesTheIdentityOption() throws {
     let bench = try AdoptionBench(seed: 305)
     try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
@@ -275,7 +275,7 @@ struct AdoptionBench {
     #expect(bench.cluster.state.changes == changes)
   }
 
-  @Test func adoptReportsAnIdentityThatNoNodeAccepts() throws {
+  @Test func adoptReportsAnSSHIdentityThatNoNodeAccepts() throws {
     let bench = try AdoptionBench(seed: 306)
     try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
@@ -383,7 +383,8 @@ struct AdoptionBench {
     try bench.wipe("lxb001", old)
     try bench.setMetadata("lxb001") { $0.hasCompletedFirstBoot = false }
     bench.cluster.powerOff(Samples.name("lxb001"))
-    // The invariants saw this VM respond, so they must be told that losing its disk is allowed.
+    // The simulation's invariant checker saw this VM respond, so it must be told that losing the
+    // VM's disk is allowed.
     let disk = try #require(bench.cluster.state.node(Samples.name("lxb001"))).disk
     bench.cluster.change { $0.emit(.volumesLost(Samples.name("lxb001"), [disk])) }
     bench.invariants.agreeToLose(try bench.record("lxb001"), of: bench.spec)
@@ -394,7 +395,8 @@ struct AdoptionBench {
     #expect(try bench.adopt(stateDirectory).plan.steps.isEmpty)
   }
 
-  /// Such a wipe was meant for another cluster with the same name.
+  /// A wipe that is pending in the state directory but absent from the VM's metadata was meant for
+  /// another cluster with the same name.
   @Test func adoptCancelsAPendingWipeThatTheVMMetadataDoesNotRecord() throws {
     let bench = try AdoptionBench(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
@@ -468,7 +470,7 @@ extension StateDirectory {
     }
   }
 
-  @Test func adoptResumesAfterBeingKilledAtAnyChange() throws {
+  @Test func adoptResumesAfterBeingKilledAfterAnyMutation() throws {
     var points = 0
     var killed = 0
     while killed == points {
@@ -486,7 +488,7 @@ extension StateDirectory {
     #expect(killed == 10)
   }
 
-  @Test func adoptResumesAfterBeingKilledAtAnyEvent() throws {
+  @Test func adoptResumesAfterBeingKilledAtAnyProgressEvent() throws {
     var points = 0
     var killed = 0
     while killed == points {

@@ -111,7 +111,7 @@ import Testing
     #expect(AttributeUpdate(record, of: node, vm: nil, in: Samples.spec).drift == ["row: 2 → 3"])
   }
 
-  @Test func existingMachineIsUpdatedOnlyIfItHasARecordOfAppliedAttributes() throws {
+  @Test func unmanagedMachineIsUpdatedOnlyIfItHasARecordOfAppliedAttributes() throws {
     var spec = Samples.spec
     spec.network.mode = .bridge
     let key = try #require(Samples.wanted().keys.hosts[first]).key.publicBytes
@@ -166,9 +166,10 @@ import Testing
     #expect(try bench.node("lxb001").attributes.running.zone == here)
   }
 
-  /// Versions before DC/OS 2.0 have no drain, which would otherwise detect that the leader does not
-  /// list the agent.
-  @Test(arguments: [nil, "rack"]) func upFailsRatherThanGiveAnAgentMarkedGoneANewID(
+  /// The test uses a version before DC/OS 2.0, which cannot drain agents.
+  ///
+  /// In later versions, the drain would already detect that the leader does not list the agent.
+  @Test(arguments: [nil, "rack"]) func upFailsInsteadOfAssigningANewIDToAnAgentThatMesosMarkedGone(
     pending: String?
   ) throws {
     var bench = try bench("1.11.13")
@@ -184,7 +185,7 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
   }
 
-  @Test func everyUpStopsAtTheAgentThatFailsToReregister() throws {
+  @Test func repeatedUpsEachStopAtTheAgentThatFailsToReregister() throws {
     var bench = try bench()
     bench.cluster.change { $0.faults.append(.neverRegisters(Samples.name("lxb002"))) }
     for changed in [5...6, 4...6] {

@@ -86,7 +86,7 @@ import Testing
     #expect(try bench.metadata("lxb001").parts[.memory] == "12GiB")
   }
 
-  @Test func destroyRemovesEverythingExceptForeignDomainsAndAKeptBaseImage() throws {
+  @Test func destroyRemovesEverythingExceptUnmanagedDomainsAndOnRequestTheBaseImage() throws {
     let bench = Bench(seed: 36)
     let foreign = DomainRecord(name: "foreign", uuid: "f", state: .running, metadata: nil)
     bench.cluster.plantForeign(domain: foreign)
@@ -105,7 +105,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func destroyRefusesToDeleteAPoolThatContainsForeignVolumes(poolRuns: Bool) throws {
+  func destroyRefusesToDeleteAPoolThatContainsUnmanagedVolumes(poolRuns: Bool) throws {
     let bench = try Bench.installed()
     let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
     _ = try Simulation.run(on: bench.cluster) { cluster in
@@ -123,8 +123,8 @@ import Testing
     #expect(left.contains("backup.qcow2"))
   }
 
-  /// This happens when a newer dcosforge wrote the metadata, or when someone else's VM has a disk
-  /// in the cluster's pool.
+  /// A domain has no readable metadata when a newer dcosforge wrote that metadata, or when it is
+  /// someone else's VM with a disk in the cluster's pool.
   @Test func destroyRefusesWhenADomainWithoutMetadataUsesAClusterDisk() throws {
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
@@ -225,7 +225,8 @@ import Testing
     }
   }
 
-  /// If the rejoin would be refused, the wipe must be refused before it increments the generation.
+  /// If the node could not rejoin the cluster afterward, the wipe must be refused before it
+  /// increments the node's generation number.
   @Test func refusedWipeDoesNotIncrementTheGeneration() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[6].role = .publicAgent

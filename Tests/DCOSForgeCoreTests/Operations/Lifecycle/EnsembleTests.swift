@@ -11,17 +11,18 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover how the masters' VM metadata records the quorum gate, and how the quorum guard
-/// uses that record.
+/// These tests cover how the masters' VM metadata records that the ZooKeeper quorum was verified,
+/// and how the guard against losing the quorum uses that record.
 @Suite(.limited(.cpu)) struct EnsembleTests {
   private static let masters = ["lxzk01", "lxzk02", "lxzk03"]
 
-  /// Returns the masters whose metadata says that they have not passed the quorum gate yet.
+  /// Returns the masters whose metadata says that the ZooKeeper quorum has not been verified since
+  /// their installation.
   private func mastersAwaitingGate(_ bench: Bench) throws -> [String] {
     try Self.masters.filter { try bench.metadata($0).awaitsQuorumVerification }
   }
 
-  @Test func passingTheQuorumGateIsRecordedInMasterMetadata() throws {
+  @Test func verifiedQuorumIsRecordedInMasterMetadata() throws {
     let bench = try Bench.installed(until: .masters)
     #expect(try mastersAwaitingGate(bench) == Self.masters)
     #expect(try !bench.metadata("lxb001").awaitsQuorumVerification)
@@ -31,7 +32,8 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == ["lxzk02"])
   }
 
-  /// The quorum gate has never passed, so there is no quorum for the guard to protect.
+  /// The masters never formed a verified ZooKeeper quorum, so there is no quorum for the guard to
+  /// protect.
   @Test func twoMastersThatFailedTheFirstInstallCanBeWipedTogether() throws {
     let bench = Bench(
       seed: 82,
@@ -44,10 +46,10 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == [])
   }
 
-  /// The run is killed during its last changes.
+  /// The run is killed during its last mutations.
   ///
-  /// In a cluster without agents, those changes record that the quorum gate passed.
-  @Test(arguments: [false, true]) func upRepeatsTheQuorumGateIfKilledBeforeRecordingIt(
+  /// In a cluster without agents, those mutations record that the ZooKeeper quorum was verified.
+  @Test(arguments: [false, true]) func upVerifiesTheQuorumAgainIfKilledBeforeRecordingTheResult(
     powerCut: Bool
   ) throws {
     let spec = Samples.cluster(masters: 3, agents: 0, publicAgents: 0)
@@ -70,8 +72,8 @@ import Testing
     #expect(mastersAwaitingGate == [0, 1, 2, 3])
   }
 
-  /// With two masters off, no server is serving, and the third master may have data that the other
-  /// two lack.
+  /// With two masters off, no ZooKeeper server is serving, and the third master may have data that
+  /// the other two lack.
   @Test func wipeRefusesTheRemainingMasterWhileTheEnsembleIsDown() throws {
     let bench = try Bench.installed()
     for name in ["lxzk02", "lxzk03"] { bench.cluster.powerOff(Samples.name(name)) }
@@ -115,8 +117,9 @@ import Testing
     #expect(try bench.metadata(name).generation == 2)
   }
 
-  /// A replaced master belongs to the ensemble even before it passes the quorum gate again.
-  @Test func quorumGuardStillAppliesWhileAReplacedMasterAwaitsTheGate() throws {
+  /// A replaced master belongs to the ZooKeeper ensemble even before the quorum has been verified
+  /// again.
+  @Test func quorumGuardStillAppliesWhileAReplacedMasterAwaitsQuorumVerification() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)
     #expect(try mastersAwaitingGate(bench) == ["lxzk01"])

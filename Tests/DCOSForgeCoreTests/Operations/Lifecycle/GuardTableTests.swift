@@ -62,7 +62,8 @@ import Testing
 
   /// Creates the situation that the guard protects against.
   ///
-  /// Returns the nodes to select, and phrases of which a refusal must contain one.
+  /// Returns the nodes that the request should name, and a list of phrases. A refusal by this guard
+  /// must contain one of those phrases.
   private func setUpHazard(
     _ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster
   )

@@ -43,7 +43,7 @@ import Testing
     }.value
   }
 
-  @Test func failedHealthGateAdvisesHealthIgnoreAndPassesOnceItIsSet() throws {
+  @Test func upThatFailsAHealthCheckAdvisesHealthIgnoreAndSucceedsOnceItIsSet() throws {
     var bench = bench(ignoring: [], [.componentFails(Self.master, .jobs)])
     let advice = try bench.up().records.compactMap(\.failure?.advice)
     #expect(
@@ -84,7 +84,7 @@ import Testing
     #expect(health.verdict == .degraded && health.firstCause?.description == "jobs on lxzk02")
   }
 
-  @Test func quorumGateFailsEvenWhenAllChecksAreIgnored() throws {
+  @Test func quorumVerificationFailsEvenWhenAllHealthChecksAreIgnored() throws {
     let bench = bench(ignoring: HealthComponent.allCases, [.portsBlocked(Self.master)])
     let failed = try bench.up().records.filter { $0.failure != nil }.map(\.step.id.kind)
     #expect(failed == [.quorum])

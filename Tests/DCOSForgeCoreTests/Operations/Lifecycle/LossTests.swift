@@ -15,7 +15,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests check that no command causes a loss that the operator has not agreed to.
+/// These tests check that no command erases data, powers off a VM or causes a similar loss unless
+/// the operator has agreed to it.
 @Suite(.limited(.cpu)) struct LossTests {
   private static let agent = Samples.name("lxb001")
 
@@ -62,7 +63,9 @@ import Testing
   private static let onOneHost = Rehearsal(spec)
   private static let onTwoHosts = Rehearsal(Samples.spec(on: 2))
 
-  /// The seed selects the command that runs after the accident.
+  /// An accident is an everyday operator or hypervisor mistake between two runs.
+  ///
+  /// The random seed selects the command that runs after the accident.
   @Test(arguments: accidents) func noCommandCausesAnUnapprovedLossAfterAnAccident(
     _ accident: Accident
   ) throws {
@@ -80,7 +83,7 @@ import Testing
     }
   }
 
-  @Test func retiredAgentRejoinsWithItsKeptDisksWhenAddedBack() throws {
+  @Test func removedAgentRejoinsWithItsOldDisksWhenAddedBack() throws {
     var bench = try running(1)
     let disk = try bench.node("lxb001").disk
     bench.spec.nodes.removeAll { $0.name == Self.agent }
@@ -100,7 +103,7 @@ import Testing
     #expect(try bench.node("lxb001").disk == disk && kept(bench).isEmpty)
   }
 
-  @Test func deletingKeptDisksIsRefusedWhileAnotherDomainUsesThem() throws {
+  @Test func deletingARemovedVMsDisksIsRefusedWhileAnotherDomainUsesThem() throws {
     var bench = try running(2)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
     try bench.up()
@@ -119,10 +122,11 @@ import Testing
     #expect(!bench.volumes.contains { $0.hasPrefix("lxb001") })
   }
 
-  /// This can happen on a second workstation.
+  /// The state directory can be outdated in this way on a second workstation.
   ///
-  /// The node would otherwise start with empty disks although its kept disks exist.
-  @Test func upRefusesWhenKeptDisksAreOfALaterGenerationThanTheStateDirectory() throws {
+  /// Without the refusal, the node would start with empty disks although the disks of its removed
+  /// VM still exist.
+  @Test func upRefusesWhenARemovedVMsDisksAreOfALaterGenerationThanTheStateDirectory() throws {
     var bench = try running(11)
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
@@ -192,7 +196,7 @@ import Testing
     #expect(try bench.up().status == .success && bench.metadata("lxb002").parts[.memory] == "9GiB")
   }
 
-  @Test func builtInClusterRefusesVMsCreatedFromAClusterFile() {
+  @Test func defaultClusterWithoutAFileRefusesToManageVMsCreatedFromAClusterFile() {
     var wanted = Samples.wanted()
     let identity = ClusterIdentity(wanted.spec)
     #expect(identity.builtInRefusal(among: Samples.complete(wanted).domains) == nil)
@@ -234,7 +238,7 @@ import Testing
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
   }
 
-  @Test func upPromptsOnlyForLossesAndRefusesOnesAddedDuringThePrompt() throws {
+  @Test func upPromptsOnlyForDestructiveStepsAndRefusesLossesThatAriseDuringThePrompt() throws {
     var bench = try running(9)
     let uuid = ClusterIdentity(bench.spec).domainUUID(Self.agent)
     let delegate = Operator { [cluster = bench.cluster] in
@@ -250,7 +254,7 @@ import Testing
     #expect(delegate.questions.withLock(\.self) == 1)
   }
 
-  @Test func eachConsentScopeCoversItsLossKindsAndNoneCoversErasure() {
+  @Test func eachBlanketConsentCoversItsKindsOfLossButNoneCoversErasure() {
     let losses = [
       Loss(.powerOff, .vm, of: Self.agent, ""), Loss(.detach, .data, of: Self.agent, ""),
       Loss(.markGone, .agent, of: Self.agent, ""), Loss(.erase, .vm, of: Self.agent, ""),
@@ -263,7 +267,7 @@ import Testing
     #expect(covered(.allButErasures) == [true, true, true, false])
   }
 
-  @Test func lossGateRefusesLossesThatThePlanDoesNotDeclare() throws {
+  @Test func destructiveHypervisorCallsAreRefusedUnlessThePlanDeclaresTheirLoss() throws {
     let bench = try running(10)
     let identity = ClusterIdentity(bench.spec)
     let vm = try #require(

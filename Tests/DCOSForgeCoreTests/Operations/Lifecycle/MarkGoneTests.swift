@@ -14,7 +14,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Agents that Mesos no longer lists are marked gone by their recorded IDs.
+/// These tests check that an agent that Mesos no longer lists is marked gone with the agent ID that
+/// is recorded in its VM's metadata.
 @Suite(.limited(.cpu)) struct MarkGoneTests {
   private let agent = Samples.name("lxb001")
   private let gone = Locked<[NodeName]>([])
@@ -69,8 +70,8 @@ import Testing
     #expect(new != old)
   }
 
-  /// The call is repeated when an interrupted wipe resumes.
-  @Test func wipeOnOldMesosOnlyWarnsIfTheAgentIsAlreadyMarkedGone() throws {
+  /// The `MARK_AGENT_GONE` call is repeated when an interrupted wipe resumes.
+  @Test func wipeOnOldMesosSucceedsWithAWarningIfTheAgentIsAlreadyMarkedGone() throws {
     let bench = try running()
     let id = try #require(try bench.metadata("lxb001").agentID)
     let master = try bench.node("lxzk01")
@@ -112,7 +113,8 @@ import Testing
   }
 
   @Test(arguments: [DCOSVersion(1, 11, 13), DCOSVersion(2, 0, 6)])
-  func retiredAgentIsMarkedGoneOnlyWhenItsLastKeptDiskIsDeleted(_ version: DCOSVersion) throws {
+  func removedAgentIsMarkedGoneOnlyWhenItsLastRemainingDiskIsDeleted(_ version: DCOSVersion) throws
+  {
     let full = try running(version)
     try record(nil, full)
     let bench = try retire(full)
@@ -123,14 +125,14 @@ import Testing
     #expect(gone.withLock(\.self) == [agent])
   }
 
-  @Test func wipingKeptDisksMarksTheAgentGone() throws {
+  @Test func wipingTheDisksOfARemovedVMMarksTheAgentGone() throws {
     let bench = try running()
     _ = try retire(bench)
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(gone.withLock(\.self) == [agent])
   }
 
-  @Test func keptDisksCanBeDeletedWhileMesosIsDown() throws {
+  @Test func disksOfARemovedVMCanBeDeletedWhileMesosIsDown() throws {
     let bench = try retire(try running())
     bench.cluster.powerOff(Samples.name("lxzk01"))
     try delete("lxb001", bench)

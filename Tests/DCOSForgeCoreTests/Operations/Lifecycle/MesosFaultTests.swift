@@ -135,8 +135,8 @@ import Testing
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
-  /// Reactivating such an agent could crash the Mesos leader, so the test treats a reactivation as
-  /// a violation.
+  /// Reactivating an agent that has not reregistered could crash the Mesos leader, so the test
+  /// fails on any reactivation.
   @Test func agentThatDoesNotReregisterStaysDeactivated() throws {
     let bench = try cluster()
     bench.cluster.plant(.neverRegisters(Samples.name("lxb001")))

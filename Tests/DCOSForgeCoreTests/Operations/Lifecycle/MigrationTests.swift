@@ -112,7 +112,7 @@ import Testing
     #expect(try bench.plan().refusals.isEmpty)
   }
 
-  @Test func deletingKeptDisksRemovesTheCopiesFromAnAbortedMigration() throws {
+  @Test func deletingLeftoverDisksRemovesTheCopiesFromAnAbortedMigration() throws {
     let bench = try running()
     let before = agentVolumes(bench, on: "hv1")
     try migrate(bench, isAborted: true)
@@ -200,7 +200,8 @@ import Testing
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
-  @Test(arguments: [false, true]) func leftoverProbeVolumeDoesNotBlockDiskDeletionOrDestroy(
+  @Test(arguments: [false, true])
+  func leftoverVolumeFromTheSharedPoolTestDoesNotBlockDiskDeletionOrDestroy(
     destroys: Bool
   ) throws {
     let bench = try running()

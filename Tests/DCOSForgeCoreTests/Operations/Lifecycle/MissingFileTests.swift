@@ -36,7 +36,7 @@ import Testing
     return error
   }
 
-  @Test func planIsEmptyAndUpStartsAStoppedClusterWithoutTheFiles() throws {
+  @Test func planIsEmptyAndUpStartsAStoppedClusterWithoutTheImageAndInstallerFiles() throws {
     let plan = try bench.plan()
     #expect(!plan.hasChanges && plan.refusals.isEmpty && plan.unseen.isEmpty)
     try bench.power(.stop)

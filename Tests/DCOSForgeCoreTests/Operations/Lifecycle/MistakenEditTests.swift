@@ -84,8 +84,9 @@ import Testing
     #expect(former?.id.name == (can ? Samples.volumes(name)[0] : nil))
   }
 
-  /// This is the state after the replacement VM has been undefined and its disks have been deleted.
-  @Test func adoptRevertsToTheGenerationOfTheLatestKeptDisks() throws {
+  /// The test starts from the state that remains after a node's replacement VM has been undefined
+  /// and that VM's disks have been deleted.
+  @Test func adoptRevertsANodeWithoutAVMToTheGenerationOfItsLatestRemainingDisks() throws {
     let bench = try AdoptionBench(seed: 3)
     let agent = Samples.name("lxb001")
     let directory = try bench.stateDirectory("state")

@@ -49,8 +49,9 @@ import Testing
   }
 
   @Test(arguments: [false, true], [false, true])
-  func clusterFileWithoutAnIDIsAnotherClusterIfNoAddressMatches(keys: Bool, addresses: Bool) throws
-  {
+  func vmsBelongToAnotherClusterIfTheFileHasNoClusterIDAndNoAddressMatches(
+    keys: Bool, addresses: Bool
+  ) throws {
     let bench = try bench()
     let wanted = stranger(of: bench, keys: keys, addresses: addresses)
     let expected: FaultCode? = addresses ? .otherCluster : nil
@@ -84,7 +85,7 @@ import Testing
     #expect(ClusterOwnership(spec, keys: Samples.wanted().keys, domains: domains).refusal == nil)
   }
 
-  @Test func upRecordsAnIDThatWasAddedToTheFile() throws {
+  @Test func upRecordsAClusterIDAddedToTheClusterFileInVMMetadata() throws {
     var bench = try bench(until: .health)
     bench.spec.id = "north"
     #expect(try !bench.up().plan.hasChanges)
@@ -192,7 +193,7 @@ import Testing
     #expect(plan.refusals.count { $0.summary.contains("is running on another") } == 7)
   }
 
-  @Test func planShowsTheOverviewOnceAndSizeWarningsOnlyForNewOrResizedNodes() throws {
+  @Test func planShowsOverviewOnlyForANewClusterAndSizeWarningsOnlyForNewOrResizedNodes() throws {
     var bench = Bench(seed: 74)
     bench.spec.nodes[4].size.vcpus = 1
     func text() throws -> String { PlanText(bench.spec, try bench.plan()).lines.joined() }

@@ -10,10 +10,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A prepared layer is created by `wipe`, or by an `up` that can prepare only a few nodes at a
-/// time.
+/// These tests cover prepared layers, which are disk images that already contain a node's
+/// prerequisites.
 ///
-/// Every VM created later uses it.
+/// A layer is created by `wipe`, or by an `up` that can prepare only a few nodes at a time. Every
+/// VM created later uses it as a backing volume.
 @Suite(.limited(.cpu)) struct PreparedLayerTests {
   private static let agent = Samples.name("lxb001")
 
@@ -35,7 +36,7 @@ import Testing
 
   // MARK: layer names
 
-  @Test func layerNameChangesWithEveryInputButNotWithNodeIdentity() throws {
+  @Test func preparedImageNameChangesWithItsContentsButNotWithNodeIdentity() throws {
     let wanted = Samples.wanted()
     let nodes = wanted.spec.nodes
     func key(_ wanted: WantedCluster, _ index: Int = 4) -> String {
@@ -60,7 +61,7 @@ import Testing
       keys.append(key(other))
     }
     #expect(Set(keys).count == changes.count + 1)
-    // A node's address and generation do not affect the name.
+    // A node's address and generation do not affect the name of its prepared image.
     var same = wanted
     same.spec.nodes[4].address = Samples.address("10.1.1.77")
     same.keys.hosts[Self.agent]?.generation = 7
@@ -72,7 +73,7 @@ import Testing
     ("prepared-0123456789abcdef", false), ("prepared-1.qcow2", false),
     ("prepared-0123456789abcdeg.qcow2", false), ("0123456789abcdef.qcow2", false),
   ])
-  func layerVolumesAreRecognizedByName(_ name: String, _ isLayer: Bool) {
+  func preparedImageVolumesAreRecognizedByName(_ name: String, _ isLayer: Bool) {
     #expect(PreparedLayer.owns(name) == isLayer)
   }
 
@@ -94,7 +95,7 @@ import Testing
       .filter { $0.kind == .preparedLayer }
   }
 
-  @Test func wipePlansEachMissingOrIncompleteLayerOnce() {
+  @Test func wipePlansToBuildEachMissingOrIncompletePreparedImageOnce() {
     let blueprint = Blueprint(Samples.wanted())
     let layer = blueprint.layer(blueprint.wanted.spec.nodes[4])
     let first = StepID(.preparedLayer, Self.agent)
@@ -108,8 +109,9 @@ import Testing
     }
   }
 
-  /// The other VM may be running on the same disk that the step would recreate.
-  @Test func layerIsNotPlannedWhileAnotherVMHasAnUnfinishedLayer() {
+  /// The VM that began to build the prepared image may still be running on the disk that a new
+  /// build would recreate.
+  @Test func preparedImageIsNotPlannedWhileAnotherVMHasNotFinishedBuildingIt() {
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
@@ -118,14 +120,14 @@ import Testing
     }
   }
 
-  @Test func upPlansNoLayerForASmallInstaller() {
+  @Test func upPlansNoPreparedImageForASmallInstaller() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
 
   // MARK: simulated runs
 
-  @Test func secondWipeReusesTheLayerCreatedByTheFirst() throws {
+  @Test func secondWipeReusesThePreparedImageCreatedByTheFirst() throws {
     let bench = try Bench.installed()
     #expect(layers(bench) == [])
     #expect(try bench.wipe(["lxb001"]).status == .success)
@@ -145,9 +147,9 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// The test compares the simulated durations of a wipe without a layer, a wipe that creates the
-  /// layer, and a wipe that reuses it.
-  @Test func wipeIsFasterOnceTheLayerExists() throws {
+  /// The test compares the simulated durations of a wipe without a prepared image, a wipe that
+  /// creates the image, and a wipe that reuses it.
+  @Test func wipeIsFasterOnceThePreparedImageExists() throws {
     var bench = try Bench.installed()
     bench.usesLayer = false
     func prepared(_ report: RunReport) throws -> Duration {
@@ -166,14 +168,15 @@ import Testing
     #expect(making.elapsed > with.elapsed)
   }
 
-  /// Emulated VMs are prepared only a few at a time, so sharing one layer makes them all ready
-  /// sooner.
-  @Test func upCreatesALayerAndIsFasterWhenPreparationsAreLimited() throws {
+  /// Emulated VMs are prepared only a few at a time, so sharing one prepared image makes them all
+  /// ready sooner.
+  @Test func upCreatesAPreparedImageAndIsFasterWhenFewNodesCanBePreparedAtOnce() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 2
     var times: [Bool: Duration] = [:]
-    // Times are summed over several seeds. A simulated VM's speed is drawn from its disk's name,
-    // and a layer's name depends on the layer's inputs.
+    // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
+    // from its disk's name, and a prepared image's name changes with the inputs from which it is
+    // built.
     for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })
     {
       var bench = Bench(seed: UInt64(seed), spec: spec)
@@ -193,7 +196,7 @@ import Testing
     #expect(with < without * 0.95, "\(with / without)")
   }
 
-  @Test func wipeUsesTheBaseImageWhenLayersAreDisabled() throws {
+  @Test func wipeUsesTheBaseImageWhenPreparedImagesAreDisabled() throws {
     var bench = try Bench.installed()
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
@@ -201,8 +204,8 @@ import Testing
     #expect(try backingVolume(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
   }
 
-  /// Other disks may already use the layer as their backing volume.
-  @Test func layerCreatedByAnotherRunAfterPlanningIsNotRecreated() throws {
+  /// Other disks may already use the prepared image as their backing volume.
+  @Test func preparedImageCreatedByAnotherRunAfterPlanningIsNotRecreated() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let ring = bench.ring
@@ -224,7 +227,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb001") == there && backingVolume(bench, "lxb002") == there)
   }
 
-  @Test func upCreatesANewAgentFromAnExistingLayer() throws {
+  @Test func upCreatesANewAgentFromAnExistingPreparedImage() throws {
     var spec = Samples.spec
     let last = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -234,7 +237,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb003") == layers(bench).first)
   }
 
-  @Test func wipingAllNodesCreatesOneLayerPerKindOfNode() throws {
+  @Test func wipingAllNodesCreatesOnePreparedImagePerKindOfNode() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
@@ -242,7 +245,7 @@ import Testing
     #expect(layers(bench).count == 4 && bench.volumes.count == 5)
   }
 
-  @Test func failedLayerIsReportedAndTheNodeFallsBackToTheBaseImage() throws {
+  @Test func failedBuildOfAPreparedImageIsReportedAndTheNodeFallsBackToTheBaseImage() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.prerequisiteFails(Self.agent, times: nil))
     let report = try bench.wipe(["lxb001"])
@@ -256,7 +259,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func layerStepTimesOutIfTheVMNeverPowersOff() throws {
+  @Test func buildingAPreparedImageTimesOutIfTheVMNeverPowersOff() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Self.agent))
     let report = try bench.wipe(["lxb001"])
@@ -266,9 +269,10 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func fullDiskLeavesNoPartialLayer() throws {
+  @Test func fullDiskLeavesNoPartialPreparedImage() throws {
     let bench = try Bench.installed()
-    // The first two volumes are copies of the old VM's metadata.
+    // The disk fills up at the third volume that the wipe creates, because the first two are copies
+    // of the old VM's metadata.
     bench.cluster.plant(.diskFull(atVolume: bench.cluster.state.volumesMade + 3))
     #expect(try bench.wipe(["lxb001"]).status == .hypervisor)
     #expect(layers(bench) == [])
@@ -277,8 +281,8 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// A VM that exists only to prepare a layer must never be mistaken for the node's real VM.
-  @Test func unfinishedLayerIsReportedByRepairAndFixedByUp() throws {
+  /// A VM that exists only to build a prepared image must never be mistaken for the node's real VM.
+  @Test func unfinishedPreparedImageIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()
     var metadata = try bench.metadata("lxb001")
     metadata.isLayerBuilder = true

@@ -52,7 +52,9 @@ import Testing
   }
 
   @Test(arguments: [(2, 3, false), (2, 3, true), (4, 5, false)])
-  func onlyRepairRebuildsALostMajorityOfMasters(lost: Int, count: Int, keepingDomain: Bool) throws {
+  func repairIsTheOnlyCommandThatRebuildsALostMajorityOfMasters(
+    lost: Int, count: Int, keepingDomain: Bool
+  ) throws {
     let bench = try bench(losing: lost, of: count, keepingDomain: keepingDomain)
     let refusals = [
       try bench.plan().refusals.first,

@@ -169,8 +169,8 @@ import Testing
 
   @Test(arguments: [false, true]) func upFinishesAnInterruptedReimage(losesDomain: Bool) throws {
     try interrupt()
-    // The VM must not be recorded as condemned, because dcosforge 0.1.0 would then erase its data
-    // disks.
+    // The VM's metadata must not mark it as pending replacement, because dcosforge 0.1.0 would then
+    // erase its data disks.
     let metadata = try bench.metadata("lxb001")
     #expect(
       !metadata.isPendingReplacement

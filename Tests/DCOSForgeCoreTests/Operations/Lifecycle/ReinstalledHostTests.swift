@@ -77,7 +77,7 @@ import Testing
     try expectUpRestoresCluster(bench)
   }
 
-  @Test func planRefusesANodeWhoseDiskBacksAnOverlayInThePoolDirectory() throws {
+  @Test func planRefusesANodeWhoseDiskBacksAQcow2OverlayInThePoolDirectory() throws {
     let bench = try reinstalled()
     let disk = Self.identity.volumes(of: Samples.name("lxb001"), generation: 1).disk
     addFile("later.qcow2", backing: disk, to: bench)
@@ -93,7 +93,7 @@ import Testing
     #expect(failure?.next.map(\.action) == [.edit, .revert] && bench.cluster.state.pools.isEmpty)
   }
 
-  @Test func formatOneDiskIsRecognizedOnlyTogetherWithItsSeedImage() {
+  @Test func diskWithOldNamingSchemeIsRecognizedOnlyTogetherWithItsSeedImage() {
     let names = ["lxb001-1.qcow2", "lxb001-1-seed.iso"]
     #expect(Self.identity.hasNodeVolumes(among: names, domains: []))
     #expect(!Self.identity.hasNodeVolumes(among: [names[0]], domains: []))

@@ -46,7 +46,9 @@ import Testing
     }.value
   }
 
-  @Test(arguments: erasures) func agentIsNotErasedUntilTheQuorumGatePasses(_ action: Request.Action)
+  @Test(arguments: erasures) func agentIsNotErasedUntilTheMastersQuorumIsVerified(
+    _ action: Request.Action
+  )
     throws
   {
     let bench = try healthy()

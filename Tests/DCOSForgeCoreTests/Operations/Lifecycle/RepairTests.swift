@@ -232,7 +232,7 @@ import Testing
     #expect(try problems(bench).isEmpty)
   }
 
-  @Test func repairLeavesAForeignDomainToTheOperator() throws {
+  @Test func repairLeavesAnUnmanagedDomainToTheOperator() throws {
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.plantForeign(

@@ -120,7 +120,7 @@ import Testing
     #expect(try reason(bench) == "add \(label(bob))")
   }
 
-  @Test func keysOfAStoppedVMWithoutKeyLabelsAreReadFromItsSeedImage() throws {
+  @Test func keysOfAStoppedVMAreReadFromItsSeedImageIfItsMetadataListsNone() throws {
     let bench = try bench()
     bench.changeDomain("lxb001") { $0.metadata?.keyLabels = [] }
     bench.cluster.powerOff(agent)
@@ -162,7 +162,7 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func agentRestoredFromKeptDisksGetsTheCurrentSettings() throws {
+  @Test func agentRecreatedFromItsOldDisksGetsTheCurrentSettings() throws {
     var bench = try bench {
       $0.spec.nodes.removeLast()
       try $0.up()
@@ -172,7 +172,7 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func preparedLayerDoesNotReintroduceARevokedKey() throws {
+  @Test func preparedImageDoesNotReintroduceARevokedKey() throws {
     let bench = try bench { _ = try $0.wipe(["lxb001"], rejoins: true) }
     try bench.up()
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success && stale(bench) == nil)
@@ -186,7 +186,7 @@ import Testing
   }
 
   @Test(arguments: ["start", "restart", "repair", "wipe", "wipe --all", "create", "restore"])
-  func onlyUpReauthorizesARevokedKey(after command: String) throws {
+  func upIsTheOnlyCommandThatReauthorizesARevokedKey(after command: String) throws {
     var bench = try bench { try snapshots($0) { try await $0.create("one") } }
     try bench.up()
     bench.spec.ssh.authorizedKeys = [alice, bob]
@@ -263,7 +263,7 @@ import Testing
     #expect(change(listed: [], file: [limited], seed: [alice]).summary == "revoke \(label(alice))")
   }
 
-  @Test func keysOfARebuiltSeedImageThatWasNeverInstalledAreAdded() {
+  @Test func keysInARebuiltSeedImageAreAddedIfTheNodeNeverInstalledThatImage() {
     #expect(change(listed: [bob], file: [], seed: [bob], isInstalled: false).edit.append == [bob])
   }
 }

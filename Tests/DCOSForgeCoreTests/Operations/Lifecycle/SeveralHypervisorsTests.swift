@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func wipedAgentMovesOffAClosedHypervisor() throws {
+  @Test func wipedAgentMovesOffAHypervisorThatIsClosedToNewVMs() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = try SimulatedCluster.installed(wanted.spec)
     let before = hypervisorsByNode(cluster)
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func wipedMasterAndPinnedAgentMoveToAReopenedHypervisor() throws {
+  @Test func wipedMasterAndPinnedAgentMoveToAHypervisorThatAcceptsNewVMsAgain() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
     let cluster = try SimulatedCluster.installed(wanted.spec)

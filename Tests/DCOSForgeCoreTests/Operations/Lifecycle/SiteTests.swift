@@ -29,7 +29,7 @@ import Testing
       .map { "\($0.id) \($0.reason)" }.sorted()
   }
 
-  @Test func scriptsRunInTheirPhaseAndArePlannedAgainWhenEdited() throws {
+  @Test func operatorScriptsRunInTheirPhaseAndArePlannedAgainWhenEdited() throws {
     var bench = bench(["/pre.sh": "a", "/post.sh": "b"])
     #expect(scripts(in: try bench.plan()).count == 6)
     let report = try bench.up()
@@ -49,7 +49,7 @@ import Testing
       scripts(in: try bench.plan()) == (1...3).map { "post-scripts lxzk0\($0) to run: post.sh" })
   }
 
-  @Test func failedScriptIsNotRunOnOtherMastersAndItsSecretsAreRedacted() throws {
+  @Test func failedOperatorScriptIsNotRunOnOtherMastersAndItsSecretsAreRedacted() throws {
     let bench = bench(["/post.sh": "export API_TOKEN=Hunter2Hunter2\nfalse"])
     let report = try bench.up()
     let failures = report.records.compactMap(\.failure)
@@ -59,7 +59,7 @@ import Testing
     #expect(scripts(in: try bench.plan()).count == 3)
   }
 
-  @Test func beforePrerequisitesScriptDisablesPreparedLayers() throws {
+  @Test func operatorScriptThatRunsBeforePrerequisitesDisablesPreparedImages() throws {
     var bench = bench([:])
     bench.spec.parallel.preparations = 1
     #expect(try !bench.plan().steps.contains { $0.id.kind == .preparedLayer })

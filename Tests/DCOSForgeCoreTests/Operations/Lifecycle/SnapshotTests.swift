@@ -37,7 +37,7 @@ import Testing
     try bench.spec.nodes.map { try bench.metadata($0.name.description).generation }
   }
 
-  @Test func createShutsDownAgentsThenMastersAndRestartsAHealthyCluster() throws {
+  @Test func snapshotCreateShutsDownAgentsThenMastersAndRestartsAHealthyCluster() throws {
     let bench = try Bench.installed()
     let seen = Locked<[String]>([])
     let roles = Dictionary(uniqueKeysWithValues: bench.spec.nodes.map { ($0.name, $0.role) })
@@ -141,7 +141,7 @@ import Testing
     #expect(plan.refusals.count == left.count)
     #expect(plan.refusals.allSatisfy { $0.advice.contains("snapshot restore old") })
     if !left.isEmpty {
-      // A new snapshot would save that mixture and then start it.
+      // A new snapshot would save the mixture of restored and unrestored VMs and then start them.
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
       // After a wipe, the restore could never be finished.
       #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
@@ -209,7 +209,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// The restored cluster would lack that node.
+  /// The restored cluster would lack the node that has no VM.
   @Test func restoreRefusesWhenTheClusterFileHasANodeWithoutAVM() throws {
     var bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }

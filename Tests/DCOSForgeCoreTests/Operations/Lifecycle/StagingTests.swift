@@ -11,12 +11,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover staging, which unpacks DC/OS packages on nodes and in prepared layers before
-/// the installation.
+/// These tests cover staging, which unpacks DC/OS packages on nodes and in prepared disk images
+/// before the installation.
 @Suite(.limited(.cpu)) struct StagingTests {
   private static let agent = Samples.name("lxb001")
 
-  /// Returns a bench whose installer is about as large as the real DC/OS installer.
+  /// Returns a simulated cluster whose installer is about as large as the real DC/OS installer.
   private func bench(seed: UInt64, preparations: Int? = nil) -> Bench {
     var bench = Bench(seed: seed)
     bench.spec.parallel.preparations = preparations
@@ -36,7 +36,7 @@ import Testing
 
   private func layers(_ bench: Bench) -> [String] { bench.volumes.filter(PreparedLayer.owns) }
 
-  @Test func agentsStageAfterTheMastersAndInstallAfterTheQuorumGate() throws {
+  @Test func agentsUnpackPackagesAfterTheMastersAndInstallAfterTheQuorumIsVerified() throws {
     let report = try Bench(seed: 301).up()
     #expect(report.status == .success && changed(report, .stagePackages).count == 6)
     let stages = records(report, .stagePackages)
@@ -49,7 +49,7 @@ import Testing
     #expect(records(report, .installAgent).allSatisfy { $0.started >= gate })
   }
 
-  @Test func stagingShortensUpAndCanBeDisabled() throws {
+  @Test func unpackingPackagesInAdvanceShortensUpAndCanBeDisabled() throws {
     var plain = Bench(seed: 302)
     plain.spec.dcos.stagesPackages = false
     let without = try plain.up()
@@ -58,7 +58,7 @@ import Testing
     #expect(with.elapsed < without.elapsed * 0.9)
   }
 
-  @Test func rebootDuringStagingProducesOnlyAWarning() throws {
+  @Test func rebootWhileUnpackingPackagesInAdvanceProducesOnlyAWarning() throws {
     let bench = Bench(seed: 303, faults: [.reboot(Self.agent, during: .stagePackages)])
     let report = try bench.up()
     #expect(report.status == .success)
@@ -81,13 +81,13 @@ import Testing
 
   // MARK: layers
 
-  @Test func limitedPreparationsUnpackPackagesOncePerPreparationSlot() throws {
+  @Test func limitOfTwoConcurrentPreparationsUnpacksPackagesInOneImageAndOnOneNode() throws {
     let report = try bench(seed: 306, preparations: 2).up()
     #expect(report.status == .success && changed(report, .preparedLayer).count == 1)
     #expect(changed(report, .stagePackages) == ["lxzk02"])
   }
 
-  @Test func agentBuildsTheLayerSoThatNoMasterWaitsForIt() throws {
+  @Test func agentBuildsThePreparedImageSoThatNoMasterWaitsForIt() throws {
     let bench = bench(seed: 307)
     let report = try bench.up()
     #expect(report.status == .success && changed(report, .preparedLayer) == ["lxb001"])
@@ -97,7 +97,7 @@ import Testing
     #expect(changed(wipe, .stagePackages) == [] && changed(wipe, .prerequisites) == [])
   }
 
-  @Test func upAfterDestroyReusesTheKeptLayerForEveryNode() throws {
+  @Test func upAfterDestroyReusesTheRemainingPreparedImageForEveryNode() throws {
     var bench = bench(seed: 308)
     try bench.up()
     let kept = layers(bench)
@@ -111,7 +111,7 @@ import Testing
     #expect(bench.volumes == [])
   }
 
-  @Test func rejectedConfigurationDoesNotSealALayerWithoutPackages() throws {
+  @Test func preparedImageIsNotMarkedCompleteWithoutPackagesWhenDCOSRejectsTheConfig() throws {
     let bench = bench(seed: 309, preparations: 1)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     let failed = try bench.up()
@@ -122,7 +122,7 @@ import Testing
     #expect(report.status == .success && changed(report, .stagePackages) == [])
   }
 
-  @Test func destroyDeletesAnUnsealedLayerEvenWhenKeepingTheImage() throws {
+  @Test func destroyDeletesAnIncompletePreparedImageEvenWhenKeepingTheBaseImage() throws {
     let bench = bench(seed: 310)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     try bench.up()
@@ -132,13 +132,13 @@ import Testing
   }
 
   @Test(arguments: TestSize.every(3, of: Stage.allCases.reversed()))
-  func upCanStopAfterAnyStageAndContinueLater(_ stage: Stage) throws {
+  func upCanStopAfterAnyPhaseAndContinueLater(_ stage: Stage) throws {
     let bench = bench(seed: 311, preparations: 2)
     #expect(try bench.up(until: stage).status == .success)
     #expect(try bench.up().status == .success)
   }
 
-  @Test func outdatedLayerIsKeptUntilDeletedByName() throws {
+  @Test func outdatedPreparedImageIsKeptUntilDeletedByName() throws {
     var bench = bench(seed: 312)
     try bench.up()
     let first = layers(bench)
@@ -165,7 +165,7 @@ import Testing
 
   /// The hypervisors may share the pool's directory, and the masters probe one agent on each
   /// hypervisor.
-  @Test func hypervisorsBuildLayersInSequenceAndOnlyWhenPreparationsAreLimited() {
+  @Test func hypervisorsBuildPreparedImagesInTurnAndOnlyIfFewNodesCanBePreparedAtOnce() {
     var wanted = Samples.wanted(Samples.spec(on: 2)).withInstaller(size: 900_000_000)
     func builds() -> [PlannedStep] {
       Planner(wanted, observed: Samples.empty(on: 2)).plan().steps.filter {

@@ -43,7 +43,7 @@ import Testing
     }.value
   }
 
-  @Test func trialTaskRunsOnlyOnNewOrReinstalledAgents() throws {
+  @Test func testTaskRunsOnlyOnNewOrReinstalledAgents() throws {
     let record = try trial(in: bench.up())
     #expect(record.outcome == .unchanged("passed on 3 of 3 agents"))
     #expect(record.ended - record.started < .seconds(15))
@@ -60,14 +60,14 @@ import Testing
     #expect(apps.isEmpty)
   }
 
-  @Test func trialCoversMoreThanAHundredAgents() throws {
+  @Test func testTasksCoverMoreThanAHundredAgents() throws {
     var host = Samples.host
     host.freeMemory = .gibibytes(16_000)
     let large = Bench(SimulatedCluster(seed: 75, host: host), spec: Samples.cluster(of: 107))
     #expect(try trial(in: large.up()).outcome == .unchanged("passed on 101 of 101 agents"))
   }
 
-  @Test func nextUpRepeatsTheTrialOnlyOnTheAgentThatFailed() throws {
+  @Test func nextUpRepeatsTheTestTaskOnlyOnTheAgentThatFailed() throws {
     bench.cluster.plant(.executorsFail(agents[1].name))
     let error = try #require(try trial(in: bench.up()).failure)
     #expect(error.observed == "lxb002: TASK_FAILED: Executor terminated")
@@ -77,10 +77,11 @@ import Testing
     #expect(try bench.plan().trialAgents.isEmpty)
   }
 
-  @Test func killedTrialIsRepeatedAndLeavesNoMarathonApps() throws {
+  @Test func upKilledDuringTestTasksRepeatsThemAndLeavesNoMarathonApps() throws {
     let twin = Bench(seed: 75)
     try twin.up()
-    // The last changes of the run clear the pending trial from each agent's metadata.
+    // The last mutations of the run remove the mark for a pending test task from each agent's
+    // metadata.
     let point = twin.cluster.state.changes - agents.count
     _ = try? Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
     #expect(apps.count == 3)
@@ -101,7 +102,8 @@ import Testing
     #expect(isQuick == isFull && apps.isEmpty)
   }
 
-  @Test(arguments: [401, 403, 503]) func trialRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
+  @Test(arguments: [401, 403, 503])
+  func testTaskLaunchRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
     status: Int
   ) throws {
     bench.cluster.change { $0.marathon.errors = [status, status, status] }
@@ -109,7 +111,7 @@ import Testing
     #expect(tested.count == (status == 503 ? 3 : 0))
   }
 
-  @Test mutating func diagnoseDeletesOnlyTrialAppsLeftByEarlierRuns() throws {
+  @Test mutating func diagnoseDeletesOnlyTheTestAppsLeftByEarlierRuns() throws {
     bench = try .installed()
     let now = VirtualClock.calendarStart + bench.cluster.state.now.sinceStart.wholeMilliseconds
     let planted: [String: SimulatedMarathon.App] = [
@@ -122,7 +124,7 @@ import Testing
   }
 
   @Test(arguments: ["rebuild", "volumes", "snapshot", "reimage"])
-  mutating func noTrialTaskIsLaunchedWhileARestoreIsPending(kind: String) throws {
+  mutating func noTestTaskIsLaunchedWhileARestoreIsPending(kind: String) throws {
     bench = try .installed()
     let disk = try bench.node("lxzk03").disk
     switch kind {
@@ -136,7 +138,7 @@ import Testing
   }
 
   @Test(arguments: ["task-launch", "marathon"])
-  func noTrialIsPlannedForRepairOrWhenItsCheckIsIgnored(check: String) {
+  func noTestTaskIsPlannedForRepairOrWhenItsHealthCheckIsIgnored(check: String) {
     var wanted = Samples.wanted()
     #expect(Planner(wanted, observed: Samples.empty, Request(.repair())).plan().trialAgents.isEmpty)
     wanted.spec.ignoredChecks = [check]
@@ -160,7 +162,7 @@ import Testing
     #expect(record.trial?.map(\.outcome) == ["not-tested", "passed", "failed"])
   }
 
-  @Test func trialAppsAreNotCountedAsWorkloads() {
+  @Test func dcosforgesTestAppsAreNotCountedAsWorkloads() {
     let own = #"{"id":"/dcosforge-trial-up-1-0","labels":{"DCOSFORGE_TRIAL":"up-1"}}"#
     let body = #"{"apps":[\#(own),{"id":"/dcosforge-trial-mine"}]}"#
     let workloads = Workloads(apps: Array(body.utf8), pods: nil, groups: nil, jobs: nil)

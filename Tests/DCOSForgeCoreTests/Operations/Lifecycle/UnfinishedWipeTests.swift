@@ -192,7 +192,7 @@ import Testing
     #expect(error.summary == "has no earlier system disk to return to")
   }
 
-  @Test func undoDoesNotRevertToDisksKeptByARepair() throws {
+  @Test func undoingAWipeDoesNotRevertToOldDisksThatARepairLeftBehind() throws {
     let bench = try installed()
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
     bench.changeDomain("lxb001") { $0.metadata?.pending.remove(.wiping) }
@@ -240,7 +240,7 @@ import Testing
       commands.withLock { $0.contains { if case .shell("sync") = $0 { true } else { false } } })
   }
 
-  @Test func planWarnsThatOldDisksAreErasedFirstWhenThePoolIsFull() throws {
+  @Test func planWarnsThatOldDisksAreErasedBeforeNewOnesAreCreatedWhenThePoolIsFull() throws {
     var observed = Samples.complete()
     observed.only.poolContents?.available = .mebibytes(100)
     let plan = Samples.plan(wipe("lxb001"), on: observed)

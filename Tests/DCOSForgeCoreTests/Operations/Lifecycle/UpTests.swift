@@ -23,7 +23,7 @@ import Testing
     if case .stepStarted(let id, _, _, _) = event.kind { id.kind == kind } else { false }
   }
 
-  @Test func upCreatesSevenNodesAndInstallsAgentsAfterTheQuorumGate() throws {
+  @Test func upCreatesSevenNodesAndInstallsAgentsAfterTheQuorumIsVerified() throws {
     let (report, events) = try Simulated.up(on: SimulatedCluster(seed: 1))
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
     #expect(report.records.count == report.plan.steps.count)
@@ -45,7 +45,7 @@ import Testing
   /// `DCOSFORGE_SEEDS` sets the number of seeds to try.
   ///
   /// `make test-simulation` tries 1,000.
-  @Test func noAgentIsInstalledBeforeTheQuorumGateDespiteTransientFaults() throws {
+  @Test func noAgentIsInstalledBeforeTheQuorumIsVerifiedDespiteTransientFaults() throws {
     let nodes = Samples.spec.nodes.map(\.name)
     for seed in 0..<UInt64(Simulated.seeds) {
       let cluster = SimulatedCluster(
@@ -62,12 +62,13 @@ import Testing
     }
   }
 
-  @Test func agentInvariantDetectsAnInstallWithoutAQuorumGate() throws {
+  @Test func invariantDetectsAnAgentInstalledBeforeTheQuorumIsVerified() throws {
     let cluster = SimulatedCluster(seed: 3)
     let invariant = AgentInvariant()
     cluster.observe { event, _ in invariant.violation(event) }
     #expect(throws: Simulation.Failure.self) {
-      // The invariant is never told that the gate opened, as if the run had no gate.
+      // The invariant is never told that the quorum was verified, as if the run had skipped that
+      // step.
       try Simulation.run(on: cluster) { cluster in
         try await Workflow(Request(), Samples.wanted(), context: cluster.context()).run()
       }
@@ -129,7 +130,7 @@ import Testing
     #expect(report.status == .success && !report.plan.hasChanges)
   }
 
-  @Test func slowNodesPassEveryGateWithARaisedResponseTimeout() throws {
+  @Test func upSucceedsOnSlowNodesWithARaisedResponseTimeout() throws {
     let made = SimulatedCluster(seed: 13)
     _ = try Simulated.up(on: made, until: .machines)
     var world = made.state
@@ -215,14 +216,14 @@ import Testing
   }
 
   @Test(arguments: TestSize.every(3, of: Stage.allCases))
-  func upContinuesFromARunThatStoppedAtAnyStage(_ stage: Stage) throws {
+  func upContinuesFromARunThatStoppedAfterAnyPhase(_ stage: Stage) throws {
     let cluster = SimulatedCluster(seed: 8)
     let (report, _) = try Simulated.up(on: cluster, until: stage)
     #expect(report.status == .success)
     #expect(try Simulated.up(on: cluster).report.status == .success)
   }
 
-  @Test func upResumesAfterBeingKilledAtAnyChange() throws {
+  @Test func upResumesAfterBeingKilledAfterAnyMutation() throws {
     let reference = SimulatedCluster(seed: 9)
     _ = try Simulated.up(on: reference)
     let total = reference.state.changes
@@ -269,7 +270,8 @@ import Testing
     }
   }
 
-  /// The test simulates Ctrl-C when the quorum gate opens, before any agent is installed.
+  /// The test simulates Ctrl-C at the moment the ZooKeeper quorum is verified, before any agent is
+  /// installed.
   @Test func noStepStartsAfterAnInterrupt() throws {
     let stop = StopSignal()
     let events = EventLog { if case .gateOpened = $0.kind { stop.raise() } }
@@ -296,8 +298,8 @@ import Testing
   }
 }
 
-/// Checks that no agent's installation starts before the run has recorded that the quorum gate
-/// opened.
+/// Checks that no agent's installation starts before the run has recorded that the ZooKeeper quorum
+/// is verified.
 final class AgentInvariant: Sendable {
   private let isOpen = Locked(false)
 

@@ -44,7 +44,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func oneUpUpgradesEveryNodeInPlace(isRelease: Bool) throws {
+  func singleUpRunUpgradesEveryNodeInPlace(isRelease: Bool) throws {
     let run = simulate(.upgrade(isRelease: isRelease))
     #expect(run.violation == nil, explanation(run))
     let up = try #require(run.commandRuns.first)
@@ -67,7 +67,7 @@ import Testing
     #expect(before.tasks(in: later) == "1 task; 1 finished or killed in the meantime: web.1")
   }
 
-  @Test(arguments: [false, true]) func upgradeResumesAfterBeingKilledAtAnyChange(drains: Bool)
+  @Test(arguments: [false, true]) func upgradeResumesAfterBeingKilledAfterAnyMutation(drains: Bool)
     throws
   {
     let changes = try #require(simulate(drains: drains).commandRuns.first).changes
@@ -134,10 +134,10 @@ import Testing
     }
   }
 
-  /// The test kills an upgrade after each change, and then requests the old version.
+  /// The test kills an upgrade after each mutation, and then requests the old version.
   ///
   /// With two or more upgraded masters, the new version may have led the cluster, so `up` refuses
-  /// and advises a snapshot.
+  /// and advises restoring a snapshot.
   @Test func rollbackIsAllowedOnlyWhileAtMostOneMasterIsUpgraded() throws {
     let bench = try Bench.installed()
     let old = Samples.spec.dcos.version
@@ -153,7 +153,7 @@ import Testing
       guard (try? Simulated.up(on: cluster, wanted: newer, killAtChanges: kill)) == nil else {
         break
       }
-      // A master whose upgrade has started finishes it without the run.
+      // A master whose upgrade has started finishes it even after dcosforge is killed.
       _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(1200)) }
       let later = Samples.spec.nodes(.master).count {
         cluster.state.node($0.name)?.installedFrom?.hasPrefix("version \(new)") == true
@@ -250,7 +250,8 @@ import Testing
     #expect(upgraded.withLock { Set($0).count } == 1)
   }
 
-  /// The first run fails at the first agent, so the second run has no upgrade gate.
+  /// The first run fails at the first agent, so the second run resumes the upgrade and skips the
+  /// health check that precedes a new upgrade.
   @Test func noAgentIsUpgradedWhileAMasterIsUnhealthy() throws {
     let (bench, wanted, upgraded) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
@@ -286,7 +287,7 @@ import Testing
     #expect(upgraded.withLock(\.count) == count)
   }
 
-  @Test func agentOnAThirdVersionGetsItsOwnUpgradeScript() throws {
+  @Test func agentOnADifferentOldVersionThanTheOthersGetsItsOwnUpgradeScript() throws {
     let (bench, wanted, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb002"), .thirdRelease))
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
@@ -339,7 +340,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func newChangeAfterAFailedAgentUpgradeRepeatsTheGateAndBackup(reverts: Bool) throws {
+  func newChangeAfterAFailedAgentUpgradeRepeatsTheHealthCheckAndBackup(reverts: Bool) throws {
     let (bench, _, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     let first = bench.wanted.adding("resolvers: [1.1.1.1]")

@@ -84,9 +84,10 @@ import Testing
 
   /// This covers a virsh command that runs after planning.
   ///
-  /// The test also checks that the invariant would detect the start if the gate allowed it.
+  /// The test also checks that the simulation's invariants would detect the start if `LossGate`
+  /// allowed it.
   @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
-  func lossGateRefusesToStartADuplicatedVMOrAnOutdatedDisk(
+  func vmStartIsRefusedAtExecutionTimeForADuplicatedVMOrAnOutdatedDisk(
     _ action: VirshAction, _ violation: String
   ) throws {
     let bench = try running()
@@ -147,13 +148,13 @@ import Testing
     #expect(!bench.volumes.contains { $0.hasPrefix("a1-1-") })
   }
 
-  @Test func wipeRefusesToEraseAKeptDiskThatBacksAnOverlay() throws {
+  @Test func wipeRefusesToEraseARemovedVMsDiskThatBacksAQcow2Overlay() throws {
     let bench = try running()
     virsh(.snapshotAndUndefine, bench)
     try expectRefusal("is backed by a volume", bench) { _ = try bench.wipe(["a1"]) }
   }
 
-  @Test func upRefusesToRetireAVMWithAnOverlayOutsideThePool() throws {
+  @Test func upRefusesToRetireAVMWithAQcow2OverlayOutsideThePool() throws {
     var bench = try running(agents: 2)
     bench.changeDomain("a1") {
       $0.disks[0].backing = $0.disks[0].chain
@@ -164,7 +165,8 @@ import Testing
   }
 
   @Test(arguments: [(1, false), (3, true)])
-  func overlayBlocksAStartOnlyIfItIsNewerThanItsBackingDisk(written: Int64, isRefused: Bool) {
+  func qcow2OverlayBlocksAVMStartOnlyIfItIsNewerThanItsBackingDisk(written: Int64, isRefused: Bool)
+  {
     let size = ByteCount.mebibytes(1)
     var vm = DomainRecord(name: "vm", uuid: "u", state: .shutoff, metadata: nil)
     vm.disks = [.init("/p/disk", target: "vda")]
@@ -178,7 +180,7 @@ import Testing
   }
 
   @Test(arguments: [(1, "commit -b /p/disk /p/top`"), (9, "is newer: move mid, top out")])
-  func adviceIsToCommitOverlaysOnlyIfTheyAreNewerThanTheDisk(written: Int64, advice: String) {
+  func adviceIsToCommitQcow2OverlaysOnlyIfTheyAreNewerThanTheDisk(written: Int64, advice: String) {
     let size = ByteCount.mebibytes(1)
     var files = ["/p/disk": written, "/p/mid": 2, "/p/top": 3].mapValues {
       VolumeRecord(name: "", capacity: size, allocation: size, modified: $0)
@@ -189,7 +191,7 @@ import Testing
     #expect(usage.refusal(writing: "/p/disk", by: "u", of: nil)?.advice.contains(advice) == true)
   }
 
-  @Test func overlayIsFoundThroughASymbolicLink() {
+  @Test func qcow2OverlayIsFoundThroughASymbolicLink() {
     let size = ByteCount.mebibytes(1)
     var top = VolumeRecord(name: "top", capacity: size, allocation: size, modified: 1)
     top.backing = "/link/" + Self.volumes.disk
@@ -197,7 +199,7 @@ import Testing
     #expect(usage.overlays(of: "/p/" + Self.volumes.disk) == ["/p/top"])
   }
 
-  @Test(arguments: [".sealed", ".qcow2"]) func preparedLayerInUseIsNotRebuiltOrErased(
+  @Test(arguments: [".sealed", ".qcow2"]) func preparedImageInUseIsNotRebuiltOrErased(
     deleted: String
   ) throws {
     let bench = try running(agents: 3)
@@ -235,9 +237,9 @@ import Testing
     #expect(try bench.up().status == .success && bench.node("a1").boots == 3)
   }
 
-  /// dcosforge 0.1.0 kept disks without a metadata volume.
+  /// dcosforge 0.1.0 stored no metadata volume next to a VM's disks.
   ///
-  /// In that case, the old settings come from the seed image and the volumes.
+  /// Without that volume, the old settings are read from the seed image and the other volumes.
   @Test(arguments: [true, false]) func upRefusesAnUndefinedNodeWhoseAddressOrDataDisksChanged(
     hasMetadata: Bool
   ) throws {

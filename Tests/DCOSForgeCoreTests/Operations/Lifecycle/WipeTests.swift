@@ -35,7 +35,8 @@ import Testing
     #expect(bench.cluster.state.domainRecords(on: "") == [copy])
   }
 
-  @Test(arguments: 1...3) func killedRetirementIsFinishedByUpAndKeepsTheDisk(_ point: Int) throws {
+  @Test(arguments: 1...3) func upFinishesAKilledRemovalOfAnAgentAndKeepsItsDisk(_ point: Int) throws
+  {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let cluster = bench.cluster
@@ -315,7 +316,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// A wipe is committed while the cluster is healthy, and is then killed.
+  /// A wipe passes its commit point while the cluster is healthy, and is then killed.
   ///
   /// Another master goes down before the next `up` resumes the wipe.
   @Test func resumedMasterWipeWaitsUntilTheOtherMastersHaveAQuorum() throws {

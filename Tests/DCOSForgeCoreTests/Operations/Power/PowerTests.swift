@@ -154,7 +154,7 @@ import Testing
     #expect(shown == 9)
   }
 
-  @Test func upReactivatesADrainedAgentAfterARestartIsKilledAtAnyChange() throws {
+  @Test func upReactivatesADrainedAgentAfterARestartIsKilledAfterAnyMutation() throws {
     #expect(throws: ForgeError.self) { try bench.power(.restart, ["lxb001"], drain: true) }
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 1, 0)

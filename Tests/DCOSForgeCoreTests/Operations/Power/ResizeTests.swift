@@ -55,7 +55,7 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  @Test func resizeResumesToTheSameResultAfterBeingKilledAtAnyChange() throws {
+  @Test func resizeResumesToTheSameResultAfterBeingKilledAfterAnyMutation() throws {
     var whole = try bench([Self.mesos])
     let world = whole.cluster.state
     whole.spec.nodes[2].size.memory = .gibibytes(9)

@@ -47,7 +47,7 @@ import Testing
     #expect(running == 5)
   }
 
-  @Test func repairStartPlanCoversReachableHypervisorsAndHasNoGate() throws {
+  @Test func repairPlansOnlyToStartAndReachTheVMsOnReachableHypervisors() throws {
     try bench.power(.stop)
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let plan = try run { [wanted = bench.wanted] in
@@ -100,7 +100,7 @@ import Testing
     #expect(Set(delegate.shown.withLock { $0.map(\.key.kind) }) == [.erase])
   }
 
-  @Test func disksDeleteRefusesADiskInAPoolTheUnreachableHostMayShare() throws {
+  @Test func disksDeleteRefusesADiskInAPoolTheUnreachableHypervisorMayShare() throws {
     bench.cluster.change { world in
       guard var pool = world.pools.values.first(where: { $0.hypervisor == "hv3" }) else { return }
       pool.definition = PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd")
