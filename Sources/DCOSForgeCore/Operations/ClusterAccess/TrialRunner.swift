@@ -12,10 +12,10 @@ package struct TrialRunner: Sendable {
   private let connections: NodeConnections
   private let mesos: MesosClient
   private let origin: TrialRequest.Origin
-  /// This counter selects the master to use.
+  /// This counter selects the master that relays the requests to Marathon.
   ///
-  /// It advances only when that master fails, because the master's watchdog must receive every
-  /// polling request.
+  /// It advances only when that master fails, because the master runs a watchdog that deletes
+  /// abandoned trial apps, and that watchdog must receive every polling request.
   private var round = 0
   /// This is the reason why no further agent can be tested, or nil while testing can continue.
   private var blockingReason: String?
@@ -117,8 +117,8 @@ package struct TrialRunner: Sendable {
       }
       blockingReason = nil
       hasUncheckedVolumes = false
-      // An app that Marathon has listed is never launched again, because after a switch to another
-      // master, the first master's watchdog deletes the apps.
+      // An app that Marathon has listed once is never launched again, even if it disappears. After
+      // a switch to another master, the first master's watchdog deletes the apps as abandoned.
       listed.formUnion(apps.map(\.id))
       for index in trials.indices {
         let id = trials[index].id
@@ -152,7 +152,8 @@ package struct TrialRunner: Sendable {
 
   private func hasEnded(_ run: String) -> Bool {
     let words = run.split(separator: "-").map { String($0) }
-    // The cluster's lock admits only one `up` at a time, so any other `up` has finished.
+    // The cluster's lock admits only one `up` at a time, so if this run is an `up`, any other `up`
+    // has finished.
     if origin == .up, words.first == origin.rawValue { return true }
     let began = Int64(words.last ?? "") ?? 0
     return began < context.clock.wallMilliseconds - LimitSpec.trialLimit.wholeMilliseconds
@@ -204,9 +205,9 @@ private struct AgentTrial {
   /// A task must keep running for this long to pass, because a Mesos executor reports
   /// `TASK_RUNNING` immediately after it forks.
   private static let minimumRunningTime = Duration.seconds(2)
-  /// A task counts as stuck once its status has been unchanged for this long.
+  /// A task that is not running counts as stuck once its status has been unchanged for this long.
   ///
-  /// A task that was launched closer to the timeout is reported as not tested.
+  /// If the trial times out before this time has passed, the agent is reported as not tested.
   private static let stagingTimeout = Duration.seconds(55)
   private static let noOfferReason = "Marathon got no suitable offer"
 

@@ -5,9 +5,9 @@ package import ForgePlanning
 extension UnfinishedWipe {
   /// Returns the cluster's unfinished wipes, given its VMs.
   ///
-  /// Listing the pools is slow. Unless `listsPools` is true, the pools are listed only while a
-  /// wiped node has not been reinstalled, so the result may omit a wipe that only has its old disks
-  /// left to erase.
+  /// Listing the storage pools is slow. Unless `listsPools` is true, they are listed only if some
+  /// wiped node has not been reinstalled yet. The result may then omit a wipe whose only remaining
+  /// work is to erase the old disks.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
     context: ForgeContext, listsPools: Bool = false

@@ -4,10 +4,12 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Caches which domains use each disk and network, for the checks of ``LossGate``.
+/// Caches which domains use each disk and network, for the checks that ``LossGate`` makes before a
+/// destructive operation.
 ///
-/// Reading the usage is O(domains), so consecutive calls share one reading. A refusal is always
-/// based on a fresh reading, because the run's own steps may have removed its cause.
+/// Reading the usage is O(domains), so consecutive checks share one reading. A check that fails on
+/// cached data is repeated on a fresh reading, because the run's own steps may have removed the
+/// cause of the failure.
 struct UsageCache: Sendable {
   private typealias Entries<Usage: Sendable> = Locked<[String: (read: Moment, usage: Usage)]>
 

@@ -83,8 +83,8 @@ package struct Engine: Sendable {
 
   /// Runs a step, with retries, until it succeeds, fails permanently or times out.
   private func attempt(_ step: PlannedStep) async -> StepRecord {
-    // Waiting for the lease does not count toward the step's time, and the operator may interrupt
-    // the run during that wait.
+    // Waiting for the lease (this run's lock on the cluster) does not count toward the step's time,
+    // and the operator may interrupt the run during that wait.
     try? await LeaseFence.pass()
     guard !context.stop.isRaised, !Task.isCancelled else {
       context.emit(.stepFinished(step.id, .stopped))

@@ -36,7 +36,7 @@ package enum PollInterval: Sendable {
   }
 }
 
-/// Accumulates the longest time that a step's polls may have slept after their conditions were
+/// Accumulates an upper bound on the time that a step's polls slept after their conditions were
 /// already met.
 enum PollLag {
   @TaskLocal static var total: Locked<Duration>?

@@ -18,9 +18,10 @@ package struct RunEstimate: Hashable, Sendable {
   /// Identifies a group of steps that take about the same time.
   private struct StepGroup: Hashable {
     let kind: StepKind
-    /// This is true for a `quorum` or `health` gate in a run that starts no masters.
+    /// This is true for a `quorum` or `health` step in a run that starts no masters.
     ///
-    /// Such a gate passes at once, whereas waiting for starting masters takes most of a run's time.
+    /// Such a step passes at once, whereas it takes most of a run's time if it has to wait for
+    /// masters to start.
     let isOnlyVerified: Bool
 
     init(_ step: PlannedStep, startsMasters: Bool) {
@@ -52,7 +53,7 @@ package struct RunEstimate: Hashable, Sendable {
   ///
   /// A kind of step that no past run had gets its default duration, scaled by the speed of the past
   /// runs. Returns nil if the plan changes nothing. Also returns nil for the first run on emulated
-  /// VMs, whose speed depends on the host.
+  /// VMs, whose speed depends on the hypervisor's hardware.
   package init?(_ plan: Plan, _ limits: ParallelSpec, from past: [[StepRecord]]) {
     let runs = past.map(Self.times).filter { !$0.isEmpty }
     let all = runs.reduce(into: Times()) { $0.merge($1, uniquingKeysWith: +) }
@@ -68,8 +69,8 @@ package struct RunEstimate: Hashable, Sendable {
     let count = min(Self.maximumSimulations, max(5, Self.steps / plan.steps.count))
     let beginning = Scheduler(plan: plan, limits: limits)
     let lengths = (0..<count).map { draw in
-      // The past runs and the speeds are used in turn, because random sampling would add noise to
-      // the range.
+      // The simulations cycle through the past runs and use evenly spaced speeds, because random
+      // sampling would add noise to the estimated range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
       let speed = 100 - Self.speedSpreadPercent + (2 * draw + 1) * Self.speedSpreadPercent / count
       return Self.length(of: plan, from: beginning) { step in
@@ -89,7 +90,8 @@ package struct RunEstimate: Hashable, Sendable {
     return records.reduce(into: Times()) { times, record in
       switch record.outcome {
       case .changed, .unchanged:
-        // The duration is clamped, because the journal may contain any number.
+        // The duration is clamped, because it comes from the journal of past runs, which may
+        // contain any number.
         let time = min(max(record.ended - record.started, .zero), maximumStepDuration)
         times[StepGroup(record.step, startsMasters: startsMasters), default: []].append(time)
       case .failed, .skipped, .stopped: break

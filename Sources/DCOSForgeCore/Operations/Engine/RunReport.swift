@@ -7,7 +7,7 @@ package struct RunReport: Sendable {
   /// The records are in the order in which the steps finished.
   package var records: [StepRecord]
   package var elapsed: Duration
-  /// This lists the losses that actually occurred during the run.
+  /// This lists what the run actually destroyed or interrupted, such as erased disks.
   package var losses: [Loss] = []
   /// This is the health reading that found all nodes healthy, or nil if the run had no such
   /// reading.

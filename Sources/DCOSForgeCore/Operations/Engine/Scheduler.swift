@@ -21,23 +21,26 @@ struct Scheduler: Sendable {
   /// These steps will be skipped, because a step that they require did not succeed.
   private var skipped: [(index: Int, outcome: StepOutcome)] = []
   private var running = 0
-  /// The array is indexed by lane.
+  /// Each element is the number of further steps that may start under one `parallel` limit.
+  ///
+  /// The array is indexed by the raw value of `Lane`.
   private var freeSlots: [Int]
   /// These nodes currently count against the `parallel.preparations` limit.
   private var preparing: Set<NodeName> = []
   private(set) var records: [StepRecord] = []
 
-  /// Identifies a queue of ready steps that compete for the same slots.
+  /// Identifies a queue of ready steps that count against the same `parallel` limits.
   ///
   /// Only the first step of each queue is a candidate to start.
   private struct Queue: Hashable {
     let lane: Int
-    /// This is true if the queue's steps start preparing a node, false if they continue preparing
-    /// one, and nil if they need no preparation slot.
+    /// This is true if the queue's steps must acquire a `parallel.preparations` slot for their
+    /// node, false if their node already holds one, and nil if they need none.
     let startsNode: Bool?
 
-    /// The queues are scanned in this order, so that a step whose node lost its preparation slot is
-    /// moved to the queue for new nodes before that queue is scanned.
+    /// The queues are scanned in this order, so that a step whose node lost its
+    /// `parallel.preparations` slot is moved to the queue of steps that must acquire one before
+    /// that queue is scanned.
     static let all = Lane.allCases.indices.flatMap { lane in
       ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
     }
@@ -118,7 +121,7 @@ struct Scheduler: Sendable {
     return started
   }
 
-  /// Removes and returns the first ready step that has a free slot.
+  /// Removes and returns the first ready step that the `parallel` limits allow to start.
   private mutating func dequeue() -> Int? {
     var first: (index: Int, queue: Queue)?
     for queue in Queue.all {
@@ -135,8 +138,8 @@ struct Scheduler: Sendable {
     return first.flatMap { ready[$0.queue]?.removeFirst() }
   }
 
-  /// Returns true if the step was queued to continue preparing a node that has since lost its
-  /// preparation slot.
+  /// Returns true if the step was queued while its node held a `parallel.preparations` slot, and
+  /// the node has since lost that slot.
   private func hasLostPreparationSlot(_ index: Int, from queue: Queue) -> Bool {
     queue.startsNode == false && self.queue(of: index) != queue
   }
@@ -152,7 +155,8 @@ struct Scheduler: Sendable {
     return preparing.count < most || preparing.contains(node)
   }
 
-  /// Records the outcome of a step that ran, and frees the step's slot.
+  /// Records the outcome of a step that ran, and stops counting the step against the `parallel`
+  /// limits.
   mutating func finish(_ index: Int, _ record: StepRecord) {
     running -= 1
     freeSlots[lanes[index]] += 1
@@ -161,8 +165,8 @@ struct Scheduler: Sendable {
 
   private mutating func record(_ index: Int, _ record: StepRecord) {
     records.append(record)
-    // A started VM keeps booting even before the step that waits for it starts, so the node keeps
-    // its preparation slot.
+    // The node keeps its `parallel.preparations` slot if its next preparation step is ready,
+    // because a started VM keeps booting even before the step that waits for the boot starts.
     var keepsSlot = false
     for follower in waits.followers[index] where isWaiting[follower] {
       pendingDependencies[follower] -= 1

@@ -5,8 +5,8 @@ import ForgeSupport
 /// Describes the chain of steps that determined how long a run took.
 ///
 /// The chain is traced backward from the step that finished last, each time to the dependency that
-/// finished last. The planning time, the steps and their waits for a free slot add up to the run's
-/// duration.
+/// finished last. The planning time, the steps' durations and the time that `parallel` limits held
+/// the steps back add up to the run's duration.
 package struct CriticalPath: Hashable, Sendable {
   /// The steps are in execution order.
   ///
@@ -30,7 +30,8 @@ package struct CriticalPath: Hashable, Sendable {
     var waits: [StepID: Duration] = [:]
     var current = records.filter { $0.ended > $0.started }.max { $0.ended < $1.ended }
     while let record = current {
-      // Each step is visited only once, because the dependencies in a journal may form a cycle.
+      // Each step is visited only once, because dependencies that were read from the journal of
+      // past runs may form a cycle.
       byID[record.step.id] = nil
       current = record.step.waits.compactMap { byID[$0] }.max { $0.ended < $1.ended }
       let wait = record.started - (current?.ended ?? planning)
@@ -45,7 +46,8 @@ package struct CriticalPath: Hashable, Sendable {
 
   package var total: Duration { waits.values.reduce(planning + duration, +) }
 
-  /// Returns how long the step waited for a slot, or nil if the wait is too short to show.
+  /// Returns how long a `parallel` limit held the step back, or nil if that wait is too short to
+  /// show.
   package func shownWait(before step: StepID) -> Duration? {
     waits[step].flatMap { $0 < Self.shortestWait ? nil : $0 }
   }

@@ -1,7 +1,8 @@
 package import ForgeEngine
 package import ForgePlanning
 
-/// Describes when each step of a run was active, and how much slack it had.
+/// Describes when each step of a run was active, and how much later it could have finished without
+/// delaying the run.
 package struct Timeline: Sendable {
   /// Represents a step that took time or failed.
   package struct Bar: Sendable {
@@ -21,8 +22,6 @@ package struct Timeline: Sendable {
   /// This is the time at which the last step finished, measured from the start of the run.
   package let end: Duration
 
-  /// Creates the timeline of a run.
-  ///
   /// `records` must be in the order in which the steps finished.
   package init(_ records: [StepRecord]) {
     let end = records.map(\.ended).max() ?? .zero

@@ -15,8 +15,6 @@ struct StepOutput<Value: Sendable>: Sendable {
   let name: StepValue
   private let stored: Locked<Value?>
 
-  /// Creates the output.
-  ///
   /// `observed` is the value that planning found, which is used if the run skips the producing
   /// step.
   init(_ name: StepValue, observed: Value? = nil) {

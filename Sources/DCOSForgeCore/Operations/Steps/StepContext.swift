@@ -20,9 +20,10 @@ struct StepContext: Sendable {
   let mesos: MesosClient
   let machines: Provisioner
   let gate: LossGate
-  /// Describes the restore that a rebuild of the masters performs without a backup.
+  /// Describes the restore that rebuilds the masters from a surviving master's data instead of from
+  /// a backup.
   ///
-  /// ``SaveSurvivorStep`` adds the surviving master's archive to it.
+  /// ``SaveSurvivorStep`` adds that master's archive to it.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
   /// The `health` step stores here the reading in which all nodes were healthy.
@@ -65,7 +66,7 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Runs a task and reports each line of its standard error as progress.
+  /// Runs a task on a node and reports each line of the task's standard error as progress.
   func runWithProgress(
     _ task: NodeTask, on node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {
@@ -146,7 +147,7 @@ struct StepContext: Sendable {
 }
 
 extension NodeTask {
-  /// Returns the losses that running this task on the node is certain to cause.
+  /// Returns what running this task on the node is certain to destroy or interrupt.
   fileprivate func losses(on node: NodeName) -> [Loss.Key] {
     let interruption = Loss.Key(.interrupt, .services, of: node)
     return switch self {

@@ -24,8 +24,6 @@ package struct StepRunner: Sendable {
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// Creates a runner.
-  ///
   /// `hosts` and `servedInstaller` are the values that were observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
@@ -49,10 +47,11 @@ package struct StepRunner: Sendable {
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// Returns the plan's losses that have occurred so far.
+  /// Returns the planned erasures and interruptions that have occurred so far.
   package var incurredLosses: [Loss] { gate.incurred }
 
-  /// This is nil unless a `health` step has found all nodes healthy.
+  /// This is the reading in which a `health` step found all nodes healthy, or nil if there was
+  /// none.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
 
   /// Runs one attempt of a step.
@@ -73,7 +72,8 @@ package struct StepRunner: Sendable {
       var error = error
       guard let node = id.node.flatMap(spec.node) else { throw error }
       error = await context.addingVMFault(of: [node], to: error)
-      // dcosforge cannot reimage an existing machine.
+      // The suggested commands are replaced with advice to reimage the node by hand, because
+      // dcosforge cannot reimage a machine that it did not create.
       if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
         error.next = error.next.filter { $0.command.isEmpty } + [.reimageMachine]
       }
@@ -82,9 +82,10 @@ package struct StepRunner: Sendable {
     }
   }
 
-  /// Adds advice about the hypervisor's firewall to an error that blocked VM traffic could explain.
+  /// Adds advice about the hypervisor's firewall if the error could be caused by blocked VM
+  /// traffic.
   ///
-  /// Docker sets the host's forwarding policy to drop, which libvirt's nftables rules cannot
+  /// Docker sets the hypervisor's forwarding policy to drop, which libvirt's nftables rules cannot
   /// override (moby/moby issue 52612).
   static func addingHostFirewall(
     to error: ForgeError, of node: NodeSpec, _ mode: NetworkSpec.Mode, in step: StepKind? = nil

@@ -44,7 +44,7 @@ extension ClusterFile {
   }
 
   struct Imported: Hashable, Sendable {
-    /// This is nil unless the cluster is imported.
+    /// This is the ID of the imported cluster, or nil if the cluster is not imported.
     var clusterID: String?
     var variant: ImportedSpec.Variant?
     var bootstrapURL: String?
@@ -167,8 +167,8 @@ extension ClusterFile {
     }
     var file = self
     file.image.source.location = absolute(image.source.location)
-    // Only the default image path falls back on a download. A source that the operator chose is
-    // never replaced.
+    // If the image file is missing, the published image is downloaded instead, but only for the
+    // default path. A source that the operator chose is never replaced.
     if let published = image.name?.source,
       file.image.source.location == absolute(ClusterFile().image.source.location)
     {

@@ -54,7 +54,7 @@ struct ClusterFileDecoder {
 
   /// Returns true if the value at `path` is valid, and so are its ancestors and descendants.
   ///
-  /// Rules should check only such values.
+  /// Validation rules should check only such values.
   func isValid(_ path: String) -> Bool {
     !invalidPaths.contains(path) && !ancestorsOfInvalidPaths.contains(path)
       && invalidPaths.isDisjoint(with: Self.ancestors(of: path))

@@ -7,9 +7,8 @@ package import ForgeSupport
 /// position. It accesses neither the file system nor the process environment, because both are
 /// passed in as values.
 package struct ClusterFileReader: Sendable {
-  /// Contains the result of reading a cluster file.
   package struct Reading: Sendable {
-    /// This is nil if the file has errors.
+    /// This is the cluster that the file describes, or nil if the file has errors.
     package var cluster: ClusterSpec?
     /// The findings are sorted by their position in the file.
     package var findings: [Finding]

@@ -5,7 +5,8 @@ extension ClusterFile {
 }
 
 extension ClusterFile.Existing {
-  /// Returns the existing machine at `address`, or nil if dcosforge creates a VM for the node.
+  /// Returns the machine at `address` that the operator provides for the node, or nil if dcosforge
+  /// creates a VM for the node.
   func machine(at address: IPv4Address, in file: ClusterFile) -> ExistingMachine? {
     guard !file.isImported else {
       return ExistingMachine(
@@ -17,7 +18,7 @@ extension ClusterFile.Existing {
   }
 }
 
-/// These rules validate existing machines and imported clusters.
+/// These rules validate imported clusters, and machines that dcosforge does not create.
 extension ClusterRules {
   mutating func checkExisting(_ set: ClusterFile.Nodes, count: Int, at path: String) {
     guard decoder.isValid("imported.cluster_id") else { return }

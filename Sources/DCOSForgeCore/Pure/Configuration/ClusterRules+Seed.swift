@@ -3,10 +3,10 @@ import ForgeModel
 /// These rules check the settings that cloud-init applies to a VM: SSH keys, account, hostname and
 /// resolvers.
 extension ClusterRules {
-  /// The limit is in bytes.
+  /// An `ssh.authorized_keys` list of more than this many bytes causes a warning.
   ///
-  /// `json_lines` in settings.sh reads at most 300 kB, which must also cover keys that were added
-  /// by hand.
+  /// `json_lines` in settings.sh reads back at most 300 kB from a node, which must also cover keys
+  /// that were added by hand.
   private static let maximumKeyListBytes = 250_000
   /// The value is Linux's `HOST_NAME_MAX`.
   private static let hostnameLimit = 64

@@ -3,8 +3,8 @@ import ForgeSupport
 /// Defines how one key of the cluster file is decoded and documented.
 ///
 /// The table ``ClusterFile/keys`` is the only definition of the file's structure. Decoding,
-/// suggestions for misspelled keys, `config show`, the starter file, the JSON Schema and the
-/// reference page are all derived from it.
+/// suggestions for misspelled keys, `config show`, the file that `init` writes, the JSON Schema and
+/// the reference page are all derived from it.
 struct Key<Root>: Sendable {
   let name: String
   /// A mapping that lacks a required key is rejected.
@@ -15,8 +15,8 @@ struct Key<Root>: Sendable {
   let describe: @Sendable (Root) -> KeyDescription
 }
 
-/// Describes a key of the cluster file for `config show`, the starter file, the JSON Schema and the
-/// reference page.
+/// Describes a key of the cluster file for `config show`, the file that `init` writes, the JSON
+/// Schema and the reference page.
 package struct KeyDescription: Sendable {
   var name: String
   /// The summary states the key's purpose in one sentence, without a final period.
@@ -26,9 +26,9 @@ package struct KeyDescription: Sendable {
   var schema: JSONValue
   /// A mapping that lacks a required key is rejected.
   var isRequired = false
-  /// The starter file shows a minor key only as a comment.
+  /// If this is true, the file that `init` writes shows the key only as a comment.
   var isMinor = false
-  /// This is nil if the key is not set.
+  /// This is the key's value, or nil if the key is not set.
   var value: JSONValue?
   /// The example is shown for a key that has no default value.
   var example: JSONValue?

@@ -73,8 +73,8 @@ package struct NodeLookup: Sendable {
   package func nodes(_ texts: [String], observed: String = "") throws(ForgeError) -> [NodeSpec] {
     let (found, unknown) = try find(texts)
     guard let word = unknown.first else { return spec.nodes.filter { found.contains($0.name) } }
-    // A known name with a different domain is only suggested, because it may belong to another
-    // cluster.
+    // A known node name with a different domain is suggested but not accepted, because it may
+    // belong to another cluster.
     let near = NodeName(word.prefix { $0 != "." }).flatMap(spec.node)
     let all = spec.nodes.map(\.name.description).joined(separator: ", ")
     throw ForgeError(

@@ -7,7 +7,7 @@ import ForgeSupport
 package struct Starter: Sendable {
   private var file = ClusterFile()
 
-  /// Creates a starter file from the options of `init`.
+  /// Creates the initial cluster file from the options of `init`.
   ///
   /// `image` is the name of a ``CloudImage``, a path or a URL. Throws an error of category
   /// `configuration` that names the invalid option.
@@ -101,7 +101,8 @@ package struct Starter: Sendable {
     let lines = text.split(whereSeparator: \.isNewline).map(String.init)
       .filter { line in !line.hasPrefix("#") && line.contains { !$0.isWhitespace } }
     guard lines.count == 1, let key = HostKey.publicKey(inLine: lines[0]) else { return }
-    // The cluster file allows no control characters.
+    // A line with control characters is replaced by the bare key, because the cluster file allows
+    // none.
     let isPlain = lines[0].unicodeScalars.allSatisfy {
       ![.control, .unassigned].contains($0.properties.generalCategory)
     }
@@ -126,7 +127,8 @@ package struct Starter: Sendable {
     let cidr = file.network.cidr
     let size = 1 << (32 - cidr.prefixLength)
     let fitsDefaultLayout = size >= 64 && agents <= 36
-    // The first host numbers are those of the bootstrap node, the masters and the agents.
+    // The array has the host part of the first address for the bootstrap node, the masters and the
+    // agents, in that order.
     let firstHostNumbers = fitsDefaultLayout ? [8, 49, 13] : [2, 3, 3 + masters]
     guard firstHostNumbers[2] + agents < size else {
       throw Self.invalid("--cidr", "larger than \(cidr) for \(1 + masters + agents) nodes")
@@ -165,15 +167,15 @@ package struct Starter: Sendable {
 
   /// Renders the cluster file.
   ///
-  /// Minor keys that have their default values appear as comments.
+  /// Rarely changed keys appear as comments if they have their default values.
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
         .map(adjustedForStarter).filter { $0.name != "imported" })
   }
 
-  /// Adjusts a key for the starter file, so that a non-default value is not commented out and its
-  /// example matches this cluster.
+  /// Adjusts a key for the file that `init` writes, so that a non-default value is not commented
+  /// out and the key's example matches this cluster.
   private func adjustedForStarter(
     _ key: KeyDescription, _ standard: KeyDescription
   ) -> KeyDescription {

@@ -12,7 +12,7 @@ extension ScalarType where Value == String {
   /// Creates a type for ASCII words.
   ///
   /// `first` and `rest` are regular-expression character classes for the first character and for
-  /// all characters.
+  /// the following ones.
   private static func word(
     _ name: String, first: String, rest: String, length: ClosedRange<Int>
   ) -> ScalarType {

@@ -15,7 +15,7 @@ package struct YAMLEvent {
   package var range: Range<Int>
   /// This is the anchor that a node defines, or the anchor that an alias refers to.
   package var anchor: String?
-  /// This is nil unless the node has an explicit tag.
+  /// This is the YAML node's explicit tag, or nil if it has none.
   var tag: String?
   /// The text is meaningful only for a scalar event.
   package var text: String

@@ -90,7 +90,7 @@ extension ClusterPage {
   /// Returns the worst state among the node's components, disregarding those that are ignored or
   /// blocked by another failure.
   ///
-  /// A node that is only blocked is shown as unknown, not as failed.
+  /// A node whose only unhealthy components are blocked ones is shown as unknown, not as failed.
   private static func state(of node: NodeHealth) -> HealthState {
     let own =
       node.components.filter { $0.waitsOn == nil && $0.state != .ignored }

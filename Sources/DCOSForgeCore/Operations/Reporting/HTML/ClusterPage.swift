@@ -19,8 +19,6 @@ package struct ClusterPage: Sendable {
   private let secrets: Redaction
   private let isSimulated: Bool
 
-  /// Creates the page.
-  ///
   /// `time` is when the cluster's state was read, in milliseconds since the Unix epoch.
   package init(
     _ spec: ClusterSpec, _ diagnosis: Diagnosis, _ history: RunHistory, at time: Int64,

@@ -41,8 +41,8 @@ struct HTML: Sendable, ExpressibleByStringLiteral {
 
   /// Escapes HTML's special characters.
   ///
-  /// Characters that could mislead the reader, such as bidirectional overrides, are replaced as
-  /// they are in terminal output.
+  /// Characters that could mislead the reader, such as bidirectional overrides, are replaced in the
+  /// same way as in terminal output.
   private static func escaped(_ text: String) -> String {
     var escaped = ""
     for character in TerminalText(text).content.unicodeScalars {

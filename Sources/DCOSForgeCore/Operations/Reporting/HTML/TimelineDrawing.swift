@@ -40,8 +40,6 @@ struct TimelineDrawing {
     1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 86400, 604_800,
   ]
 
-  /// Creates the drawing.
-  ///
   /// The `text` closure converts untrusted text to HTML.
   init(_ timeline: Timeline, of spec: ClusterSpec, text: @escaping (String) -> HTML) {
     self.timeline = timeline

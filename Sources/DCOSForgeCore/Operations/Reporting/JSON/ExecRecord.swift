@@ -14,7 +14,9 @@ package struct ExecRecord: Encodable, Sendable {
     ///
     /// The field is absent unless the command exited.
     package var status: Int32?
-    /// The field is absent unless a signal terminated the command.
+    /// This names the signal that terminated the command.
+    ///
+    /// The field is absent if no signal did.
     package var signal: String?
     package var output: String?
     package var errorOutput: String?
@@ -37,8 +39,6 @@ package struct ExecRecord: Encodable, Sendable {
   /// The nodes are in the order of the cluster file.
   package var nodes: [Node]
 
-  /// Creates the record.
-  ///
   /// `results` must be in the same order as `nodes`.
   package init(
     _ command: String, _ nodes: [NodeSpec], _ results: [Result<CommandResult, ForgeError>]
@@ -76,6 +76,8 @@ package struct CopyRecord: Encodable, Sendable {
     ///
     /// The field is absent if the copy failed.
     package var path: String?
+    /// This is the number of bytes that were copied.
+    ///
     /// The field is absent if the copy failed.
     package var bytes: Int64?
     /// This is the error message if the copy failed.
@@ -90,8 +92,6 @@ package struct CopyRecord: Encodable, Sendable {
   /// There is one entry per node, in the order in which the nodes were given.
   package var files: [File]
 
-  /// Creates the record.
-  ///
   /// `results` must be in the same order as `nodes`.
   package init(_ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]) {
     files = zip(nodes, results).map { node, result in

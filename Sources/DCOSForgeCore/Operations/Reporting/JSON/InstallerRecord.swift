@@ -14,7 +14,8 @@ package struct InstallerRecord: Encodable, Sendable {
   var node: String
   var comparedWith: String?
   var packages: [String]
-  /// These files differ between the two compared nodes, or were modified on both.
+  /// These package files differ between the source node and the node that it was compared with, or
+  /// were modified on both.
   ///
   /// Each entry has the form `PACKAGE/PATH`.
   var changed: [String]

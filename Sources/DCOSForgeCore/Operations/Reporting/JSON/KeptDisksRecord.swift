@@ -2,7 +2,8 @@ import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// Lists a cluster's kept disks and unused prepared layers, for JSON output.
+/// Lists a cluster's kept disks (which no VM is attached to) and its unused prepared layers
+/// (backing images with preinstalled software), for JSON output.
 package struct KeptDisksRecord: Encodable, Sendable {
   package struct Disk: Codable, Sendable {
     package var name: String
@@ -45,7 +46,8 @@ package struct KeptDisksRecord: Encodable, Sendable {
     }
   }
 
-  /// Describes a prepared layer that no disk in its pool uses as a backing file.
+  /// Describes a prepared layer (an image with preinstalled software) that no disk in its pool uses
+  /// as a backing file.
   package struct Layer: Codable, Sendable {
     package var name: String
     package var pool: String

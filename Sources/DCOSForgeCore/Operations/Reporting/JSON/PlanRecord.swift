@@ -33,8 +33,8 @@ package struct PlanRecord: Codable, Sendable {
   package struct Loss: Codable, Sendable {
     /// The value is `erase`, `detach`, `mark-gone`, `power-off` or `interrupt`.
     package var kind: String
-    /// This is the kind of object that is lost, followed by its name if it has one, such as `vm` or
-    /// `disk NAME`.
+    /// This is the kind of object that the plan destroys or interrupts, followed by its name if it
+    /// has one, such as `vm` or `disk NAME`.
     package var object: String
     package var node: String?
     package var detail: String
@@ -73,7 +73,7 @@ package struct PlanRecord: Codable, Sendable {
   package var unseen: [String]
   package var steps: [Step]
   package var losses: [Loss]
-  /// This lists the kept disks, which are not attached to any VM.
+  /// This lists the cluster's disks that are not attached to any VM.
   package var kept: [KeptDisksRecord.Disk]
   /// Any of these errors prevents the plan from running.
   package var refusals: [EventRecord.Failure]

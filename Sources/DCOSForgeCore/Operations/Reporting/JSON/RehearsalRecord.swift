@@ -42,7 +42,7 @@ package struct RehearsalRecord: Codable, Sendable {
     package var elapsedMilliseconds: Int64
     /// This is the number of changes that the run made.
     package var changes: Int
-    /// This is the number of records that the run wrote to the journal.
+    /// This is the number of entries that the run wrote to dcosforge's journal of runs.
     package var records: Int
     /// These are the steps of an `up`, in the order in which they finished.
     package var steps: [Step]

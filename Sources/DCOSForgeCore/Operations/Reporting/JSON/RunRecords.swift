@@ -5,10 +5,10 @@ import ForgePlanning
 package import ForgeState
 import ForgeSupport
 
-/// Lists all runs in the journal, for JSON output.
+/// Lists all runs that dcosforge has recorded in its journal, for JSON output.
 package struct HistoryRecord: Codable, Sendable {
   package struct Run: Codable, Sendable {
-    /// This is the run's position in the journal, counted from 1.
+    /// This is the run's position among all recorded runs, counted from 1.
     package var run: Int
     package var command: String
     package var cluster: String
@@ -51,7 +51,7 @@ package struct HistoryRecord: Codable, Sendable {
 
   package var schema = 1
   package var runs: [Run]
-  /// Each entry describes a part of the journal that could not be read.
+  /// Each entry describes a part of the journal of runs that could not be read.
   package var gaps: [String]
 
   package init(_ history: RunHistory) {
@@ -80,9 +80,9 @@ package struct TimelineRecord: Codable, Sendable {
     package var slackMilliseconds: Int64
     /// This is true if the step is on the critical path.
     package var critical: Bool
-    /// This is how much longer the step took than in the compared run.
+    /// This is how much longer the step took than in the run chosen for comparison.
     ///
-    /// The field is absent if there is no compared run, or if that run did not have this step.
+    /// The field is absent if there is no such run, or if that run did not have this step.
     package var differenceMilliseconds: Int64?
 
     enum CodingKeys: String, CodingKey {

@@ -116,7 +116,8 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// Returns the command that fixes the cause, or else a command that helps to fix it manually.
+  /// Returns the command that fixes the root cause or, if there is none, a command that helps to
+  /// investigate it.
   func next(_ cause: HealthCause) -> String {
     if let remedy = diagnosis.next.first, !remedy.command.isEmpty { return remedy.command.advised }
     let command = diagnosis.fault?.command ?? ""

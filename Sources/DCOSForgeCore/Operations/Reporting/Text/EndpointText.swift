@@ -10,8 +10,6 @@ import ForgeSupport
 package struct EndpointText: Sendable {
   private let rows: [(endpoint: Endpoint, reading: HTTPResult?)]
 
-  /// Creates the text.
-  ///
   /// `readings` must be in the same order as `endpoints`, or empty if the endpoints were not
   /// probed.
   package init(_ endpoints: [Endpoint], _ readings: [HTTPResult]) {

@@ -3,7 +3,8 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats a cluster's kept disks and unused prepared layers as tables.
+/// Formats a cluster's kept disks (which no VM is attached to) and its unused prepared layers
+/// (backing images with preinstalled software) as tables.
 package struct KeptDiskText: Sendable {
   private let cluster: String
   private let disks: [KeptDisk]

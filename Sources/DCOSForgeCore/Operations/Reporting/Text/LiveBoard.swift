@@ -5,11 +5,11 @@ package import ForgeSupport
 
 /// Models the live terminal display of a run, which is redrawn in place.
 ///
-/// The board has a row for each node and a column for each stage, followed by the latest progress
-/// messages of the running steps. It is a value that events update, and
-/// ``lines(width:height:elapsed:style:)`` renders it without side effects.
+/// The board has a row for each node and a column for each stage of `up`, such as `prerequisites`,
+/// followed by the latest progress messages of the running steps. It is a value that events update,
+/// and ``lines(width:height:elapsed:style:)`` renders it without side effects.
 package struct LiveBoard: Sendable {
-  /// Shows the progress of one stage on one node.
+  /// Shows one node's progress in one stage of `up`.
   private enum Symbol: String {
     case nothing = " "
     case waits = "·"
@@ -26,12 +26,13 @@ package struct LiveBoard: Sendable {
     var count = 1
     var running: [StepID: (started: Duration, limit: Duration)] = [:]
     var failed: (id: StepID, summary: String)?
-    /// Each value is the number of the stage's steps that have not finished.
+    /// Maps each stage of `up` to the number of this row's unfinished steps in that stage.
     var left: [Stage: Int]
-    /// Each of these stages has a step that was skipped or interrupted.
+    /// Each of these stages of `up` has a step that was skipped or interrupted.
     var skipped: Set<Stage> = []
 
-    /// Ranks the row for when not all rows fit on the screen.
+    /// Returns the row's rank, which decides which rows are shown if not all of them fit on the
+    /// screen.
     ///
     /// Rows with a lower value are shown first.
     var urgency: Int {
@@ -62,7 +63,7 @@ package struct LiveBoard: Sendable {
   private let stages: [Stage]
   /// Maps each step to its index in the plan.
   ///
-  /// The plan lists the step with the longest remaining path first.
+  /// The plan lists first the step that has the longest chain of work after it.
   private let places: [StepID: Int]
   private var total = 0
   private var ended = 0

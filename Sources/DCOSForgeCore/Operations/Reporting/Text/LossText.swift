@@ -2,20 +2,21 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats losses as text, with one line per distinct loss that lists all affected nodes.
+/// Formats what a run destroys or interrupts as text, with one line per distinct loss that lists
+/// all affected nodes.
 package struct LossText: Sendable {
   private let losses: [Loss]
 
   package init(_ losses: [Loss]) { self.losses = losses }
 
-  /// Returns the lines that list what a run will lose.
+  /// Returns the lines that list what a run will destroy or interrupt.
   ///
-  /// The result is empty if there are no losses.
+  /// The result is empty if there are no such losses.
   package var planned: [String] { lines("Losses:", losses) }
 
-  /// Returns the lines that list a finished run's permanent losses.
+  /// Returns the lines that list what a finished run has permanently removed.
   ///
-  /// The result is empty if there are none.
+  /// The result is empty if there is nothing to list.
   package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isPermanent)) }
 
   private func lines(_ title: String, _ losses: [Loss]) -> [String] {

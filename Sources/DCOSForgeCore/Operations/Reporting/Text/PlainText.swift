@@ -82,7 +82,8 @@ package struct PlainFilter: Sendable {
   private var shown: [StepID: Duration] = [:]
   /// Maps each distinct error of this run to the first node for which it was printed.
   private var firstNodeByError: [[String]: NodeName] = [:]
-  /// These failures were not printed in full, because they repeat the failure of the step `first`.
+  /// These nodes' failures were not printed in full, because each repeats the failure of the step
+  /// `first`.
   private var repeats: [(node: NodeName, first: StepID)] = []
 
   package init(_ spec: ClusterSpec) { self.spec = spec }
@@ -135,8 +136,8 @@ package struct PlainFilter: Sendable {
     return nil
   }
 
-  /// Returns one line for each shared failure, which lists the further nodes that had the same
-  /// failure.
+  /// Returns one line for each failure that several nodes had, listing the nodes other than the
+  /// first one that reported it.
   package var repeatLines: [String] {
     repeats.gathered(by: \.first).map { same in
       "\(same[0].first.kind.rawValue) \(same.map(\.node).nodeSet) FAILED: same as on "

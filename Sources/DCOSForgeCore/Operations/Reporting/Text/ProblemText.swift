@@ -8,8 +8,6 @@ package struct ProblemText: Sendable {
   private let spec: ClusterSpec
   private let problems: [Problem]?
 
-  /// Creates the text.
-  ///
   /// Pass nil for `problems` if the cluster does not exist.
   package init(_ spec: ClusterSpec, _ problems: [Problem]?) {
     self.spec = spec

@@ -17,8 +17,6 @@ package struct RehearsalText: Sendable {
   /// The timeline's bars span at most this many terminal columns.
   private static let barWidth = 38
 
-  /// Creates the text.
-  ///
   /// `command` is the command line that reproduces the simulation run.
   package init(_ spec: ClusterSpec, _ simulationRun: SimulationRun, command: String) {
     self.spec = spec
@@ -166,8 +164,6 @@ package struct SeedSummaryText: Sendable {
   private let summary: SeedSummary
   private let command: @Sendable (UInt64) -> String
 
-  /// Creates the text.
-  ///
   /// `command` returns the command line that reproduces the run with a given seed.
   package init(_ summary: SeedSummary, command: @escaping @Sendable (UInt64) -> String) {
     self.summary = summary
@@ -198,10 +194,11 @@ package struct SeedSummaryText: Sendable {
 }
 
 extension SeedSummaryText {
-  /// Returns a line with percentiles of the time until the cluster was healthy, including repeated
-  /// runs.
+  /// Returns a line with percentiles of the time until the simulated cluster was healthy, including
+  /// any reruns of dcosforge.
   ///
-  /// Returns nil if no simulation that started from `beginning` has such a time.
+  /// Returns nil if no such time was measured in the simulations whose initial state was
+  /// `beginning`.
   private func healthy(_ head: String, from beginning: Scenario.Beginning) -> String? {
     let times = [50, 95, 100].compactMap { percent in
       summary.timeToHealthy(percentile: percent, from: beginning).map { time in

@@ -114,7 +114,8 @@ package struct RunSummary: Sendable {
     }
   }
 
-  /// Returns a single table of the checks that failed on all nodes, followed by their advice.
+  /// Returns one table that combines the failed checks of all nodes, followed by the advice for
+  /// them.
   private var findingLines: [String] {
     let errors = report.records.compactMap(\.failure).filter { !$0.findings.isEmpty }
     guard !errors.isEmpty else { return [] }

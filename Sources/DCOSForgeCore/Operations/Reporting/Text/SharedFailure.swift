@@ -3,7 +3,7 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Groups the same failure on one or more nodes, so that it is reported only once.
+/// Groups the occurrences of one failure on one or more nodes, so that it is reported only once.
 ///
 /// Errors count as the same failure if their summaries and advice differ only in the node's name
 /// and address.

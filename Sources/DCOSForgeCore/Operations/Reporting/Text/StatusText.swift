@@ -224,9 +224,9 @@ package struct StatusText: Sendable {
 }
 
 extension ComponentHealth {
-  /// Returns the evidence for display.
+  /// Returns the check's observation, formatted for display.
   ///
-  /// Only a Mesos master's warnings are formatted as advice, because only they suggest a command,
-  /// and they never quote a node's output.
+  /// Only a Mesos master's warnings are formatted as advice, because no other observation suggests
+  /// a command, and because those warnings never quote a node's output.
   var words: String { component == .mesosMaster && state == .warn ? evidence.advised : evidence }
 }

@@ -21,8 +21,6 @@ package struct TimelineText: Sendable {
   /// share one row.
   static let maximumRowsPerKind = 8
 
-  /// Creates the text.
-  ///
   /// `other` is the run to compare with, and `columns` is the terminal's width.
   package init(_ history: RunHistory, _ run: PastRun, comparedWith other: PastRun?, columns: Int) {
     self.history = history
@@ -73,7 +71,7 @@ package struct TimelineText: Sendable {
   /// Represents a table row for one step, or for several steps of the same kind.
   private struct Row {
     var kind: StepKind
-    /// This is nil if the row combines several steps.
+    /// This identifies the row's step, and is nil if the row combines several steps.
     var id: StepID?
     var place: String
     var took: Duration
@@ -121,7 +119,8 @@ package struct TimelineText: Sendable {
       symbol: bar.record.failure != nil ? "×" : symbolUnlessFailed)
   }
 
-  /// Combines steps into one row that shows their longest duration and their smallest slack.
+  /// Combines steps into one row that shows their longest duration and their smallest slack (the
+  /// delay that would not have lengthened the run).
   ///
   /// Returns nil if `bars` is empty.
   private static func row(_ kind: StepKind, _ bars: ArraySlice<Timeline.Bar>) -> Row? {

@@ -7,8 +7,8 @@ import ForgePorts
 /// Uploads `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
 struct GenerateStep: Step {
   let node: NodeSpec
-  /// These nodes are queried for the running configuration, which a recovered installer must
-  /// reproduce.
+  /// These nodes are queried for the DC/OS configuration that they run, which an installer built by
+  /// `recover-installer` must reproduce.
   let referenceNodes: [NodeSpec]
   /// An upgrade script is generated for each of these installed DC/OS versions.
   let upgradesFrom: [DCOSVersion]
@@ -68,11 +68,11 @@ struct GenerateStep: Step {
     return report.changed ? .changed("generated DC/OS \(version)") : .unchanged("already generated")
   }
 
-  /// Returns the running configuration that most of the `witnesses` have, so that a manual edit on
-  /// one node does not count.
+  /// Returns the running configuration that most of the `referenceNodes` have, so that a manual
+  /// edit on one node does not count.
   ///
-  /// Returns nil if no witness runs the wanted DC/OS version. In that case the cluster is new, or
-  /// the installer was recovered from another cluster.
+  /// Returns nil if none of them runs the DC/OS version in the cluster file. In that case the
+  /// cluster is new, or the installer was recovered from another cluster.
   private func proof(
     _ context: StepContext
   ) async throws(ForgeError) -> (proof: InstallerVerification, witness: NodeSpec)? {

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Runs the nginx container that serves the generated installation.
+/// Runs the nginx container that serves the generated DC/OS install files from the bootstrap node.
 struct ServeStep: Step {
   let node: NodeSpec
   /// Receives the SHA-256 of the served `dcos_install.sh`, which is read over SSH.

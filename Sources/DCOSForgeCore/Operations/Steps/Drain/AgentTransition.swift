@@ -6,7 +6,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Brings an agent into a state in Mesos (drained, gone or active) through the operator API.
+/// Brings an agent into a target state (drained, gone or active) through Mesos's operator API.
 ///
 /// Decisions are based only on the agent list of a leader that has recovered its registry.
 struct AgentTransition {
@@ -40,10 +40,10 @@ struct AgentTransition {
         advice: "check `journalctl -u 'dcos-mesos-slave*'` on \(name)")
     }
 
-    /// Returns the blocker for an agent that is still draining.
+    /// Describes the wait for an agent that is still draining.
     ///
-    /// Mesos completes a drain only after the schedulers have acknowledged the termination of their
-    /// tasks, so `disconnected` schedulers are named.
+    /// The description names the `disconnected` schedulers, because Mesos completes a drain only
+    /// after the schedulers have acknowledged the termination of their tasks.
     static func draining(disconnected: [String]) -> Blocker {
       let status = "the agent is DRAINING, which Mesos cannot cancel"
       guard !disconnected.isEmpty else {
@@ -114,7 +114,8 @@ struct AgentTransition {
           return .pending(blocker.status, timeout())
         }
         guard list.agents != nil else {
-          // A master that knows why there is no leader is more informative than one that is down.
+          // The response of a master that knows why there is no leader is more informative than the
+          // error from a master that is down.
           if list.isFromMaster || !hasResponse { blocker = .noLeader(list.source) }
           hasResponse = hasResponse || list.isFromMaster
           return .pending(blocker.status, timeout())

@@ -9,8 +9,8 @@ import ForgeSupport
 /// Applies the cluster file's Mesos attributes to an agent, and waits until the agent has
 /// registered again.
 ///
-/// The agent's old ID is never marked gone, because Marathon would then destroy its persistent
-/// volumes.
+/// The agent's old ID is never marked gone, because Marathon would then destroy the agent's
+/// persistent volumes.
 struct AttributesStep: Step {
   let agent: NodeSpec
 

@@ -7,10 +7,8 @@ import ForgePlanning
 
 /// Stops the tasks of an agent whose VM is about to be removed.
 ///
-/// Draining requires DC/OS 2.0 or later.
-///
-/// The agent can be reactivated afterward, unless it is listed in `former`, whose agents are marked
-/// gone.
+/// Draining requires DC/OS 2.0 or later. The agents in `former`, whose disks the run erases, are
+/// then marked gone in Mesos. Any other agent can be reactivated afterward.
 struct DrainStep: Step {
   let agent: NodeName
   var former: [FormerAgent] = []
@@ -31,9 +29,9 @@ struct DrainStep: Step {
           outcome = .unchanged("draining requires DC/OS 2.0 or later")
           return .finish
         }
-        // Marathon releases a persistent volume only when its task ends as TASK_GONE_BY_OPERATOR
-        // (`InstanceUpdater.scala`). Mesos does not send that state for a task that a drain has
-        // stopped.
+        // An agent whose persistent volumes will be erased is not drained. Marathon releases such a
+        // volume only when its task ends as TASK_GONE_BY_OPERATOR (`InstanceUpdater.scala`), and
+        // Mesos does not send that state for a task that a drain has stopped.
         guard !erasesDisks || listed.volumes.isEmpty else {
           outcome = .unchanged("not drained, because it has persistent volumes")
           return .finish

@@ -13,7 +13,8 @@ import ForgePlanning
 struct RecordedAgent {
   let metadata: VMMetadata
 
-  /// Marking one agent gone may delay the erasure of its kept disks by at most this long.
+  /// This is the timeout for marking one agent gone before the disks left over from its removed VM
+  /// are erased.
   private static let keptDiskTimeout = Duration.seconds(30)
   private static let staleTasksWarning =
     "before DC/OS 2.0, the tasks of a gone agent may stay unreachable until the leading master "
@@ -56,7 +57,8 @@ struct RecordedAgent {
     }
   }
 
-  /// Marks gone the agents to which kept disks belonged.
+  /// Marks agents as gone in Mesos, given the metadata stored with the disks that their removed VMs
+  /// left behind.
   ///
   /// A failure is reported as a warning, so that the disks can still be erased.
   static func markGone(

@@ -5,9 +5,9 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Waits until every component on every node of the run is healthy.
+/// Waits until every component is healthy on every node that the run covers.
 ///
-/// This is what exit code 0 guarantees.
+/// A run's exit code 0 guarantees that this check passed.
 struct HealthStep: Step {
   /// These nodes are not checked, because they are agents that `--node` did not select or because
   /// they stay powered off.
@@ -28,8 +28,9 @@ struct HealthStep: Step {
     var watch = context.faultWatch
     var resized: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
-    // Agent IDs are recorded here instead of in `join`, so that one query serves all agents. They
-    // are recorded before the wait, because the cluster may never become healthy.
+    // Agent IDs are stored in the VMs' metadata here instead of in the `join` step, so that one
+    // query serves all agents. They are stored before the wait for health, because the cluster may
+    // never become healthy.
     var hasAgentIDs = (try? await context.recordAgentIDs(of: nodes)) ?? false
     return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
       // An agent that becomes healthy later may have a new ID, so the IDs must then be recorded
@@ -42,8 +43,9 @@ struct HealthStep: Step {
         try await context.machines.updateMetadata(of: unrecorded) { metadata in
           metadata.pending.remove(.installation)
           if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
-          // If the node has no newer generation than this VM, any wipe of it was killed before
-          // being committed, so the replacement is canceled.
+          // A wipe is committed by incrementing the node's generation. If that has not happened,
+          // any wipe of this VM was killed before its commit, so the VM's pending replacement is
+          // canceled.
           if let node = context.spec.node(metadata.node),
             metadata.generation >= context.blueprint.generation(node)
           {
@@ -60,7 +62,8 @@ struct HealthStep: Step {
       let reused = healthy.keys
       var health = await reader.read(reusing: &healthy)
       if health.verdict == .healthy, !reused.isEmpty {
-        // A node may have become unhealthy since it was last queried.
+        // The nodes whose earlier healthy readings were reused are queried again, because they may
+        // have become unhealthy since.
         for node in reused { healthy[node] = nil }
         health = await reader.read(reusing: &healthy)
       }

@@ -30,8 +30,9 @@ struct QuorumGuardStep: Step {
       var replicas =
         isEnsemble
         ? await context.healthReader().replicas(after: round, removing: leavingMasters) : [:]
-      // Mesos's replicated log needs all masters to form for the first time, so requiring it would
-      // make a master with a broken installation block its own wipe.
+      // Mesos's replicated log is not required if it has not formed and this master is not
+      // installed. The log needs all masters to form for the first time, so a master with a broken
+      // installation would otherwise block its own wipe.
       let hasLog = replicas.values.contains(where: \.isLogRecovered)
       if !hasLog, metadata?.pending.contains(.uninstalled) == true { replicas = [:] }
       replicas[master.name] = .wiped

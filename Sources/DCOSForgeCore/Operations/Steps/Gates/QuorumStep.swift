@@ -15,11 +15,12 @@ struct QuorumStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let masters = context.spec.nodes(.master)
     let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
-    // This is recorded before any agent is installed. From this point on, the quorum guard protects
-    // these masters.
+    // The verified quorum is recorded before any agent is installed. From this point on, dcosforge
+    // checks that the quorum would survive before it stops or removes one of these masters.
     try await context.machines.updateMetadata(of: masters) { $0.awaitsQuorumVerification = false }
-    // The masters are marked as installed in a second pass. Otherwise, after a power cut, one
-    // installed master among unverified ones would look like the survivor of a lost majority.
+    // The masters are marked as installed only after all of them are marked as having had a quorum.
+    // Otherwise, after a power cut, one installed master among masters without that mark would look
+    // like the survivor of a lost majority.
     try await context.machines.updateMetadata(of: masters) {
       $0.pending.subtract([.installation, .recovery])
       if !$0.pending.contains(.disks) { $0.keptSerials = [] }

@@ -6,8 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Lets one step of a batch poll the masters on behalf of all the steps, because a hundred
-/// concurrent polls would overload the masters.
+/// Lets one of several concurrent steps poll the masters on behalf of all of them, because a
+/// hundred concurrent polls would overload the masters.
 struct SharedPoll {
   fileprivate var isPolling = false
   fileprivate var passed: Moment?
@@ -67,8 +67,8 @@ extension StepContext {
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
-      // Only failures on nodes that `status` names are watched, because the master that is about to
-      // be repaired or restarted is allowed to be unhealthy.
+      // Only the nodes that the `status` text names are watched for failures, because the master
+      // that is about to be repaired or restarted is allowed to be unhealthy.
       let failing = health.causes.filter { status.contains("\($0.node): ") }
       return await watch.pending(status, timeout(status, health.ignoreAdvice()), failing: failing)
     }

@@ -5,9 +5,10 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Runs a trial task on each new agent.
+/// Runs a trial Marathon task on each new agent.
 ///
-/// An agent that fails keeps the pending state `trial`, so the next `up` tests it again.
+/// An agent that fails keeps the pending state `trial` in its VM's metadata, so the next `up` tests
+/// it again.
 struct TrialStep: Step {
   let agents: [NodeSpec]
   let health: HealthStep

@@ -17,7 +17,7 @@ struct InstallStep: Step {
 }
 
 extension Installation {
-  /// Creates the blueprint's installation for a node, and adds the `host` attribute and the fault
+  /// Creates a node's installation settings, including the Mesos attribute `host` and the fault
   /// domain of the node's hypervisor.
   init(of node: NodeSpec, installer: SHA256Sum, _ context: StepContext) {
     self = context.blueprint.installation(node, installer: installer)

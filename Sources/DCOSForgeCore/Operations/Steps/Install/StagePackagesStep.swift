@@ -6,7 +6,7 @@ import ForgePlanning
 /// activate them.
 ///
 /// This step never fails a run, because `dcos_install.sh` downloads the packages itself if they are
-/// not staged.
+/// not already unpacked.
 struct StagePackagesStep: Step {
   let node: NodeSpec
 

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Erases kept disks.
+/// Erases kept disks, which belong to the cluster but are not attached to any VM.
 struct DeleteDisksStep: Step {
   let hypervisor: HypervisorSpec
   let disks: [VolumeID]

@@ -26,8 +26,9 @@ struct DestroyStep: Step {
     }
 
     for vm in vms { try await gate.powerOff(vm.record) }
-    // These volumes are erased before the domains are undefined, because a domain may be the only
-    // record of their pool, or the only evidence that they belong to the cluster.
+    // Disks in other pools or with foreign names, and the volumes of nodes that left the cluster
+    // file, are erased before the domains are undefined. A domain may be the only record of their
+    // pool, or the only proof that they belong to the cluster.
     let disks = losses.compactMap(\.erasedDisk)
     let departed = plain.filter {
       identity.origin(of: $0, isPlain: true).map { context.spec.node($0.node) == nil } ?? false

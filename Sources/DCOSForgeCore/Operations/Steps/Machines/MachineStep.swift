@@ -9,7 +9,8 @@ import ForgeSupport
 /// Creates a node's VM, or starts the existing one.
 struct MachineStep: Step {
   let node: NodeSpec
-  /// This is the stored metadata of a node whose VM is recreated from its kept disks.
+  /// This is the stored metadata of a node whose VM is recreated from the disks that its earlier VM
+  /// left behind.
   ///
   /// It is nil for any other node.
   var returning: VMMetadata?
@@ -52,14 +53,15 @@ struct MachineStep: Step {
     }
   }
 
-  /// Undefines a VM that has lost disks, and keeps its remaining disks.
+  /// Undefines a VM that is missing some of its disks, and keeps its remaining disks.
   ///
   /// Its snapshots are deleted with the domain, because they cannot be reverted without the missing
   /// disks.
   private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
-    // A domain with this pending state is the new one, which an earlier attempt already defined.
+    // A domain with the pending state `newDisks` is already the replacement, which an earlier
+    // attempt defined.
     guard !vm.metadata.pending.contains(.newDisks) else { return }
     try await context.gate.powerOff(vm.record)
     try await machines.undefineKeepingDisks(vm)
@@ -78,7 +80,8 @@ struct MachineStep: Step {
     }
   }
 
-  /// Returns the error that requests a new plan because the node's kept disks differ from the plan.
+  /// Returns the error that requests a new plan because the disks left by the node's earlier VM are
+  /// not those that the plan expected.
   ///
   /// This can happen because planning cannot list an inactive pool.
   private var keptDisksChangedError: ForgeError {
@@ -106,8 +109,8 @@ struct MachineStep: Step {
     try await eraseOrphanedSeed(among: pool.volumes, context)
     let disk = blueprint.diskVolume(node, among: pool.layers)
     var domain = domain
-    // The new system disk gets a different name, so that the missing disk can still be restored
-    // under its own name.
+    // A system disk that replaces a missing one gets a different name, so that the missing disk can
+    // still be restored under its own name.
     if domain.metadata.pending.contains(.newDisks) {
       let now = context.forge.clock.wallMilliseconds / 1000
       domain = domain.using(blueprint.volumes(node).withSystemDisk(createdAt: now))
@@ -118,7 +121,8 @@ struct MachineStep: Step {
         + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
   }
 
-  /// Erases the previous generation's seed image if nothing else of that generation exists.
+  /// Erases the cloud-init seed image from before the node's last wipe, if nothing else of that
+  /// earlier VM exists.
   ///
   /// A run that is killed before it defines the domain leaves such an image behind.
   private func eraseOrphanedSeed(
@@ -183,7 +187,7 @@ struct MachineStep: Step {
     return .changed("started with a new system disk")
   }
 
-  /// Defines and starts a VM that uses the kept disks of the node's earlier VM.
+  /// Defines and starts a VM that uses the disks that the node's earlier VM left behind.
   private func define(
     _ domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -205,7 +209,7 @@ struct MachineStep: Step {
     }
     if domain.metadata.pending.contains(.newDisks) {
       // The domain is defined before the disks are created, because only its metadata records which
-      // disks are blank.
+      // disks are new and may be formatted.
       try await context.gate.define(domain, on: machines.placement[node.name])
       try await machines.createDataDisks(of: domain)
     }

@@ -6,7 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Builds a prepared layer, which is a disk that has the prerequisites and the staged packages.
+/// Builds a prepared layer, which is a backing image with DC/OS's prerequisites installed and its
+/// packages unpacked.
 ///
 /// A temporary VM with the node's name and address installs them. The VM is then sealed, powered
 /// off and undefined, and its disk becomes the layer. The VM's metadata marks it as temporary from
@@ -20,8 +21,8 @@ struct PreparedLayerStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     do throws(ForgeError) {
       let layer = context.blueprint.layer(node, staged: isStaged)
-      // Only one attempt may use the prepared VM, because a later attempt cannot know how far the
-      // sealing got.
+      // Only one attempt may use the temporary VM that `layer-builder` prepared, because a later
+      // attempt cannot know how far the earlier one got in turning its disk into a backing image.
       let isReady = readyBuilders.withLock { $0.remove(node.name) != nil }
       if !isReady, let outcome = try await prepareBuilder(of: layer, context) { return outcome }
       guard context.id.kind == .layerBuilder else { return try await seal(layer, context) }
@@ -34,15 +35,16 @@ struct PreparedLayerStep: Step {
     }
   }
 
-  /// Creates the temporary VM, installs the prerequisites on it, and returns nil.
+  /// Creates the temporary VM whose disk becomes the layer (a shared backing image), installs the
+  /// prerequisites on it, and returns nil.
   ///
   /// If the layer must not be built, returns the step's outcome instead.
   private func prepareBuilder(
     of layer: PreparedLayer, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome? {
     let machines = context.machines
-    // An earlier attempt may have succeeded despite reporting an error, and its layer may already
-    // back other disks.
+    // An earlier attempt may have succeeded despite reporting an error, and the image that it built
+    // may already back other disks.
     if layer.isSealed(among: try await machines.volumes(on: try machines.hypervisor(of: node))) {
       return .unchanged("\(layer.disk.name) already exists")
     }
@@ -53,8 +55,8 @@ struct PreparedLayerStep: Step {
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    // A disk is still backed by this layer, although the layer or its marker was deleted. A rebuilt
-    // layer would have different blocks and would corrupt that disk.
+    // A disk still names this layer as its backing image, although the layer or its `.sealed`
+    // marker was deleted. A rebuilt layer would have different blocks and would corrupt that disk.
     if let disk = try await context.gate.overlays(of: volume(layer.disk.name, context)).first {
       return .unchanged(
         "VMs use the base image",
@@ -88,9 +90,10 @@ struct PreparedLayerStep: Step {
     return .changed(layer.disk.name, warnings: warnings)
   }
 
-  /// Stages the packages on the temporary VM, and returns any warnings.
+  /// Unpacks the DC/OS packages on the temporary VM, and returns any warnings.
   ///
-  /// A failure is retried once, because a layer is never rebuilt just to add its packages.
+  /// A failure is retried once, because the backing image made from this VM is never rebuilt just
+  /// to add the packages.
   private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
     var report = try await context.stagePackages(on: node)
     if report.state == .failed { report = try await context.stagePackages(on: node) }
@@ -98,10 +101,10 @@ struct PreparedLayerStep: Step {
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
   }
 
-  /// Deletes a layer's volumes.
+  /// Deletes the volumes of a prepared layer (a shared backing image).
   ///
-  /// The `.sealed` marker is deleted first, so that no disk is created on top of a partially
-  /// deleted layer.
+  /// The `.sealed` marker, which declares the layer complete, is deleted first, so that no disk is
+  /// created on top of a partially deleted layer.
   private func delete(_ disk: String, _ context: StepContext) async throws(ForgeError) {
     for name in PreparedLayer.volumes(of: disk).reversed() {
       try await context.gate.erase(volume(name, context))

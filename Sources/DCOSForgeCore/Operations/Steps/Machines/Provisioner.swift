@@ -18,7 +18,7 @@ final class Provisioner: Sendable {
   private let context: ForgeContext
   private let connections: NodeConnections
   private let gate: LossGate
-  /// The keys are hypervisor names.
+  /// Maps each hypervisor's name to its capabilities and free resources.
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
   private let consoles = Locked<[NodeName: String]>([:])
@@ -103,8 +103,8 @@ final class Provisioner: Sendable {
   /// Creates a VM on a new disk and starts it.
   ///
   /// The domain is defined before the disk is created, and its metadata records that the disk is
-  /// blank. A killed run therefore never leaves a blank disk without a domain, and no such disk has
-  /// to be treated as a leftover.
+  /// new. A killed run therefore never leaves a new disk without a domain, where it would have to
+  /// be treated as the leftover of an earlier VM.
   func create(
     _ domain: DomainDefinition, disk: VolumeDefinition, for node: NodeSpec,
     progress: (String) -> Void
@@ -234,7 +234,7 @@ final class Provisioner: Sendable {
       try await upload(Array(DomainXML.metadataXML(metadata).utf8), as: name, on: host)
     } catch {
       // A full pool must not block retiring a node. If the metadata copy is missing, later runs
-      // compare the seed image instead.
+      // read the node's identity from its cloud-init seed image instead.
       guard error.category == .hypervisor, error.disposition != .retry else { throw error }
     }
   }
@@ -248,8 +248,9 @@ final class Provisioner: Sendable {
     try await recordDataPools(of: vm.metadata, on: host)
     try await storeMetadata(vm.metadata, on: host)
     let current = identity.volumes(of: vm.metadata.node, generation: vm.metadata.generation)
-    // Volume names in the old format 1 do not establish ownership once the node has left the
-    // cluster file, so an empty volume with a current name is created to do so.
+    // Volume names in the old naming scheme (format 1) do not show which cluster owns them once the
+    // node has left the cluster file, so an empty volume with a name in the current scheme is
+    // created to show that.
     if identity.volumes(of: vm).seed != current.seed { try await record(current.console, on: host) }
     try await gate.undefine(vm.record)
   }
@@ -279,9 +280,10 @@ final class Provisioner: Sendable {
   /// Erases the given disks, together with the seed image and console logs of each system disk
   /// among them.
   ///
-  /// `vm` is the VM to which the disks are attached, or nil for kept disks.
+  /// `vm` is the VM to which the disks are attached, or nil if they are not attached to any.
   func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
-    // The pool is redefined here, because a plan that erases kept disks may have no `pool` step.
+    // The pool is redefined here, because a plan that erases unattached disks may have no `pool`
+    // step.
     for host in Set(disks.map(\.hypervisor)).sorted() where vm == nil {
       try await context.hypervisors.named(host).redefinePool(as: host, of: identity)
     }
@@ -312,8 +314,8 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Deletes a VM that never completed its first boot, and any unsealed layer that the VM was
-  /// building.
+  /// Deletes a VM that never completed its first boot, and any incomplete prepared layer (backing
+  /// image) that the VM was building.
   func deleteUnfinished(_ record: DomainRecord, of node: NodeSpec) async throws(ForgeError) {
     guard let metadata = record.metadata else { throw .stalePlan(on: node.name) }
     let hypervisor = try context.hypervisors.named(record.hypervisor)

@@ -10,24 +10,27 @@ import ForgeSupport
 /// Waits for an SSH login with the expected host key and for cloud-init to finish.
 struct ReachableStep: Step {
   let node: NodeSpec
-  /// This is true if the plan trusted the VM's metadata that the node is installed, and so has no
-  /// steps that run on the node.
+  /// This is true if the plan has no steps that run on the node, because the VM's metadata says
+  /// that the node is installed.
   ///
-  /// The step then verifies that assumption.
+  /// This step then verifies that assumption.
   var isAssumedInstalled = false
 
   private static let loginInterval = PollInterval.backoff(
     from: .milliseconds(250), upTo: .seconds(2))
-  /// An existing machine does not need to boot, so it has a shorter timeout than a VM.
+  /// This is the timeout for reaching an existing machine (a node that is not one of dcosforge's
+  /// VMs).
+  ///
+  /// It is shorter than a VM's, because such a machine does not need to boot.
   private static let existingMachineTimeout = Duration.seconds(60)
   /// The wait ends this long before the engine cancels the step, which leaves time to read the VM's
   /// console.
   private static let consoleReadReserve = Duration.seconds(2)
-  /// Docker may start later than sshd and cloud-init.
+  /// This is how long to wait for Docker, which may start later than sshd and cloud-init.
   ///
   /// On an emulated node, the delay is about a minute.
   private static let dockerTimeout = Duration.seconds(120)
-  /// Docker reports the nginx container as running before nginx is listening.
+  /// This is how long to wait for nginx to listen after Docker reports its container as running.
   private static let nginxTimeout = Duration.seconds(10)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -48,8 +51,8 @@ struct ReachableStep: Step {
         .step, "differs from the cluster file", on: node.name.description, observed: difference,
         next: [.run("up", to: "apply the changes")], disposition: .replan)
     }
-    // The run is planned again, because an existing machine may be changed only by a plan that has
-    // inspected it.
+    // For an existing machine (not one of dcosforge's VMs), the run is planned again, because such
+    // a machine may be changed only by a plan that has inspected it.
     guard node.existing == nil else {
       throw ForgeError(
         .unreachable, "became reachable after planning", on: node.name.description,
@@ -61,7 +64,8 @@ struct ReachableStep: Step {
   }
 
   private func findDifference(_ context: StepContext) async throws(ForgeError) -> String? {
-    // A VM that was paused, saved or disconnected still has its old size.
+    // A resize may still be due, because a VM that was only paused, saved or disconnected has not
+    // rebooted and has its old size.
     let vm = try await context.machines.vm(of: node)
     if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
       return change.description
@@ -79,9 +83,9 @@ struct ReachableStep: Step {
       ?? context.blueprint.unplannedSetting(facts, metadata: vm.metadata)
   }
 
-  /// Reads a node's facts after it has booted.
+  /// Reads a node's state after it has booted.
   ///
-  /// On the bootstrap node it waits for Docker and nginx, because only then do the facts show
+  /// On the bootstrap node it waits for Docker and nginx, because only then does the report show
   /// whether the install files are served.
   private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
     let request = context.blueprint.factsRequest(node)

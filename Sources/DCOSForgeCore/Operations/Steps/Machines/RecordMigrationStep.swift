@@ -12,8 +12,8 @@ struct RecordMigrationStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)
     guard !hosts.contains(vm.record.hypervisor) else { throw .stalePlan(on: node.name) }
-    // The copies are marked last, because a later run plans this step again as long as they are
-    // unmarked.
+    // The old disk copies are marked as superseded last, because a later run plans this step again
+    // as long as they are unmarked.
     try await context.machines.storeMetadata(of: vm)
     var warnings: [String] = []
     for host in hosts {

@@ -19,8 +19,8 @@ struct RestartStep: Step {
     let masters = context.spec.nodes(.master)
     var mustRejoin = node.role == .master
     if mustRejoin, mode == .forced {
-      // A forced restart waits for the master only if a quorum may exist. Otherwise there is no
-      // quorum to lose, and forming one may require restarting the next master.
+      // A forced restart waits for the master to rejoin only if a quorum may exist. Otherwise there
+      // is no quorum to lose, and forming one may require restarting the next master.
       mustRejoin = QuorumGuard.mayBeServing(await context.connections.readQuorum(masters))
     } else if vm.record.state.isOn {
       try await context.guardQuorum(without: node, before: "restart")

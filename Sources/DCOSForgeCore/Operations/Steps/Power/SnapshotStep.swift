@@ -49,11 +49,12 @@ struct SnapshotStep: Step {
     case .revert where losses.contains { $0.key == Loss.Key(.detach, .vm, of: vm.metadata.node) }:
       try await context.machines.undefineKeepingDisks(vm)
     case .revert:
-      // The data pools are recorded first, because reverting detaches the data disks that were
-      // added after the snapshot.
+      // The pools of the VM's data disks are recorded first, so that later runs can find the disks
+      // that were added after the snapshot, which reverting detaches.
       try await context.machines.recordDataPools(of: vm.metadata, on: vm.record.hypervisor)
       try await context.gate.revert(vm.record, to: name)
-      // The metadata in the snapshot lacks the SSH keys that were revoked after it was taken.
+      // The revocations are recorded again, because the restored metadata does not list the SSH
+      // keys that were revoked after the snapshot was taken.
       let revocations = context.blueprint.wanted.revocations
       guard !revocations.revoked.isEmpty, let node = context.spec.node(vm.metadata.node) else {
         return

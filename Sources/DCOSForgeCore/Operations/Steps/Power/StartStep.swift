@@ -23,8 +23,9 @@ struct StartStep: Step {
 
     let volumes = blueprint.identity.volumes(of: vm)
     let pool = try await machines.inventory.pool(on: vm.record.hypervisor, for: node.name)
-    // A missing seed image is rebuilt only for a VM of the current generation, because the image
-    // contains the host key that the state directory has for that generation.
+    // A missing cloud-init seed image is rebuilt only if the node has not been wiped since this VM
+    // was created, because the image contains the SSH host key that the state directory has for the
+    // node's current generation.
     if pool?.volumes.contains(volumes.seed) == false,
       vm.metadata.generation == blueprint.generation(node)
     {

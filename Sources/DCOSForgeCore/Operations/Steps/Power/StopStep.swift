@@ -26,8 +26,8 @@ struct StopStep: Step {
     if mode == .guarded { try await context.guardQuorum(without: node, before: "power off") }
     defer { machines.inventory.invalidate(node.name) }
     await context.connections.close(node.name)
-    // This relies on the metadata and not on an SSH probe, because a guest that is merely
-    // unreachable may be writing data.
+    // The VM's metadata, not an SSH probe, decides whether the power may be cut, because a guest
+    // that is merely unreachable may be writing data.
     if mode == .forced, !isRestart, !metadata.hasCompletedFirstBoot {
       try await context.gate.powerOff(vm)
       return .changed("powered off: it never completed its first boot")

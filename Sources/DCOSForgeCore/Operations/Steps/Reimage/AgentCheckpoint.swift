@@ -12,6 +12,8 @@ struct AgentCheckpoint {
   private let context: StepContext
   private let volume: VolumeID
 
+  /// This is the largest accepted checkpoint, in bytes.
+  ///
   /// The limit is generous, because a checkpoint without executors takes only a few KiB.
   private static let sizeLimit = 16 << 20
   /// The volume starts with this zeroed header, because libvirt guesses a volume's format from its

@@ -25,8 +25,8 @@ struct RecoverAgentStep: Step {
           .run("up", to: "if their frameworks have released them, finish the reimage"),
         ], disposition: .final)
     }
-    // The agent's resources are updated, because the restored checkpoint has the disk sizes from
-    // before the resize.
+    // If the VM was resized, the agent's resources are updated, because the restored checkpoint has
+    // the old disk sizes.
     if metadata.pending.contains(.rejoin) {
       _ = try await DisksStep(node: agent).setUp(metadata, updatingAgent: true, context)
     }

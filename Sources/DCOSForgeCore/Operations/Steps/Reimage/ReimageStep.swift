@@ -5,10 +5,11 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Saves an agent's checkpoint, shuts its VM down and erases its system disk.
+/// Saves an agent's Mesos checkpoint, shuts its VM down and erases its system disk.
 ///
-/// The step's first metadata update is the commit point. The node's generation does not change, so
-/// that no release of dcosforge mistakes the reimage for a wipe of all disks.
+/// The step's first metadata update is the commit point. The node's generation, which a wipe
+/// increments, does not change, so that no release of dcosforge mistakes the reimage for a wipe of
+/// all disks.
 struct ReimageStep: Step {
   let agent: NodeSpec
   let savesCheckpoint: Bool
@@ -72,8 +73,8 @@ struct ReimageStep: Step {
     if losses.contains(where: { $0.erasedDisk == system }) {
       try await gate.erase(system, besides: [vm.record.uuid])
     }
-    // A seed image and logs with names in the old format 1 are erased here, because their
-    // replacements have different names and would not overwrite them.
+    // A seed image and logs that are named in the old scheme (format 1) are erased here, because
+    // their replacements have different names and would not overwrite them.
     let old = identity.volumes(of: vm)
     guard old.seed != context.blueprint.volumes(agent).seed else { return }
     let names = try await context.machines.volumes(on: context.machines.hypervisor(of: agent))

@@ -8,8 +8,8 @@ struct ResumeAgentStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let checkpoint = AgentCheckpoint(agent, context)
-    // The `recovery` state is cleared first, because the saved checkpoint is outdated as soon as
-    // the agent runs.
+    // The pending state `recovery` is cleared before the agent is started, because the saved
+    // checkpoint is outdated as soon as the agent runs.
     try await context.machines.updateMetadata(of: [agent]) { $0.pending.remove(.recovery) }
     try await checkpoint.discard()
     _ = try await StartStep(node: agent, appliesChanges: false).run(context)

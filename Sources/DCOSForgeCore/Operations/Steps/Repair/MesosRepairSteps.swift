@@ -7,7 +7,9 @@ import ForgeSupport
 
 /// Copies a surviving replica of Mesos's replicated log to masters that have lost theirs.
 struct CopyReplicatedLogStep: Step {
-  /// For comparison with this limit, a Mesos registry of 10,000 agents takes about 10 MB.
+  /// This is the largest replicated log that is copied, in bytes.
+  ///
+  /// For comparison, a Mesos registry of 10,000 agents takes about 10 MB.
   private static let sizeLimit = 512 << 20
 
   /// The first master has the surviving replica, and the other masters receive a copy of it.

@@ -12,7 +12,8 @@ struct ResyncZooKeeperStep: Step {
   /// This is false if the other masters cannot form a quorum without this master.
   let awaitsQuorum: Bool
 
-  /// An intact ZooKeeper responds within this time after the end of Exhibitor's latent phase.
+  /// An intact ZooKeeper responds within this time after Exhibitor leaves its initial "latent"
+  /// state and starts it.
   private static let loadTime = Duration.seconds(20)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

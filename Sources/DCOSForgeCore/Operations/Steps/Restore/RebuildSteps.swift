@@ -6,7 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Stops the surviving masters, and downloads the newest intact data among them.
+/// Stops the masters that survived the loss of a majority, and downloads the data of the one with
+/// the newest intact ZooKeeper state.
 struct SaveSurvivorStep: Step {
   let survivors: [NodeSpec]
 
@@ -49,8 +50,8 @@ struct SaveSurvivorStep: Step {
   }
 }
 
-/// Keeps a new master's databases from starting during a rebuild, or marks the master's rebuild as
-/// finished, depending on `part`.
+/// Keeps a new master's databases from starting while the masters are rebuilt from a survivor's
+/// data, or marks that rebuild as finished on the master, depending on `part`.
 struct RebuildStateStep: Step {
   let master: NodeSpec
   let part: RestoreRequest.Part

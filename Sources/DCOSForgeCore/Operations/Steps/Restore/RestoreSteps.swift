@@ -6,7 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Stops a master's services and replaces their data with the staged backup.
+/// Stops a master's services and replaces their data with the backup that ``StageBackupStep``
+/// unpacked there.
 ///
 /// The services stay stopped, even across a reboot, until ``ResumeServicesStep`` runs.
 struct ReplaceDataStep: Step {
@@ -20,7 +21,7 @@ struct ReplaceDataStep: Step {
 /// Starts a master's services, once every master has the data of the backup.
 struct ResumeServicesStep: Step {
   let master: NodeSpec
-  /// The restored schedulers cause these losses on the agents when they start.
+  /// This lists what the restored schedulers destroy or interrupt on the agents when they start.
   let losses: [Loss]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -10,7 +10,8 @@ import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Backs up the data that an upgrade could lose from every node into the state directory.
+/// Copies the data that an upgrade could lose to the workstation's state directory, from every
+/// node.
 struct BackupStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let members = context.spec.members

@@ -9,9 +9,10 @@ import ForgePlanning
 /// Upgrades an agent, and verifies that it recovers with the same ID and the same tasks.
 struct UpgradeAgentStep: Step {
   let agent: NodeSpec
-  /// Agents in the run's first batch wait for the masters to be healthy.
+  /// This is true if the agent is in the first batch of agents that the run upgrades.
   ///
-  /// Later batches wait only for the preceding batch.
+  /// That batch waits for the masters to be healthy, and later batches wait only for the preceding
+  /// batch.
   let isFirstBatch: Bool
   let upgrade: NodeUpgrade
 

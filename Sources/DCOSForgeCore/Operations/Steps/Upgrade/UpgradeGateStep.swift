@@ -48,8 +48,8 @@ struct UpgradeGateStep: Step {
         return pending(
           "Marathon is deploying \(deployments.joined(separator: ", "))", on: "Marathon")
       }
-      // No agent may be deactivated yet, because the upgrade assumes that it deactivated every such
-      // agent itself and reactivates them all.
+      // No agent may be deactivated before the upgrade starts, because the upgrade assumes that
+      // every deactivated agent is one that it drained, and reactivates them all.
       let list = try await context.mesos.agents(via: context.spec.nodes(.master)[0])
       guard let agents = list.agents else { return pending(list.source, on: "Mesos") }
       let unlisted = list.unlisted(in: context.spec, leaving: leaving)

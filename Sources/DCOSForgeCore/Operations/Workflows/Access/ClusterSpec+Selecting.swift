@@ -7,8 +7,8 @@ extension ClusterSpec {
   ///
   /// `listing` is called only to resolve names that only Mesos knows, such as agent IDs.
   ///
-  /// If `erasing` is true, a name that was resolved through Mesos is rejected, with an error that
-  /// names the matching nodes.
+  /// `erasing` is true for a command that erases the nodes. A name that was resolved through Mesos
+  /// is then rejected, with an error that names the matching nodes.
   package func nodes(
     named texts: [String], erasing: Bool = false,
     listing: () async throws(ForgeError) -> [NodesReport.Member]
@@ -39,7 +39,7 @@ extension ClusterSpec {
 
   /// Returns true if the word looks like a name that Mesos could resolve.
   ///
-  /// This check keeps a mistyped node name from waiting for a master's response.
+  /// With this check, a mistyped node name fails at once, without waiting for a master's response.
   private func mayBeKnownToMesos(_ word: String) -> Bool {
     // A Mesos master's ID is a UUID, and an agent's ID is that UUID followed by -S and a number
     // (Master::newSlaveId).

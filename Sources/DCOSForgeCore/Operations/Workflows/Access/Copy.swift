@@ -42,7 +42,6 @@ package struct Copy: Sendable {
   private let keys: ClusterKeys
   let connections: NodeConnections
 
-  /// Describes a successful copy.
   package struct Copied: Hashable, Sendable {
     /// This is the destination path.
     package var path: String

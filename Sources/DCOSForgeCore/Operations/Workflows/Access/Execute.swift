@@ -24,8 +24,6 @@ package struct Execute: Sendable {
     package var bytes: [UInt8]
   }
 
-  /// Creates the operation.
-  ///
   /// At most `atOnce` nodes run the command at a time, and each node receives all of `input` on its
   /// standard input.
   package init(
@@ -36,7 +34,8 @@ package struct Execute: Sendable {
     clock = context.clock
     self.atOnce = atOnce
     self.input = input
-    // At least six logins run concurrently.
+    // The allowance grows by one connection timeout per six nodes, because at least six SSH logins
+    // run concurrently.
     let rounds = spec.imported == nil ? 0 : 2 + min(atOnce, spec.nodes.count) / 6
     loginAllowance = connections.connectTimeout * rounds
   }

@@ -26,7 +26,8 @@ package struct ExportDirectory: Sendable {
     }
   }
 
-  /// Writes a file for each workload definition, and removes the other JSON files of the same kind.
+  /// Writes a file for each workload definition, and removes the other JSON files for the same kind
+  /// of workload, such as apps or jobs.
   ///
   /// If a kind could not be read from the cluster, its files are left alone, because they may be
   /// the only copy. Each file that is changed or removed is backed up first, and the paths of those

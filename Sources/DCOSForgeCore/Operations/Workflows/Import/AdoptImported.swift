@@ -7,10 +7,11 @@ import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 
-/// `adopt` claims the nodes of an imported cluster, and records their DC/OS configuration on each.
+/// Implements `adopt` for an imported cluster: marks each node as managed by dcosforge, and records
+/// on the node the DC/OS configuration that it runs.
 ///
-/// The record is made from the node, not from `genconf/`, so that `plan` shows any edit of the files
-/// since the import.
+/// That record is made from the node, not from `genconf/`, so that `plan` shows any edit of those
+/// files since the import.
 package struct AdoptImported: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
@@ -21,7 +22,8 @@ package struct AdoptImported: Sendable {
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
-  /// If `genconf` is nil, the record of a node that was changed by hand is never updated.
+  /// If `genconf` is nil, the DC/OS configuration recorded on a node is never updated to include a
+  /// change that was made there by hand.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
   ) {
@@ -32,11 +34,13 @@ package struct AdoptImported: Sendable {
   }
 
   package struct Prepared: Sendable {
-    /// The plan has a step for each node that is unadopted, has an outdated record, or is refused.
+    /// The plan has a step for each node that is not adopted yet, whose recorded DC/OS
+    /// configuration is outdated, or whose adoption is refused.
     package let plan: Plan
     fileprivate let records: [NodeName: Result<Adoption, ForgeError>]
 
-    /// These nodes will be written to; refused ones are left out.
+    /// Returns the nodes to which `adopt` will write, which excludes those whose adoption is
+    /// refused.
     package var nodes: [NodeName] { records.filter { (try? $1.get()) != nil }.keys.sorted() }
   }
 
@@ -79,9 +83,10 @@ package struct AdoptImported: Sendable {
     return Prepared(plan: Plan(steps: steps), records: records)
   }
 
-  /// Refuses if the masters have changed since the import.
+  /// Throws if the DC/OS configuration on most masters has changed since the import.
   ///
-  /// Once recorded, such a change would look like an edit of the files, and `up` would undo it.
+  /// If `adopt` recorded the changed configuration, the difference would look like an edit of the
+  /// `genconf/` files, and `up` would undo the change.
   private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
     guard let base, let genconf, !masters.contains(where: \.about.hasRecord) else { return }
     let files = GenerationInputs(spec.dcos.version, installer: nil, genconf)
@@ -101,7 +106,8 @@ package struct AdoptImported: Sendable {
     ForgeError(.refused, summary, on: "\(node.name)", observed: observed, next: next)
   }
 
-  /// Returns nil if the node is already adopted and its record is current.
+  /// Returns what `adopt` must write to the node, or nil if the node is already adopted and its
+  /// recorded DC/OS configuration is current.
   private func adoption(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> Adoption? {
     let claim = own.about.claim
     guard spec.accepts(claim: claim, of: node.name) || claim.isEmpty && !own.about.hasRecord else {
@@ -146,10 +152,11 @@ package struct AdoptImported: Sendable {
     return try GenerationInputs(own.active, of: "\(node.name)").text
   }
 
-  /// Returns an empty string if the record needs no update.
+  /// Returns the DC/OS configuration to record on the node, or an empty string if the existing
+  /// record needs no update.
   ///
-  /// While the files lack a change that was made on the node, the old record is what keeps `up` from
-  /// undoing that change.
+  /// Throws if the `genconf/` files lack a change that was made on the node, because only the old
+  /// record keeps `up` from undoing that change.
   private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
   {
     guard own.dcos.isFinished else { return "" }
@@ -165,12 +172,15 @@ package struct AdoptImported: Sendable {
           "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
             + "undo it"))
     }
-    // Releases up to f3c29dd recorded JSON in clear text, secrets included.
+    // The record is also rewritten if it contains JSON, which dcosforge up to commit f3c29dd stored
+    // in clear text, secrets included.
     let hasClearText = own.active.record.inputs.contains("{") && !drift.inputs.text.contains("{")
     return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
   }
 
-  /// Writes the records, and returns the failures of nodes in the report.
+  /// Marks each node as adopted and records its DC/OS configuration on it.
+  ///
+  /// A failure on a node is returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     try await PlanRunner(context, delegate).runAdoption(prepared.plan, of: spec, over: connections)
     {

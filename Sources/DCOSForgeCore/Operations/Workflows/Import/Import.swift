@@ -24,7 +24,7 @@ package struct ImportedCluster: Sendable {
 
   /// Returns the configuration inputs in ``genconf`` as a baseline for a later import.
   ///
-  /// Check programs that could not be downloaded are omitted.
+  /// DC/OS's custom check programs (`check_bins/`) are omitted if they could not be downloaded.
   package func base() throws(ForgeError) -> String {
     let missing = active.checkPrograms.keys.map { "check_bins/\($0)" }
       .filter { genconf.scripts[$0] == nil }.map { "genconf/\($0)" }
@@ -57,8 +57,8 @@ package struct Import: Sendable {
 
   /// Imports the cluster to which the node `first` belongs.
   ///
-  /// `listed` contains the hosts of an inventory, which add agents that Mesos does not list and
-  /// provide logins by host name.
+  /// `listed` contains the hosts of an inventory file, such as Ansible's. They add agents that
+  /// Mesos does not list, and provide logins by host name.
   package func run(
     from first: OperatorLogin, listed: [Inventory.Host] = []
   ) async throws(ForgeError) -> ImportedCluster {
@@ -321,8 +321,8 @@ package struct Import: Sendable {
 }
 
 extension ActiveConfiguration {
-  /// Returns the configuration without the records that dcosforge added, so that configurations can
-  /// be compared.
+  /// Returns the configuration without the bookkeeping fields that dcosforge added, so that
+  /// configurations can be compared.
   fileprivate var content: Self {
     var content = self
     content.record.id = ""

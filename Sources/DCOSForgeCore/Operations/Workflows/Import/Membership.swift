@@ -4,10 +4,10 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 /// Decides which machines are nodes of an imported cluster, and adds a warning for each machine
-/// that it leaves out.
+/// that it excludes from the cluster.
 ///
 /// The list of masters and Mesos's list of agents take precedence over what a node reports about
-/// itself, which in turn takes precedence over an inventory.
+/// itself, which in turn takes precedence over an inventory file.
 struct Membership {
   private(set) var nodes: [IPv4Address: Candidate] = [:]
   var warnings: [String] = []
@@ -48,8 +48,9 @@ struct Membership {
 
   /// Returns true if the node belongs to the cluster.
   ///
-  /// Without cluster IDs, one shared master is enough, because the set of masters behind a load
-  /// balancer can change.
+  /// If cluster IDs are unavailable, it is enough that the node has one master in common with the
+  /// node from which the import started, because the set of masters behind a load balancer can
+  /// change.
   private func belongs(_ own: NodeDescription) -> Bool {
     let ids = [own, origin].map(\.about.clusterID)
     guard ids.contains("") else { return ids[0] == ids[1] }

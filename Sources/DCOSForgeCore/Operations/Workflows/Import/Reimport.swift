@@ -8,8 +8,8 @@ import ForgeSupport
 
 /// Merges a new import into the files that an earlier import wrote.
 ///
-/// Changes on the masters are written to the files, and the operator's own edits to the files are
-/// preserved. No node is removed.
+/// Configuration changes on the masters are written to the files, and the operator's own edits to
+/// the files are preserved. No node is removed from the cluster file.
 package struct Reimport: Sendable {
   package private(set) var clusterFile: [UInt8]
   package private(set) var config: [UInt8]
@@ -21,7 +21,8 @@ package struct Reimport: Sendable {
   /// These settings were edited by the operator and have not been applied to the cluster yet.
   package private(set) var kept: [String] = []
   package private(set) var warnings: [String] = []
-  /// These inputs changed in the cluster, but could not be written to the files.
+  /// These DC/OS configuration inputs changed in the cluster, but could not be written to the local
+  /// files.
   private var failed: [String] = []
   private let own: GenerationInputs
 
@@ -44,7 +45,8 @@ package struct Reimport: Sendable {
     let drift = NodeDrift(active, known: [genconf])
     let edits = drift.edits(missingFrom: own)
     var taken = edits.map(\.name)
-    // `adopt` may have recorded a change that was made after the last import.
+    // The masters are also compared with the last import, because the configuration that `adopt`
+    // recorded on them may already include a change that was made after that import.
     if let base, !GenerationInputs.isGenerated(active.record.inputs) {
       taken += NodeDrift.changes(on: active, since: base, missingFrom: own).map(\.name)
         .filter { !taken.contains($0) }
@@ -78,7 +80,8 @@ package struct Reimport: Sendable {
     addNodes(of: found, to: spec, read)
     for name in taken where name.hasPrefix("genconf/") {
       let path = String(name.dropFirst("genconf/".count))
-      // A check program that could not be downloaded already has a warning from the import.
+      // The import has already warned about any custom DC/OS check program that could not be
+      // downloaded.
       let isOnNode = !drift.inputs.has(nil, for: name)
       if found.genconf.scripts[path] != nil || !isOnNode {
         files[path] = .some(found.genconf.scripts[path])
@@ -93,8 +96,8 @@ package struct Reimport: Sendable {
 
   /// Returns the baseline for the next import.
   ///
-  /// Changes that could not be written to the files are excluded, because the next import would
-  /// mistake their absence for an edit by the operator.
+  /// Changes that could not be written to the local files are excluded from the baseline, because
+  /// the next import would mistake their absence from the files for an edit by the operator.
   package func base(after found: ImportedCluster) throws(ForgeError) -> String {
     try GenerationInputs(found.active, of: "").taking(failed, from: own).text
   }

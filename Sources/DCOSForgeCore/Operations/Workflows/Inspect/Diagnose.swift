@@ -64,9 +64,9 @@ package struct Diagnose: Sendable {
   /// A diagnosis shows at most this many lines of the journal or the console.
   static let shownLines = 8
 
-  /// Creates the operation, which redacts secrets from its results.
-  ///
   /// `deadline` is the timeout for each node, as it is in ``Status``.
+  ///
+  /// Secrets are redacted from the results.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
     deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
@@ -81,8 +81,8 @@ package struct Diagnose: Sendable {
 
   /// Reads the cluster's health, and waits for slow checks unless a deadline was given.
   ///
-  /// Otherwise a hung service would be reported as unknown, and the services that depend on it
-  /// would be mistaken for the root cause.
+  /// Without that wait, a hung service would be reported as unknown, and the services that depend
+  /// on it would be mistaken for the root cause.
   private func readHealth() async -> ClusterHealth {
     if hasDeadline { await reader.read() } else { await reader.readWaitingForSlowServices() }
   }
@@ -102,7 +102,8 @@ package struct Diagnose: Sendable {
   func runOnFailingNodes(limit: Int) async -> [Diagnosis] {
     await reader.connections.closing {
       var health = await readHealth()
-      // The running command is ignored, because `repair` must not be advised to wait for itself.
+      // The dcosforge run in progress is ignored, because `repair` must not be advised to wait for
+      // itself.
       health.run = nil
       var all = [await diagnosis(of: health)]
       let first = health.firstCause

@@ -11,8 +11,8 @@ internal import FoundationEssentials
 extension Doctor {
   /// Checks the hypervisors and the cluster's objects on them.
   ///
-  /// `isComplete` is true if the image and the keys are available, which is required to compare
-  /// existing VMs with the cluster file.
+  /// `isComplete` is true if the OS image and the cluster's SSH keys are available, which is
+  /// required to compare existing VMs with the cluster file.
   func host(_ wanted: WantedCluster, isComplete: Bool) async -> [DoctorCheck] {
     let identity = ClusterIdentity(spec)
     let answers = await hypervisors.observed(
@@ -99,8 +99,8 @@ extension Doctor {
 
   /// Returns the observation with the free space of a local pool taken from its file system.
   ///
-  /// libvirt reports no free space before the pool exists. Afterward it includes the blocks that
-  /// are reserved for root (`f_bfree`), which QEMU cannot use.
+  /// libvirt reports no free space before the pool exists. Afterward, libvirt's figure includes the
+  /// blocks that are reserved for root (`f_bfree`), which QEMU cannot use.
   private func withLocalFreeSpace(
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
   ) -> ObservedHypervisor {

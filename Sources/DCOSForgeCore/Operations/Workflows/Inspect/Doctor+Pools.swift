@@ -20,7 +20,8 @@ extension Doctor {
       }
       let check = access(to: path, hypervisor, found.host, isInUse: isInUse)
       // The AppArmor check is skipped if running VMs show that the path works despite the stock
-      // policy. The SELinux check is skipped for data pools, which contain no console logs.
+      // policy. The SELinux check is skipped for the pools of data disks, which contain no console
+      // logs.
       let checksPolicy = found.host.confinement == .apparmor ? !isInUse : path == own
       guard checksPolicy else { return [check] }
       let real = hypervisor.isLocal ? DirectoryInfo(path: path).resolved : path

@@ -73,8 +73,6 @@ package struct Doctor: Sendable {
   /// Returns the prefix for a suggested command that needs root privileges.
   var sudo: String { workstation.isRoot ? "" : "sudo " }
 
-  /// Creates the operation.
-  ///
   /// `root` is the directory that contains the state directories of all clusters.
   package init(
     _ spec: ClusterSpec, root: String, hypervisors: Hypervisors, clock: any ForgeClock,
@@ -87,7 +85,6 @@ package struct Doctor: Sendable {
     self.workstation = workstation
   }
 
-  /// Runs all checks.
   package func examine() async -> [DoctorCheck] {
     let (keys, directory) = stateDirectory()
     let (image, contents) = await self.contents()
@@ -108,8 +105,8 @@ package struct Doctor: Sendable {
       guard workstation.missingPrograms.contains(program) else {
         return DoctorCheck(program.rawValue, on: Self.here, .ok, purpose)
       }
-      // A missing `tar` is only a warning, because it only prevents saving the evidence of a
-      // failure.
+      // A missing `tar` is only a warning, because its sole effect is that the diagnostic bundle of
+      // a failure cannot be saved.
       let state: HealthState = program == .tar ? .warn : .fail
       return DoctorCheck(program.rawValue, on: Self.here, state, "not installed: it \(purpose)")
         .fixed(by: "install it", ["\(sudo)apt-get install \(program.debianPackage)"])
@@ -138,7 +135,7 @@ package struct Doctor: Sendable {
     }
   }
 
-  /// Checks the state directory, and returns the cluster's keys with the result.
+  /// Checks the state directory, and returns the cluster's SSH keys with the result.
   ///
   /// The keys are nil if the check fails.
   private func stateDirectory() -> (ClusterKeys?, DoctorCheck) {

@@ -43,7 +43,7 @@ package struct Evidence: Sendable {
     var gaps: [(path: String, reason: String)] = []
   }
 
-  /// Collects the evidence within ``limit``.
+  /// Collects the diagnostic bundle within ``limit``.
   ///
   /// Anything that fails or times out is listed in the bundle's manifest.
   package func collect(occasion: String, local: [LocalFile]) async -> EvidenceBundle {
@@ -74,7 +74,7 @@ package struct Evidence: Sendable {
     return spec.nodes.compactMap { try? parts[$0.name]?.get() }
   }
 
-  /// Collects the evidence from one node.
+  /// Collects one node's part of the diagnostic bundle.
   ///
   /// If the node stops responding, the output received so far is kept.
   private func ask(_ node: NodeSpec, until deadline: Moment) async -> Part {
@@ -196,8 +196,8 @@ package struct Evidence: Sendable {
     }
     lines += table.lines + [""]
     lines += try await hypervisor.networks().map { "network \($0.name), active: \($0.isActive)" }
-    // The pool's contents are read before its state, because that scan stops a pool whose directory
-    // is missing.
+    // The pool's contents are read before its active state, because scanning the contents stops a
+    // pool whose directory is missing.
     let contents = try await hypervisor.poolContents(uuid: ClusterIdentity(spec).poolUUID)
     lines += try await hypervisor.pools().map { "pool \($0.name), active: \($0.isActive)" }
     if let contents {

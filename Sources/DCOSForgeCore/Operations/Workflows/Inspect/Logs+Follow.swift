@@ -62,8 +62,8 @@ extension Logs {
       }
     }
     guard let snapshot else { return }
-    // Following continues with the same redactor, because a multi-line secret may have started in
-    // the existing entries.
+    // The redactor that processed the existing entries also processes the new ones, because a
+    // multi-line secret may have started in the existing entries.
     let left = redactor
     let units = units(of: node, query)
     async let journal: Void = follow(
@@ -125,7 +125,8 @@ extension Logs {
   }
 }
 
-/// Parses the response to one follow request, and tracks the cursor that it has reached.
+/// Parses the response to one request to follow a log, and tracks the log cursor that the response
+/// has reached.
 private final class Exchange: Sendable {
   private struct State {
     var reading: LogReport

@@ -20,7 +20,7 @@ package struct Logs: Sendable {
     ///
     /// If it is nil, as many lines are read as the byte limit allows.
     package var lines: Int?
-    /// If this is nil, reading starts at the oldest entry.
+    /// Reading starts at this point in the log or, if it is nil, at the oldest entry.
     package var start: LogRequest.Start?
     package var isThisBootOnly = false
 

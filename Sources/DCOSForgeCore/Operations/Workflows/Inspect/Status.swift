@@ -17,8 +17,6 @@ package struct Status: Sendable {
   /// It is called only if a node reports a configuration that has to be checked for drift.
   package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
-  /// Creates the operation.
-  ///
   /// `deadline` is each node's total timeout for connecting and responding, and defaults to
   /// `limits.answer`.
   package init(
@@ -44,7 +42,7 @@ package struct Status: Sendable {
     }
   }
 
-  /// Returns `health` with the drift added that ``read()`` would report.
+  /// Returns `health` together with the configuration drift that ``read()`` would report.
   package func addingDrift(to health: ClusterHealth) async -> ClusterHealth {
     await reader.connections.closing { await withDrift(health) }
   }

@@ -21,8 +21,6 @@ package struct Wait: Sendable {
 
   private let reader: HealthReader
 
-  /// Creates the operation.
-  ///
   /// `deadline` is the timeout for each node, as it is in ``Status``.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil

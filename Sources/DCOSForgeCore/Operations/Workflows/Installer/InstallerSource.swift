@@ -5,7 +5,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Selects the node from which an installer is recovered, and a second node to compare it with.
+/// Selects the node from whose packages a DC/OS installer is rebuilt, and a second node to compare
+/// it with.
 struct InstallerSource: Sendable {
   let node: NodeSpec
   private(set) var second: NodeSpec?
@@ -14,8 +15,8 @@ struct InstallerSource: Sendable {
 
   /// Selects the nodes, and prefers agents because masters are busier.
   ///
-  /// Passing `chosen` also allows a cluster with mixed DC/OS versions, because its unfinished
-  /// upgrade may be the reason that the installer is needed.
+  /// If the operator names the source node in `chosen`, a cluster with mixed DC/OS versions is
+  /// accepted too, because its unfinished upgrade may be the reason that the installer is needed.
   init(
     _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
   ) async throws(ForgeError) {

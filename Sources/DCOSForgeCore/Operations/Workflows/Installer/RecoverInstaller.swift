@@ -109,7 +109,7 @@ package struct RecoverInstaller: Sendable {
 
   /// Warns about package files that differ between the nodes.
   ///
-  /// Throws if the source node's files may have been modified, unless the risk is accepted.
+  /// Throws if the source node's files may have been modified, unless `--accept-risk` was given.
   private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
     func names(_ files: (ComparedPackage) -> [String]) -> [String] {
       packages.flatMap(files).map { $0.printable.shortened(to: 200) }

@@ -8,10 +8,12 @@ import ForgePorts
 package import ForgeState
 import ForgeSupport
 
-/// `adopt` rebuilds a lost state directory from the VMs' metadata and from the nodes themselves.
+/// Implements `adopt`, which rebuilds a lost state directory from the VMs' metadata and from the
+/// nodes themselves.
 ///
-/// For each node, it saves the host key, authorizes the state directory's user key, and last records
-/// that key in the VM's metadata. In this order, the next run can finish an interrupted one.
+/// For each node, it saves the SSH host key, authorizes the state directory's user key, and finally
+/// records that user key in the VM's metadata. This order lets the next run finish an interrupted
+/// one.
 package struct Adopt: Sendable {
   private let spec: ClusterSpec
   private let stateDirectory: StateDirectory
@@ -20,7 +22,7 @@ package struct Adopt: Sendable {
 
   /// This timeout applies to reading the host key, and to authorizing the user key.
   private static let taskTimeout = Duration.seconds(30)
-  /// The limit is in bytes.
+  /// A private SSH host key that is downloaded from a node may have at most this many bytes.
   private static let keySizeLimit = 16 * 1024
 
   /// If `hasIdentity` is true, the context's shell logs in with the key of `--identity`.
@@ -36,13 +38,17 @@ package struct Adopt: Sendable {
   }
 
   package struct Prepared: Sendable {
-    /// The plan has a step for each node whose keys or generation are not recorded.
+    /// The plan has a step for each node whose SSH keys or generation (the number that each wipe
+    /// increments) are not recorded.
     ///
-    /// With `--identity`, it also has one for each existing machine.
+    /// With `--identity`, it also has one for each machine that dcosforge did not create.
     package let plan: Plan
     fileprivate let userLine: String
     fileprivate let machines: [Machine]
-    /// These are the generations of kept disks that differ from those in the state directory.
+    /// Maps each node that has disks but no VM to the generation of those disks, if the state
+    /// directory has a different one.
+    ///
+    /// Each wipe of a node increments its generation.
     fileprivate let kept: [NodeName: Int]
   }
 
@@ -53,7 +59,8 @@ package struct Adopt: Sendable {
     var metadata: VMMetadata
     /// This is the 32-byte public host key from the metadata, or nil if none is recorded.
     var hostKey: [UInt8]?
-    /// This is true if the state directory has both the host key and the generation.
+    /// This is true if the state directory has both the VM's SSH host key and its generation (the
+    /// number that each wipe increments).
     var isInStateDirectory: Bool
     /// This is true if the metadata records the state directory's user key.
     var acceptsUserKey: Bool
@@ -61,7 +68,7 @@ package struct Adopt: Sendable {
     var isIncomplete: Bool { record.disposableDiskReason != nil }
     var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
-    /// This is nil if the node needs no adoption.
+    /// Returns the reason why the node must be adopted, or nil if it needs no adoption.
     var adoptionReason: String? {
       if isIncomplete {
         return isInStateDirectory
@@ -132,9 +139,10 @@ package struct Adopt: Sendable {
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)
   }
 
-  /// Returns the latest generation of each node that has kept disks but no VM.
+  /// Returns the latest generation (the number that each wipe increments) of each node that has
+  /// disks but no VM.
   ///
-  /// Nodes for which the state directory already has that generation are left out.
+  /// Nodes for which the state directory already has that generation are omitted.
   private func keptGenerations(
     _ observed: ObservedCluster, _ identity: ClusterIdentity, _ keys: ClusterKeys
   ) -> [NodeName: Int] {
@@ -154,7 +162,9 @@ package struct Adopt: Sendable {
     }
   }
 
-  /// Returns nil if the node has no VM, or if a later generation is about to replace it.
+  /// Describes the node's VM for the adoption.
+  ///
+  /// Returns nil if the node has no VM, or if an unfinished wipe is about to replace it.
   private func machine(
     of node: NodeSpec, _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> Machine? {
@@ -205,7 +215,9 @@ package struct Adopt: Sendable {
 
   // MARK: Adopting
 
-  /// Adopts the nodes in parallel, and returns their failures in the report.
+  /// Adopts the nodes in parallel.
+  ///
+  /// A failure on a node is returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     let connections = NodeConnections(spec, keys: prepared.plannedKeys, shell: context.shell)
     let machines = Dictionary(prepared.machines.map { ($0.node.name, $0) }) { first, _ in first }
@@ -235,7 +247,10 @@ package struct Adopt: Sendable {
     return report
   }
 
-  /// Throws if the existing machine already belongs to another cluster.
+  /// Authorizes the user key on a machine that dcosforge did not create, and marks the machine as a
+  /// node of this cluster.
+  ///
+  /// Throws if the machine already belongs to another cluster.
   private func claim(
     _ node: NodeSpec, _ userLine: String, _ connections: NodeConnections
   ) async throws(ForgeError) -> StepOutcome {
@@ -265,7 +280,8 @@ package struct Adopt: Sendable {
   ) async throws(ForgeError) -> StepOutcome {
     let name = machine.node.name
     if machine.isIncomplete {
-      // The generation must be kept, because it is part of the names of the data disks.
+      // The node's generation number must be preserved, because it is part of the names of the data
+      // disks.
       try stateDirectory.retire([
         name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
       ])
@@ -318,7 +334,8 @@ package struct Adopt: Sendable {
     return key
   }
 
-  /// Authorizes the user key before recording it, so that the metadata never claims too much.
+  /// Authorizes the user key on the node and then records it in the VM's metadata, so that the
+  /// metadata never lists a key that the node does not accept.
   private func authorize(
     _ line: String, on machine: Machine, _ connections: NodeConnections
   ) async throws(ForgeError) -> String {
@@ -359,7 +376,9 @@ package struct Adopt: Sendable {
 }
 
 extension Adopt.Prepared {
-  /// The nodes are verified against the host keys in their VMs' metadata.
+  /// Returns the SSH keys with which the adoption connects to the nodes.
+  ///
+  /// The host keys are those in the VMs' metadata.
   fileprivate var plannedKeys: ClusterKeys {
     var keys = ClusterKeys(userPublicLine: userLine, hosts: [:])
     for machine in machines {

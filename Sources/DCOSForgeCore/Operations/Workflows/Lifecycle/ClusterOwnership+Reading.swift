@@ -5,8 +5,8 @@ package import ForgePlanning
 import ForgePorts
 
 extension ClusterOwnership {
-  /// Determines ownership from the cluster's VMs or, if it has none, from the kept disks in its
-  /// pools.
+  /// Determines the cluster's ownership from its VMs or, if it has none, from the disks that
+  /// earlier VMs left in its pools.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) async throws(ForgeError) -> ClusterOwnership {

@@ -9,15 +9,14 @@ package struct Destroy: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
   private let keepsImage: Bool
-  /// These keys are optional.
+  /// These SSH keys for the nodes are optional.
   ///
   /// Without them, the confirmation prompt cannot name the apps whose persistent volumes will be
   /// erased.
   package var keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
-  /// Creates the operation.
-  ///
-  /// If `keepingImage` is true, the pools are kept, with their base images and prepared layers.
+  /// If `keepingImage` is true, the pools are kept, with their base images and prepared layers
+  /// (backing images with preinstalled software).
   package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
     self.identity = ClusterIdentity(spec)
     self.context = context

@@ -4,8 +4,8 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Lists and deletes the kept disks that retired agents, replaced VMs and restored snapshots have
-/// left behind.
+/// Lists and deletes kept disks, which are the unattached disks that retired agents, replaced VMs
+/// and restored snapshots have left behind.
 package struct KeptDisks: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
@@ -15,9 +15,10 @@ package struct KeptDisks: Sendable {
     self.context = context
   }
 
-  /// Returns the kept disks and the unused prepared layers.
+  /// Returns the cluster's unattached disks, and the prepared layers (backing images) that no disk
+  /// uses.
   ///
-  /// Throws an error of category `refused` if a pool that may contain kept disks cannot be listed.
+  /// Throws an error of category `refused` if a pool that may contain such disks cannot be listed.
   package func list(
     warn: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (disks: [KeptDisk], layers: [UnusedLayer]) {
@@ -47,17 +48,19 @@ package struct KeptDisks: Sendable {
     for found in observed.hypervisors.values {
       if let pool = identity.inactivePools(found).first { throw .inactivePool(pool) }
     }
-    // Nodes whose VM was not found are excluded. Such a VM may be on an unreachable hypervisor, and
-    // may be using a disk in a shared pool or have left the last copy of its disk here.
+    // The disks of nodes whose VM was not found are not listed. Such a VM may be on an unreachable
+    // hypervisor, and may be using a disk in a shared pool or have left the last copy of its disk
+    // here.
     let unlocated = Set(observed.unlocatedNodes(of: spec).map(\.name))
     return observed.keptDisks.filter { !unlocated.contains($0.node) }.sorted {
       ($0.node, $0.generation, $1.purpose) < ($1.node, $1.generation, $0.purpose)
     }
   }
 
-  /// Erases the kept disks that `names` selects by volume name or node name.
+  /// Erases the unattached disks that `names` selects by volume name or node name.
   ///
-  /// If `names` is nil, all kept disks are erased, but no prepared layers.
+  /// If `names` is nil, all of the cluster's unattached disks are erased, but no prepared layers
+  /// (backing images).
   ///
   /// An agent is marked gone in Mesos when its last disk is erased. `keys` are needed to reach the
   /// masters for that.

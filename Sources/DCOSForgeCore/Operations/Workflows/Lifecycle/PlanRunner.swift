@@ -5,7 +5,10 @@ import ForgePlanning
 import ForgePorts
 import ForgeSteps
 
-/// The runner asks the operator once per command, and then allows only the losses that were agreed.
+/// Confirms a plan with the operator and runs it.
+///
+/// The operator is asked once per command. After that, the run may destroy or interrupt only what
+/// the operator agreed to.
 struct PlanRunner: Sendable {
   var context: ForgeContext
   private let delegate: any RunDelegate
@@ -15,13 +18,19 @@ struct PlanRunner: Sendable {
     self.delegate = delegate
   }
 
-  /// Throws the plan's first refusal, whereas the failures of steps are in the report.
+  /// Confirms the plan with the operator and runs it.
+  ///
+  /// If the plan is refused, the first reason is thrown. A failed step is returned in the report,
+  /// not thrown.
   func run(_ proposed: PreparedRun) async throws -> RunReport {
     let (confirmed, consent) = try await confirm(proposed)
     return try await apply(confirmed, within: consent)
   }
 
-  /// Returns the plan to run, which is a new one if the operator was asked, and the agreed losses.
+  /// Shows what the plan destroys or interrupts, and asks the operator if necessary.
+  ///
+  /// Returns the plan to run and the losses that the operator agreed to. After a prompt, the
+  /// returned plan is a fresh one.
   func confirm(_ prepared: PreparedRun) async throws(ForgeError) -> (PreparedRun, Consent) {
     let plan = prepared.plan
     let losses = plan.losses
@@ -35,7 +44,7 @@ struct PlanRunner: Sendable {
     case .preapproved:
       return (prepared, Consent(to: losses, and: .allButErasures))
     case .confirmedAtPrompt:
-      // A master may have failed while the prompt was open.
+      // The run is planned again, because a master may have failed while the prompt was open.
       let current = try await prepared.workflow.prepare()
       let consent = Consent(to: losses)
       try await check(current, within: consent)
@@ -57,14 +66,17 @@ struct PlanRunner: Sendable {
     return report
   }
 
-  /// Plans and runs a second time if a step finds the first plan outdated.
+  /// Records any wipe or snapshot restore as started, and runs the plan.
+  ///
+  /// If a step finds the plan outdated, it plans and runs a second time.
   func commitAndExecute(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> RunReport {
     let prepared = try await commit(prepared)
     let first = try await execute(prepared, within: consent, show: show)
     let isOutdated = first.records.contains { $0.failure?.disposition == .replan }
-    // A snapshot is never taken or reverted twice.
+    // A `snapshot` command is not planned and run a second time, so that a snapshot is never taken
+    // or reverted twice.
     guard isOutdated, !context.stop.isRaised, prepared.blueprint.request.command != .snapshot else {
       return first
     }
@@ -74,9 +86,10 @@ struct PlanRunner: Sendable {
     return second
   }
 
-  /// Runs a plan of `adopt`, which may have no losses.
+  /// Runs a plan of `adopt`, which is not allowed to destroy or interrupt anything.
   ///
-  /// `adopt` brings its own plan and steps, because it recovers the keys that `Observer` needs.
+  /// `adopt` supplies its own plan and steps, because normal planning uses `Observer`, which needs
+  /// the SSH keys that `adopt` recovers.
   func runAdoption(
     _ plan: Plan, of spec: ClusterSpec, over connections: NodeConnections,
     perform: @escaping Engine.Performer
@@ -92,7 +105,8 @@ struct PlanRunner: Sendable {
 
   /// Records a wipe or a snapshot restore in the VMs' metadata, so that a later run can finish it.
   ///
-  /// A wipe also gives its nodes a new generation and new host keys in the state directory.
+  /// A wipe also increments its nodes' generation numbers and gives them new SSH host keys in the
+  /// state directory.
   private func commit(_ prepared: PreparedRun) async throws(ForgeError) -> PreparedRun {
     guard let commit = prepared.plan.commit else { return prepared }
     let vms = prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
@@ -104,7 +118,8 @@ struct PlanRunner: Sendable {
       }
     }
     do throws(ForgeError) { try await write(commit.applied) } catch {
-      // No disk has changed yet, so the old metadata is put back, with any restore that it awaited.
+      // No disk has changed yet, so each VM's old metadata is put back, including any earlier
+      // snapshot restore that was pending in it.
       if case .restore = commit { try? await write { $0 } }
       throw error
     }
@@ -172,7 +187,7 @@ struct PlanRunner: Sendable {
 
   private func refusal(of plan: Plan, _ command: Command, within consent: Consent?) -> ForgeError? {
     if let refusal = plan.refusals.first {
-      // Only the first refusal is thrown, so the others must be shown here.
+      // Only the first reason for refusing the plan is thrown, so the others must be shown here.
       if plan.refusals.count > 1 { delegate.showRefusals(of: plan) }
       return refusal
     }

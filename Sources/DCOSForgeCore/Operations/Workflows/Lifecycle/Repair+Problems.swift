@@ -54,15 +54,15 @@ extension Repair {
     ).runOnFailingNodes(limit: Self.diagnosedNodes)
     let health = diagnoses[0].health
     guard !health.isHealthy else { return problems.isEmpty ? clockProblems(health) : problems }
-    // Nothing is repaired inside nodes if a refusal is unrelated to the known problems, because it
-    // may mean that the cluster file does not describe these nodes.
+    // Nothing is repaired inside nodes if the plan is refused for a reason unrelated to the
+    // problems found, because that may mean that the cluster file does not describe these nodes.
     let refusal = plan.refusals.first { refusal in
       refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
     }
     var inside = refusal == nil ? await nodeProblems(diagnoses) : []
     if problems.contains(where: { $0.resolution == .rebuild }) {
-      // A rebuild replaces the data of the surviving minority of masters, so repairing that data
-      // separately is unnecessary.
+      // Rebuilding the masters after the loss of their majority replaces the data of the survivors
+      // too, so repairing that data separately is unnecessary.
       inside.removeAll { !$0.hasQuorum || [.copyLog, .byHand].contains($0.resolution) }
     }
     // Changes in the cluster file are postponed, because applying them requires a quorum.
@@ -113,9 +113,9 @@ extension Repair {
 
   /// Returns a problem for each node whose clock must be stepped.
   ///
-  /// A difference from the workstation's clock alone counts only if the workstation is synchronized
-  /// by NTP and the nodes are behind it. A pause can only make a clock fall behind, so if the nodes
-  /// are ahead, the workstation may have been paused.
+  /// If the nodes agree with each other but not with the workstation, that counts only if the
+  /// workstation is synchronized by NTP and the nodes are behind it. A pause can only make a clock
+  /// fall behind, so if the nodes are ahead, the workstation may have been paused.
   private func clockProblems(_ health: ClusterHealth) -> [Problem] {
     let trustsWorkstation =
       wanted.workstation?.isClockSynchronised == true && health.isBehindWorkstation
@@ -130,8 +130,9 @@ extension Repair {
     guard problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) else {
       return problems
     }
-    // If the bootstrap node's clock is wrong, all other clocks are stepped too. Clocks are compared
-    // with their median, which is itself wrong if most of them have jumped.
+    // If the bootstrap node's clock is wrong, all other clocks are stepped too, even those that
+    // passed the check. The check compares each clock with the median of all, which is itself wrong
+    // if most of them have jumped.
     let others = health.nodes.filter { node in
       node[.clock]?.state.isGood == true && !problems.contains { $0.node == node.node }
     }
@@ -182,13 +183,14 @@ extension Repair {
     {
       return torn.map { Problem(.zooKeeperData, on: $0, seen: seen, .resync) }
     }
-    // Only as many masters are emptied as a quorum needs, so that the quorum includes every intact
-    // master. Running ZooKeeper is not proof of intact data, because a master that was just
-    // replaced runs it without any.
+    // ZooKeeper's data is reset on only as many masters as a quorum needs, so that the quorum
+    // includes every intact master. A running ZooKeeper is not proof of intact data, because a
+    // master that was just replaced runs it without any.
     let isKnown =
       intact.contains { $0.hasEmptyReplica == false } && intact.count + torn.count == masters.count
     let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
-    // A master that could not be queried may have all the data.
+    // Restoring a backup is advised only if every master could be queried, because one that could
+    // not may have all the data.
     let lastResort: Remedy =
       masters.contains { $0[.exhibitor]?.state == .unknown }
       ? .external(.fixNode, "fix the masters whose ZooKeeper `dcosforge status` cannot query")

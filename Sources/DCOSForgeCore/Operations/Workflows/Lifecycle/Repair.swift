@@ -8,11 +8,11 @@ import ForgePorts
 /// Finds where a cluster has drifted from what dcosforge created, and repairs whatever it can
 /// without losing the quorum.
 package struct Repair: Sendable {
-  /// This is the workflow for a round that repairs VMs.
+  /// This is the workflow for a round of `repair` that acts on VMs.
   ///
   /// Other rounds use a copy of its request with a different action.
   private(set) var workflow: Workflow
-  /// This is the observation in which the most recent problems were found.
+  /// This is the observed state of the cluster in which the most recent problems were found.
   var observed: ObservedCluster?
 
   package init(
@@ -122,7 +122,7 @@ package struct Repair: Sendable {
       }
       let (round, repaired) = try await repair.nextRound(fresh, among: problems, delegate)
       let report = try await PlanRunner(context, delegate).run(round)
-      // A VM that was replaced has a new host key.
+      // The SSH keys are reloaded, because a VM that was replaced has a new host key.
       if round.plan.commit != nil {
         repair.workflow.wanted.keys = try delegate.renewKeys(past: [:])
       }

@@ -3,9 +3,11 @@ package import ForgeModel
 import ForgePlanning
 
 extension Workflow {
-  /// Runs `wipe --keep-data-disks`, which asks once and then reimages one agent at a time.
+  /// Runs `wipe --keep-data-disks`, which asks for confirmation once and then reimages one agent at
+  /// a time.
   ///
-  /// Returns the last agent's report. After a failure, `stopped` receives the command that resumes.
+  /// Returns the last agent's report. After a failure, `stopped` receives the command line that
+  /// resumes the wipe.
   package func runAgentByAgent(
     delegate: some RunDelegate, stopped: (Remedy) -> Void = { _ in }
   ) async throws -> RunReport? {

@@ -2,7 +2,9 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// A refused confirmation has no case here, because it is thrown as an error.
+/// Tells how the operator approved a plan.
+///
+/// A declined confirmation has no case here, because it is thrown as an error.
 package enum Approval: Sendable {
   /// The command has `--yes`, so no time has passed since planning.
   case preapproved
@@ -10,9 +12,10 @@ package enum Approval: Sendable {
   case confirmedAtPrompt
 }
 
-/// The delegate gives a run access to the terminal and the state directory.
+/// Gives a run access to the terminal and the state directory.
 ///
-/// The simulation has its own delegate, so that `rehearse` and the tests take the real path.
+/// The simulation has its own delegate, so that `rehearse` and the tests run the same code as a
+/// real command.
 package protocol RunDelegate: Sendable {
   typealias Run = @Sendable (_ show: @escaping @Sendable (Plan) -> Void) async throws -> RunReport
 
@@ -32,12 +35,14 @@ package protocol RunDelegate: Sendable {
   /// Throws unless the operator agrees to the plan.
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
-  /// Moves each node to the generation after the given one, and returns the cluster's new keys.
+  /// Sets each wiped node's generation number to one more than the given one, and returns the
+  /// cluster's SSH keys with new host keys for those nodes.
   ///
   /// The change must be on disk before this returns.
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  /// Moves each node back to the given generation, and returns the cluster's keys for it.
+  /// Undoes a wipe's increment of each node's generation number by setting it to the given one, and
+  /// returns the cluster's SSH keys for those generations.
   ///
   /// The change must be on disk before this returns.
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys

@@ -4,7 +4,8 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// Implements the `snapshot` commands, each as a sequence of requests.
+/// Implements the `snapshot` commands, each as a sequence of runs, such as stopping the VMs and
+/// then taking their snapshots.
 package struct Snapshots: Sendable {
   private let wanted: WantedCluster
   private let context: ForgeContext

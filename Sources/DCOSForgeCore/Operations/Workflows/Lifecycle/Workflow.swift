@@ -3,14 +3,16 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Every command that changes a cluster takes its request through this path.
+/// Plans, confirms and runs the request of any command that changes a cluster.
 ///
-/// ``run(delegate:)`` has the order of a run, and `ConvergencePlanner.steps()` lists the steps of
-/// `up` and `wipe`.
+/// ``run(delegate:)`` shows the phases of a run in order, and `ConvergencePlanner.steps()` lists
+/// the steps of `up` and `wipe`.
 package struct Workflow: Sendable {
   let request: Request
   var replacement: Replacement
-  /// A committed wipe changes the host keys in here.
+  /// This is the desired state of the cluster.
+  ///
+  /// Its SSH host keys are replaced when a wipe is committed.
   var wanted: WantedCluster
   let context: ForgeContext
 
@@ -20,9 +22,11 @@ package struct Workflow: Sendable {
     self.wanted = wanted
     self.context = context
     guard [.stop, .start, .restart].contains(request.command) else { return }
-    // Starting and stopping must work even if the image or `genconf/` is missing.
+    // Only the specification and the keys are kept, because starting and stopping must work even if
+    // the OS image or `genconf/` is missing.
     self.wanted = WantedCluster(spec: wanted.spec, keys: wanted.keys)
-    // libvirt checks its own networks as it starts them, but not a bridge of the host.
+    // In bridge mode, the workstation's details are kept so that the bridge can be checked. libvirt
+    // checks its own networks as it starts them, but not a host bridge.
     if wanted.spec.network.mode == .bridge { self.wanted.workstation = wanted.workstation }
   }
 
@@ -31,16 +35,21 @@ package struct Workflow: Sendable {
     try await prepare(awaitingShutdowns: false).closeConnections()
   }
 
-  /// Throws the plan's first refusal, whereas the failures of steps are in the report.
+  /// Plans the request, confirms it with the operator and runs it.
+  ///
+  /// If the plan is refused, the first reason is thrown. A failed step is returned in the report,
+  /// not thrown.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     // 1. Read the hypervisors and the nodes, and plan what differs from the cluster file.
     let planned = try await prepare(canConfirm: delegate.canConfirm)
     // 2. If only broken VMs block the plan, plan again with their replacement.
     let proposed = try await planned.replacingBrokenVMs(delegate)
-    // 3. Stop at a refusal. Otherwise show the losses, and ask the operator if necessary.
+    // 3. Stop if the plan is refused. Otherwise show what it destroys or interrupts, and ask the
+    //    operator if necessary.
     let (confirmed, consent) = try await runner.confirm(proposed)
-    // 4. Commit a wipe, run the steps, and plan once more if a step finds the plan outdated.
+    // 4. Record any wipe as started, run the steps, and plan once more if a step finds the plan
+    //    outdated.
     return try await runner.apply(confirmed, within: consent)
   }
 
@@ -62,7 +71,8 @@ package struct Workflow: Sendable {
       observed.volumesLostByRebuild = await observer.volumes(unknownTo: masters)
       plan = self.planner(for: observed).plan()
     }
-    // A command that cannot be confirmed prints its losses without waiting for the masters.
+    // If the plan needs a confirmation that cannot be given, it will not run, so the masters'
+    // health is not read before the command prints what the plan would destroy.
     let mayRun = canConfirm || !plan.needsConfirmation
     let guards = AvailabilityGuards(plan, planner.blueprint, observed)
     if observed.masterHealth == nil, mayRun, guards.needsMasterHealth {
@@ -112,7 +122,7 @@ package struct Workflow: Sendable {
   }
 }
 
-/// A prepared run keeps a plan together with its inputs and the open connections to the nodes.
+/// Keeps a plan together with its inputs and the open connections to the nodes.
 struct PreparedRun: Sendable {
   var workflow: Workflow
   let observed: ObservedCluster
@@ -121,14 +131,17 @@ struct PreparedRun: Sendable {
   var connections: NodeConnections
   let servedInstaller: SHA256Sum?
 
-  /// Returns the plan, for a caller that only shows it.
+  /// Closes the connections to the nodes and returns the plan, for a caller that only shows it.
   @discardableResult
   func closeConnections() async -> Plan {
     await connections.close()
     return plan
   }
 
-  /// `up` and `repair` offer new VMs for the nodes that nothing else can repair.
+  /// Plans again with new VMs for the nodes that nothing else can repair, so that `up` and `repair`
+  /// can offer that replacement.
+  ///
+  /// Returns this run unchanged if there are no such nodes, or if the command is `wipe`.
   func replacingBrokenVMs(_ delegate: (any RunDelegate)?) async throws(ForgeError) -> PreparedRun {
     guard !plan.reimages.isEmpty, workflow.request.command != .wipe else { return self }
     await closeConnections()
@@ -140,7 +153,9 @@ struct PreparedRun: Sendable {
 }
 
 extension WantedCluster {
-  /// Throws a `configuration` error if the file cannot be downloaded.
+  /// Downloads the missing input file, and returns a copy of the desired cluster that includes it.
+  ///
+  /// Throws an error of category `configuration` if the file cannot be downloaded.
   fileprivate func downloading(
     _ missing: (file: InputFile, reason: MissingFile), _ planner: Planner, _ context: ForgeContext
   ) async throws(ForgeError) -> WantedCluster {

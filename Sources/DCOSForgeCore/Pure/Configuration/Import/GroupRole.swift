@@ -28,9 +28,10 @@ struct GroupRole: Hashable {
     self.certainty = certainty
   }
 
-  /// Returns nil if the name implies no role or contains unrelated words.
+  /// Infers the role from a group's name.
   ///
-  /// For example, `jenkins_slaves` is not a group of DC/OS agents.
+  /// Returns nil if the name implies no role or contains unrelated words. For example,
+  /// `jenkins_slaves` is not a group of DC/OS agents.
   init?(group: String) {
     let exact: [String: NodeRole] = [
       "masters": .master, "agents_private": .agent, "agents_public": .publicAgent,

@@ -77,7 +77,7 @@ struct InventoryReader {
   struct Setting {
     var text: String
     var line: Int
-    /// The definition with the highest rank wins.
+    /// If a variable is defined several times, the definition with the highest rank wins.
     ///
     /// A host's own variable ranks highest, then that of the deepest group, then that of the group
     /// whose name sorts last.
@@ -117,9 +117,10 @@ struct InventoryReader {
     "ansible_ssh_extra_args": "--jump or --ssh-config", "ansible_private_key_file": "--identity",
     "ansible_ssh_private_key_file": "--identity",
   ]
-  /// This limit bounds the work spent on repeated host ranges.
+  /// An inventory may expand to at most this many host entries, which bounds the work spent on
+  /// repeated host ranges.
   ///
-  /// It exceeds the node limit because a host may be in several groups.
+  /// The limit exceeds the maximum number of nodes because a host may be in several groups.
   private static let maximumEntries = 8 * NodeSet.maximumCount
   private static let maximumNesting = 32
   /// RFC 1035 limits a hostname to this many bytes.
