@@ -29,6 +29,24 @@ require_root() {
     PATH="$PATH:/usr/sbin:/sbin" "$(readlink -f "$0")" "$@"
 }
 
+# write_cluster_directory DIRECTORY: writes the lab's cluster as ordinary files, with the values of
+# the variables filled in. An existing directory has the user's edits, so it is left alone.
+write_cluster_directory() {
+  [ ! -e "$1" ] || return 0
+  local partial
+  partial=$(mktemp -d "$1.XXXXXX")
+  chmod 755 "$partial"
+  cp -r "$DCOSFORGE_LAB_GENCONF" "$partial/genconf"
+  {
+    echo "# The sizes suit the lab. A node of real DC/OS needs 8 GiB of memory or more."
+    perl -ne 'next if /^#|^  genconf:/;
+      s/\$\{env:(\w+)(?::-([^}]*))?\}/$ENV{$1} || $2/ge;
+      s/"(\w+)\[1-1\]"/${1}1/;
+      print' "$DCOSFORGE_CONFIG"
+  } >"$partial/dcosforge.yaml"
+  mv -T "$partial" "$1"
+}
+
 # os_release KEY: a value of os-release(5).
 os_release() { sed -n "s/^$1=//p" /etc/os-release 2>/dev/null | tr -d '"' || true; }
 

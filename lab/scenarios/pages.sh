@@ -6,8 +6,6 @@
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=1.11.13 start=healthy reads=docs/lifecycle.md,docs/tutorial.md
 
-prepare() { "$LAB_SOURCE/clients" --install; }
-
 # run_block KIND TEXT
 run_block() {
   local code=${1##*[!0-9]}
@@ -25,9 +23,11 @@ shows() {
   exit 1
 }
 
-# run_page FILE: the pages name files from the root of the repository.
+# run_page FILE: runs in a directory like that of `make lab-shell`.
 run_page() {
-  cd "$LAB_PROJECT" || exit
+  write_cluster_directory "$work/cluster"
+  cd "$work/cluster" || exit
+  unset DCOSFORGE_CONFIG
   local count=0 line before='' kind='' text=''
   while IFS= read -r line; do
     case $line in
@@ -44,7 +44,7 @@ run_page() {
       '```'*) kind=${line#'```'} text='' ;;
       *) text+=$line$'\n' ;;
     esac
-  done <"$1"
+  done <"$LAB_PROJECT/$1"
   [ $count -gt 0 ] || { echo "FAIL  $1 has no such block" >&2; exit 1; }
 }
 
