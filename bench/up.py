@@ -20,7 +20,6 @@ from collections.abc import Iterator
 from types import SimpleNamespace
 
 from critical_path import OWN_PARTS, own_seconds
-from machines import enter_lab
 from measuring import DCOSFORGE, HERE, Cost, said
 
 SCRIPT = HERE / "up.sh"
@@ -35,6 +34,22 @@ CHANGED_PARAMETER = "mesos_max_completed_tasks_per_framework: '500'"
 Timings = Iterator[tuple[str, float]]  # a case and its seconds
 Round = dict[tuple[str, str], float]  # seconds by side and case
 Costs = dict[str, dict[str, list[SimpleNamespace]]]  # of all rounds, by case and side
+
+
+def enter_lab(*releases: str) -> None:
+    """Builds these releases and repeats this command inside the lab, unless it is there already."""
+    if "DCOSFORGE_LAB_URI" in os.environ:
+        return
+    os.environ.setdefault("DCOSFORGE_LAB", str(HERE.parent / ".lab-bench"))
+    os.environ["DCOSFORGE"] = str(DCOSFORGE)  # The lab would take a newer debug build.
+    lab = HERE.parent / "lab/lab"
+    subprocess.run([lab, "deps"], check=True)
+    for release in releases:
+        environment = os.environ | {"DCOSFORGE_LAB_RELEASE": release}
+        subprocess.run([lab, "build"], check=True, env=environment)
+    status = subprocess.run([lab, "run", *sys.argv], check=False).returncode
+    subprocess.run([lab, "down"], check=True)
+    sys.exit(status)
 
 
 def new_log(name: str) -> pathlib.Path:
