@@ -33,7 +33,7 @@ struct Session {
   var unreachable: [String: ForgeError] = [:]
   /// This is true if the command creates a plan.
   ///
-  /// Such a command never logs in to the old VM of an unfinished wipe.
+  /// Its shell does not fall back to the host key of the old VM of an unfinished wipe.
   var isPlanning = false
   /// A command sets this to false if its own output already reports unfinished wipes.
   var warnsOfWipes = true

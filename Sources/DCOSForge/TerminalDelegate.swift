@@ -38,10 +38,10 @@ struct TerminalDelegate: RunDelegate {
     return .confirmedAtPrompt
   }
 
-  func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try session.stateDirectory.save(userKey: session.user)
     let before = try session.current.keys
-    try session.stateDirectory.retire(generations)
+    try session.stateDirectory.advanceGenerations(past: generations)
     // Until the wipe has removed the old VMs, `ssh` must accept their host keys as well as the new
     // ones.
     let old = before.hosts.filter { generations[$0.key] != nil }.mapValues(\.key.publicBytes)

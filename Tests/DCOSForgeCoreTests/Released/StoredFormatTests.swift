@@ -263,8 +263,8 @@ private struct StoredCluster: Sendable {
     }
     let before = stored.volumes
     let report = try stored.run { wanted, context in
-      let delegate = UnattendedDelegate(renewKeys: { (generations) throws(ForgeError) in
-        try stored.directory.retire(generations)
+      let delegate = UnattendedDelegate(commitNextGenerations: { (generations) throws(ForgeError) in
+        try stored.directory.advanceGenerations(past: generations)
         return try stored.directory.keys(for: wanted.spec).all
       })
       let request = Request(.wipe([wanted.spec.nodes[2].name], .cluster(until: .health)))

@@ -23,7 +23,7 @@ import Testing
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
-    try directory.retire([node: 0])
+    try directory.advanceGenerations(past: [node: 0])
     let after = try directory.keys(for: spec).all.hosts
     #expect(before[node]?.generation == 1 && after[node]?.generation == 2)
     #expect(before[node]?.key != after[node]?.key)
@@ -41,7 +41,7 @@ import Testing
     }
     let first = try open("qemu:///system", host: "a")
     let second = try open("qemu+ssh://b/system", host: "b")
-    try second.retire([node: 1])
+    try second.advanceGenerations(past: [node: 1])
     #expect(try first.keys(for: spec).all.hosts[node]?.generation == 1)
     let alias = try open("qemu+ssh://root@b.example/system?keyfile=k", host: "b")
     #expect(try alias.keys(for: spec).all.hosts[node]?.generation == 2)
@@ -74,7 +74,7 @@ import Testing
   @Test func renewingANodeAdvancesItsGenerationPastThatOfItsExistingVM() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
-    try directory.retire([node: 6])
+    try directory.advanceGenerations(past: [node: 6])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 7)
   }
 
@@ -181,7 +181,7 @@ import Testing
       #expect(keys.faults[node]?.advice.hasSuffix("dcosforge adopt") == true)
       #expect(keys.hosts == before.filter { $0.key != node })
     }
-    #expect(throws: ForgeError.self) { try directory.retire([node: 1]) }
+    #expect(throws: ForgeError.self) { try directory.advanceGenerations(past: [node: 1]) }
     try directory.removeCorruptFiles(of: spec.nodes)
     #expect(try directory.keys(for: spec).all.hosts == before)
   }
@@ -189,7 +189,7 @@ import Testing
   @Test func renewingANodeIsRefusedAtTheMaximumGeneration() throws {
     let scratch = try Scratch()
     let error = #expect(throws: ForgeError.self) {
-      try directory(scratch).retire([node: VMMetadata.generations.upperBound])
+      try directory(scratch).advanceGenerations(past: [node: VMMetadata.generations.upperBound])
     }
     #expect(error?.category == .refused)
   }
@@ -217,10 +217,10 @@ import Testing
     let obstacle = "\(directory.path)/hosts/\(node)-2"
     try FileManager.default.createDirectory(
       atPath: obstacle + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try directory.retire([node: 0]) }
+    #expect(throws: ForgeError.self) { try directory.advanceGenerations(past: [node: 0]) }
     #expect(try directory.keys(for: spec).all.hosts == before)
     try FileManager.default.removeItem(atPath: obstacle)
-    try directory.retire([node: 0])
+    try directory.advanceGenerations(past: [node: 0])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 2)
   }
   @Test func advancingTheGenerationsOfSeveralNodesIsAtomic() throws {
@@ -236,7 +236,7 @@ import Testing
     let decision = "\(directory.path)/hosts/decided"
     try FileManager.default.createDirectory(
       atPath: decision + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try directory.retire(both) }
+    #expect(throws: ForgeError.self) { try directory.advanceGenerations(past: both) }
     try FileManager.default.removeItem(atPath: decision)
     #expect(try directory.keys(for: spec).all.hosts == before)
 
@@ -244,7 +244,7 @@ import Testing
     // generations, is written.
     try PrivateFile.write("\(names[0]) 2\n\(names[1]) 2\n".utf8, to: decision)
     #expect(try generations() == [2, 2, 1])
-    try directory.retire([names[2]: 4])
+    try directory.advanceGenerations(past: [names[2]: 4])
     #expect(try generations() == [2, 2, 5])
     #expect(!FileManager.default.fileExists(atPath: decision))
   }
@@ -253,7 +253,7 @@ import Testing
     let directory = try directory(scratch)
     let names = spec.nodes.map(\.name)
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for name in names { group.addTask { try directory.retire([name: 2]) } }
+      for name in names { group.addTask { try directory.advanceGenerations(past: [name: 2]) } }
       try await group.waitForAll()
     }
     let hosts = try directory.keys(for: spec).all.hosts

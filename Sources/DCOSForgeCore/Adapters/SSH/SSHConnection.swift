@@ -35,8 +35,8 @@ package final class SSHConnection: CommandChannel {
   /// Runs a command line in the node's login shell.
   ///
   /// If `input` is nil, standard input is empty. `output` is called from the calling task with each
-  /// chunk as it arrives. While it runs, at most 256 KiB more is read from the node. If `collects`
-  /// is false, the result contains no output, and memory use stays bounded.
+  /// chunk as it arrives. While it runs, at most 256 KiB more is read from the node. If
+  /// `collectsOutput` is false, the result contains no output, and memory use stays bounded.
   ///
   /// Throws a `configuration` error if the quoted command line exceeds
   /// ``RemoteCommand/lengthLimit``.

@@ -126,13 +126,13 @@ extension StateDirectory {
 
   /// Gives each node a new host key and a generation (wipe counter) beyond that of its existing VM.
   ///
-  /// `standing` maps each node to the generation of that VM.
+  /// `current` maps each node to the generation of that VM.
   ///
   /// The change is atomic across all nodes. The new host keys are saved first. Renaming a single
   /// file with all new generations then commits the change, after which each node's own generation
   /// file is updated.
-  package func retire(_ standing: [NodeName: Int]) throws(ForgeError) {
-    try Self.deciding.withLock { (_) throws(ForgeError) in try commitGenerations(standing) }
+  package func advanceGenerations(past current: [NodeName: Int]) throws(ForgeError) {
+    try Self.deciding.withLock { (_) throws(ForgeError) in try commitGenerations(current) }
   }
 
   /// This lock serializes changes to the nodes' generations (wipe counters), because `adopt`

@@ -93,7 +93,7 @@ struct ConvergencePlanner {
     var plan = Plan(
       ordering: steps, refusals: (blocking + replaceable).map(\.error),
       warnings: warnings(nodeStates),
-      reimages: blocking.isEmpty ? replaceable.compactMap(\.brokenVM) : [], unseen: unseen)
+      nodesNeedingNewVM: blocking.isEmpty ? replaceable.compactMap(\.brokenVM) : [], unseen: unseen)
     plan.placement = inventory.placement
     plan.rebuildsMasters = recovery.rebuild != nil
     plan.warnings += files.warnings + recovery.warnings + plan.blockedKeysWarnings
@@ -134,7 +134,8 @@ struct ConvergencePlanner {
       machines.removals.needsQuorumGuard($0)
         && $0.vm?.metadata.pending.contains(.uninstalled) == false
     }
-    steps += erasure.steps(selected, after: steps.withoutLayers, guarding: masters.map(\.node.name))
+    steps += erasure.steps(
+      selected, requiring: steps.withoutLayers, guarding: masters.map(\.node.name))
     var plan = Plan(
       ordering: steps, refusals: vms.machineRefusals(selected) + vms.removedNodeRefusals,
       warnings: warnings(selected) + files.warnings, unseen: unseen)
@@ -155,7 +156,7 @@ struct ConvergencePlanner {
     let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
     // 1. Create the network and the storage pool, and upload the base image.
     var steps = hosts.sharedSteps(nodeStates) + hosts.migrationSteps(nodeStates)
-    var allEarlier: [PlannedStep] { steps.withoutLayers }
+    func stepsSoFar() -> [PlannedStep] { steps.withoutLayers }
     // 2. Remove each VM that is replaced, create or start the VMs, and prepare their systems.
     steps += machines.withLayers(nodeStates, installation.packagesForLayers).flatMap {
       nodeSteps($0) + settings.steps($0)
@@ -166,8 +167,8 @@ struct ConvergencePlanner {
     steps += recovery.steps(nodeStates) + nodeStates.flatMap(reimages.steps)
     // 5. Apply new attributes and VM sizes, and retire the agents that left the cluster file.
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
-    steps += restarts.steps(nodeStates, after: allEarlier.map(\.id))
-    steps += machines.removals.retirementSteps(after: allEarlier.map(\.id))
+    steps += restarts.steps(nodeStates, after: stepsSoFar().map(\.id))
+    steps += machines.removals.retirementSteps(requiring: stepsSoFar().map(\.id))
     // 6. Make removals wait until the node is known to be able to rejoin, which needs a quorum.
     if recovery.rebuild == nil {
       steps = RejoinGates(blueprint: inventory.blueprint, nodeStates: nodeStates).applied(to: steps)
@@ -175,14 +176,14 @@ struct ConvergencePlanner {
       steps = recovery.installingSurvivorsFirst(steps)
     }
     // 7. Check the cluster's health, and run a trial task on each new agent.
-    var health = step.health(after: allEarlier, excluding: observed.uninspected)
+    var health = step.health(requiring: stepsSoFar(), excluding: observed.uninspected)
     if !observed.uninspected.isEmpty { health.reason += " on the selected nodes" }
     let trial = TrialPlanner(
       request: request, spec: spec, owned: inventory.owned, nodeStates: nodeStates,
       uninspected: observed.uninspected, hasLostMajority: recovery.lostMajority != nil, step: step)
     steps += [health] + trial.steps
-    // 8. Erase the old disks of wiped nodes, which comes last so that a failed wipe can be undone.
-    return steps + erasure.steps(nodeStates, after: allEarlier)
+    // 8. Erase the old disks of wiped nodes, last, so that a failed wipe still has them.
+    return steps + erasure.steps(nodeStates, requiring: stepsSoFar())
   }
 
   private func nodeRefusals() -> [Refusal] {

@@ -47,10 +47,10 @@ package struct Plan: Hashable, Sendable {
   package var refusals: [ForgeError]
   /// Warnings are shown to the operator, but do not stop the run.
   package var warnings: [String]
-  /// These nodes can be repaired only by a reimage.
+  /// These nodes can be repaired only by replacing their VMs.
   ///
-  /// The list is empty unless reimaging them resolves every refusal.
-  package var reimages: [NodeName]
+  /// The list is empty unless that resolves every refusal.
+  package var nodesNeedingNewVM: [NodeName]
   /// This maps each running node that did not respond to the text of its connection failure.
   ///
   /// The steps that are planned for such a node may turn out to be unnecessary.
@@ -97,12 +97,12 @@ package struct Plan: Hashable, Sendable {
 
   package init(
     steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],
-    reimages: [NodeName] = [], unseen: [NodeName: String] = [:]
+    nodesNeedingNewVM: [NodeName] = [], unseen: [NodeName: String] = [:]
   ) {
     self.steps = steps
     self.refusals = refusals
     self.warnings = warnings
-    self.reimages = reimages
+    self.nodesNeedingNewVM = nodesNeedingNewVM
     self.unseen = unseen
   }
 
@@ -151,11 +151,12 @@ package struct Plan: Hashable, Sendable {
   /// with a refusal and no steps.
   init(
     ordering steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],
-    reimages: [NodeName] = [], unseen: [NodeName: String] = [:]
+    nodesNeedingNewVM: [NodeName] = [], unseen: [NodeName: String] = [:]
   ) {
     do throws(ForgeError) {
       self.init(
-        steps: try Self.ordered(steps), refusals: refusals, warnings: warnings, reimages: reimages,
+        steps: try Self.ordered(steps), refusals: refusals, warnings: warnings,
+        nodesNeedingNewVM: nodesNeedingNewVM,
         unseen: unseen)
     } catch {
       self.init(steps: [], refusals: [error] + refusals, warnings: warnings, unseen: unseen)

@@ -77,7 +77,7 @@ package struct Planner: Sendable {
     plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
     if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
       plan.refusals = [refusal]
-      plan.reimages = []
+      plan.nodesNeedingNewVM = []
     }
     return plan
   }

@@ -21,7 +21,7 @@ struct SimulatedOperator: RunDelegate {
 
   func confirm(_ plan: Plan) -> Approval { .preapproved }
 
-  func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)
   }
 

@@ -99,7 +99,7 @@ struct AdoptionBench {
     let report = try Simulation.run(on: cluster) { _ in
       let request = Request(.wipe(nodes.map(\.name), .machines(of: nodes.map(\.name))), force: true)
       let delegate = SimulatedOperator(invariants: invariants) { (generations) throws(ForgeError) in
-        try stateDirectory.retire(generations)
+        try stateDirectory.advanceGenerations(past: generations)
         return try stateDirectory.keys(for: spec).all
       } restore: { _ in
         keys.all
@@ -401,7 +401,7 @@ struct AdoptionBench {
     let bench = try AdoptionBench(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
-    try stateDirectory.retire([Samples.name("lxb001"): 1])
+    try stateDirectory.advanceGenerations(past: [Samples.name("lxb001"): 1])
     let error = #expect(throws: ForgeError.self) { try bench.up(stateDirectory) }
     #expect(error?.advice.contains("dcosforge adopt") == true)
     #expect(try bench.adopt(stateDirectory).status == .success)
@@ -414,7 +414,7 @@ struct AdoptionBench {
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
-    try stateDirectory.retire([Samples.name("lxb001"): 1])
+    try stateDirectory.advanceGenerations(past: [Samples.name("lxb001"): 1])
     let report = try bench.adopt(stateDirectory)
     #expect(report.plan.steps.isEmpty)
     #expect(report.plan.warnings.map { $0.contains("`dcosforge wipe lxb001 --undo`") } == [true])

@@ -205,7 +205,7 @@ import Testing
     let plan = try Simulation.run(on: bench.cluster) { cluster in
       try await Workflow(Request(), wanted, context: cluster.context()).plan()
     }.value
-    #expect(plan.reimages == [agent])
+    #expect(plan.nodesNeedingNewVM == [agent])
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success)
   }
 

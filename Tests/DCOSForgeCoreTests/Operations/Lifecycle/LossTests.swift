@@ -227,7 +227,8 @@ import Testing
       return .confirmedAtPrompt
     }
 
-    func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
+    {
       throw ForgeError(.internalFault, "no keys to renew")
     }
 

@@ -93,7 +93,7 @@ import Testing
     try bench.up(directory)
     let disk = try bench.record("lxb001").diskPath
     _ = bench.cluster.applyAccident(.undefined(agent))
-    try directory.retire([agent: 1])
+    try directory.advanceGenerations(past: [agent: 1])
     #expect(try bench.adopt(directory).status == .success)
     #expect(try bench.wanted(directory).keys.hosts[agent]?.generation == 1)
     try bench.up(directory)

@@ -120,7 +120,8 @@ import Testing
       return .confirmedAtPrompt
     }
 
-    func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
+    {
       throw ForgeError(.internalFault, "the wipe was committed")
     }
 

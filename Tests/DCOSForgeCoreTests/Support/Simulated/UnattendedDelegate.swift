@@ -34,12 +34,12 @@ final class UnattendedDelegate: RunDelegate {
   init(
     yes: Bool = true, ring: KeyRing? = nil,
     beforeRun: @escaping @Sendable () async throws -> Void = {},
-    renewKeys: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
+    commitNextGenerations: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
   ) {
     canConfirm = yes
     self.beforeRun = beforeRun
     self.ring = ring
-    renew = renewKeys
+    renew = commitNextGenerations
   }
 
   var isAttended: Bool { false }
@@ -60,7 +60,7 @@ final class UnattendedDelegate: RunDelegate {
     return .preapproved
   }
 
-  func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)
   }
 

@@ -119,7 +119,8 @@ package struct PlanText: Sendable {
   /// Returns the plan's last line, which counts its changes and checks, or its refusals.
   package var summary: String {
     guard plan.refusals.isEmpty else {
-      let way = plan.reimages.isEmpty || command != "up" ? "will not run" : "offers to reimage"
+      let way =
+        plan.nodesNeedingNewVM.isEmpty || command != "up" ? "will not run" : "offers to reimage"
       return "Refused: \(plan.refusals.count.of("problem")) to fix; \(command) \(way)."
     }
     if !plan.restoredGenerations.isEmpty {

@@ -19,7 +19,7 @@ struct QuorumStep: Step {
     // checks that the quorum would survive before it stops or removes one of these masters.
     try await context.machines.updateMetadata(of: masters) { $0.awaitsQuorumVerification = false }
     // The masters are marked as installed only after all of them are marked as having had a quorum.
-    // Otherwise, after a power cut, one installed master among masters without that mark would look
+    // Otherwise, after a power cut, one installed master among masters without that flag would look
     // like the survivor of a lost majority.
     try await context.machines.updateMetadata(of: masters) {
       $0.pending.subtract([.installation, .recovery])

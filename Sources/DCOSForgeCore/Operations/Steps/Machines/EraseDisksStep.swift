@@ -5,9 +5,9 @@ import ForgeSupport
 /// Erases the old disks of the nodes that this run has wiped.
 struct EraseDisksStep: Step {
   let disks: [VolumeID]
-  /// These masters were wiped.
+  /// The old disks of these wiped masters are erased only if the other masters have a quorum.
   ///
-  /// Their old disks are erased only if the other masters still have a quorum.
+  /// The list is empty if a `health` step precedes this one, as it does with `--rejoin`.
   let masters: [NodeSpec]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -45,7 +45,8 @@ package struct Trial: Sendable {
     let domains = try? await context.hypervisors.domains()
     for (_, metadata) in ClusterIdentity(spec).owned(among: domains ?? [])
     where metadata.pendingSnapshotRestore != nil || metadata.isReimaging {
-      return "a restore is pending on \(metadata.node)"
+      let work = metadata.isReimaging ? "reimage" : "restore"
+      return "a \(work) is pending on \(metadata.node)"
     }
     return health.verdict == .down ? "the cluster is down" : nil
   }

@@ -232,7 +232,7 @@ package struct Adopt: Sendable {
         if let key = stateDirectory.hostKey(of: node, generation: generation) {
           try stateDirectory.adopt(key, of: node, generation: generation)
         } else {
-          try stateDirectory.retire([node: generation - 1])
+          try stateDirectory.advanceGenerations(past: [node: generation - 1])
         }
         return .changed("generation \(generation): `dcosforge up` will return it to its disks")
       }
@@ -282,7 +282,7 @@ package struct Adopt: Sendable {
     if machine.isIncomplete {
       // The node's generation number must be preserved, because it is part of the names of the data
       // disks.
-      try stateDirectory.retire([
+      try stateDirectory.advanceGenerations(past: [
         name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
       ])
       return .changed("VM creation was interrupted: `dcosforge up` will recreate it")

@@ -103,10 +103,10 @@ struct PlanRunner: Sendable {
     }
   }
 
-  /// Records a wipe or a snapshot restore in the VMs' metadata, so that a later run can finish it.
+  /// Commits a wipe or a snapshot restore, so that a later run can finish it.
   ///
-  /// A wipe also increments its nodes' generation numbers and gives them new SSH host keys in the
-  /// state directory.
+  /// Both are first recorded in the VMs' metadata. A wipe is committed only once the state
+  /// directory has its nodes' next generations. Before that point, the next `up` cancels it.
   private func commit(_ prepared: PreparedRun) async throws(ForgeError) -> PreparedRun {
     guard let commit = prepared.plan.commit else { return prepared }
     let vms = prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
@@ -126,7 +126,7 @@ struct PlanRunner: Sendable {
     guard case .wipe(let wipe) = commit else { return prepared }
     await prepared.connections.close()
     var wanted = prepared.blueprint.wanted
-    wanted.keys = try delegate.renewKeys(past: wipe.generations)
+    wanted.keys = try delegate.commitNextGenerations(past: wipe.generations)
     var committed = prepared
     committed.workflow.wanted.keys = wanted.keys
     committed.workflow.replacement.isCommitted = true

@@ -39,7 +39,7 @@ package protocol RunDelegate: Sendable {
   /// cluster's SSH keys with new host keys for those nodes.
   ///
   /// The change must be on disk before this returns.
-  func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
   /// Undoes a wipe's increment of each node's generation number by setting it to the given one, and
   /// returns the cluster's SSH keys for those generations.

@@ -143,11 +143,11 @@ struct PreparedRun: Sendable {
   ///
   /// Returns this run unchanged if there are no such nodes, or if the command is `wipe`.
   func replacingBrokenVMs(_ delegate: (any RunDelegate)?) async throws(ForgeError) -> PreparedRun {
-    guard !plan.reimages.isEmpty, workflow.request.command != .wipe else { return self }
+    guard !plan.nodesNeedingNewVM.isEmpty, workflow.request.command != .wipe else { return self }
     await closeConnections()
     if !workflow.request.replacesMissingDisks { delegate?.showRefusals(of: plan) }
     var workflow = workflow
-    workflow.replacement.nodes = Set(plan.reimages)
+    workflow.replacement.nodes = Set(plan.nodesNeedingNewVM)
     return try await workflow.prepare(reusing: observed)
   }
 }

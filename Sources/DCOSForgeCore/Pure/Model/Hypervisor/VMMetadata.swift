@@ -48,8 +48,7 @@ package struct VMMetadata: Hashable, Sendable {
   ///
   /// dcosforge 0.3.0 and earlier did not record it.
   package var clusterID: String?
-  /// This is the unfinished work on the VM, which a run has started or committed to, and which any
-  /// later run finishes.
+  /// These states record unfinished work on the VM, so that a later run can finish or undo it.
   package var pending: Set<PendingWork> = []
   /// The Mesos leader last listed the agent under this ID.
   ///
@@ -94,7 +93,7 @@ package struct VMMetadata: Hashable, Sendable {
     ///
     /// This state is set together with `disks`.
     case newDisks = "new-disks"
-    /// The agent was drained for a restart, and must be reactivated.
+    /// The agent may have been drained, and must be reactivated if it returns to the cluster.
     case reactivation
     /// The VM was resized, and the node has not yet been seen to rejoin the cluster.
     case rejoin
@@ -106,7 +105,10 @@ package struct VMMetadata: Hashable, Sendable {
     ///
     /// This state appears only in the copy of the metadata that is stored in a pool.
     case superseded
-    /// The operator has agreed to replace the VM, and its disks will be kept.
+    /// The operator has agreed to replace the VM.
+    ///
+    /// This takes effect once the state directory has the node's next generation. Only a `wipe`
+    /// that names the node erases the old disks; any other command keeps them.
     case replacement
     /// The `wipe` command started the VM's replacement, but this state does not permit a later run
     /// to erase anything.
@@ -119,7 +121,7 @@ package struct VMMetadata: Hashable, Sendable {
     case missingDisk = "missing-disk"
     /// The agent's ID may have been marked gone in Mesos.
     ///
-    /// This state is set together with `replacement`.
+    /// This state is set just before that happens, and remains if the replacement is canceled.
     case gone
     /// The master to be replaced had no finished DC/OS installation that could be lost.
     ///

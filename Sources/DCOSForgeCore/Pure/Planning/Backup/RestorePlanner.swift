@@ -37,7 +37,7 @@ struct RestorePlanner {
     }
     let warnings = planOverlay(&steps, masters, agents)
     return Plan(
-      ordering: steps + [step.health(after: steps)], refusals: refusals, warnings: warnings)
+      ordering: steps + [step.health(requiring: steps)], refusals: refusals, warnings: warnings)
   }
 
   /// Decides whether to restore the overlay network's subnets, updates the steps accordingly, and

@@ -1,6 +1,8 @@
 import ForgeModel
 
-/// The table of properties and dependencies for each kind of step, in execution order.
+/// The table of properties and dependencies for each kind of step, grouped by stage.
+///
+/// Only the dependencies decide the order in which steps run.
 ///
 /// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows the
 /// table.

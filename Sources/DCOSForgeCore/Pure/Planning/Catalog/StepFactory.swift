@@ -49,7 +49,7 @@ final class StepFactory: Sendable {
     return step
   }
 
-  func health(after steps: [PlannedStep], excluding nodes: Set<NodeName> = []) -> PlannedStep {
+  func health(requiring steps: [PlannedStep], excluding nodes: Set<NodeName> = []) -> PlannedStep {
     self(.health, reason: "verify that every component is healthy", requires: steps.map(\.id))
       .with(.health(excluded: nodes))
   }

@@ -16,7 +16,7 @@ package struct StepRow: Sendable {
   package let typicalDuration: Duration
   /// This computes the step's timeout, which covers all of its attempts.
   package let limit: @Sendable (LimitSpec) -> Duration
-  /// This is false for a step that only checks or waits.
+  /// This is false for a step that checks or waits, even if it updates the VMs' metadata.
   package let changes: Bool
   /// The step may cause only these kinds of loss.
   ///
@@ -98,9 +98,11 @@ package struct StepRow: Sendable {
     case all(StepKind, of: Nodes)
     /// Waits for the steps of this kind that the planner selects within the group.
     ///
-    /// The string describes the selection for the documentation.
+    /// The planner adds these dependencies itself, and the string describes them for the manual.
     case some(StepKind, of: Nodes, String)
     /// Waits for every step of every other kind, except the listed kinds.
+    ///
+    /// The planner adds these dependencies itself.
     case everything(but: [StepKind])
     /// If the same run reinstalls the node, waits for the steps that verify that the node can be
     /// reinstalled (``RejoinGates``).

@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// Adds dependencies so that a node is erased only after the steps that verify that it can be
-/// reinstalled.
+/// Adds dependencies so that a node is taken down only after the steps that verify that it can
+/// be reinstalled.
 struct RejoinGates {
   static let kinds: [StepKind] = [.baseImage, .serve, .verifyServed, .quorum]
 
@@ -16,18 +16,18 @@ struct RejoinGates {
     guard hasEnsemble, blueprint.request.extent.lastStage >= .quorum else { return steps }
     let forced =
       blueprint.request.force ? blueprint.replacement.nodes.union(blueprint.request.reimaging) : []
-    let erasures = steps.indices.filter { index in
+    let takedowns = steps.indices.filter { index in
       let id = steps[index].id
       return id.node.map(forced.contains) == false
         && id.kind.row.requires.contains { if case .rejoinGates = $0 { true } else { false } }
     }
-    guard !erasures.isEmpty else { return steps }
+    guard !takedowns.isEmpty else { return steps }
     var steps = steps
     for gate in steps.map(\.id) where Self.kinds.contains(gate.kind) {
       // Steps that the verifying step itself depends on do not wait for it, which avoids a cycle.
       // For example, `quorum` needs a master that is being replaced.
       let needed = ancestors(of: gate, among: steps)
-      for index in erasures
+      for index in takedowns
       where !needed.contains(steps[index].id) && !steps[index].requires.contains(gate) {
         steps[index].requires.append(gate)
       }

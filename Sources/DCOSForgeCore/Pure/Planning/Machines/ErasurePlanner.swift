@@ -62,7 +62,7 @@ struct ErasurePlanner {
   ///
   /// Before it erases the old disks of `masters`, that step checks the quorum again.
   func steps(
-    _ nodeStates: [NodeState], after others: [PlannedStep], guarding masters: [NodeName] = []
+    _ nodeStates: [NodeState], requiring others: [PlannedStep], guarding masters: [NodeName] = []
   ) -> [PlannedStep] {
     let losses = nodeStates.filter { !erasesDisksFirst(for: $0.node.name) }.flatMap(losses)
     guard !losses.isEmpty else { return [] }

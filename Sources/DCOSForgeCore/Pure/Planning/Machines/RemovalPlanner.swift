@@ -16,18 +16,19 @@ struct RemovalPlanner {
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node
     var steps =
-      node.role.isAgent && drains(node) && mayHaveRunningMaster ? mesosSteps(nodeState) : []
+      node.role.isAgent && leavesGracefully(node) && mayHaveRunningMaster
+      ? mesosSteps(nodeState) : []
     if needsQuorumGuard(nodeState) {
       steps.append(
         step(
           .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
-          requires: drains(before: node), after: startingMasterSteps))
+          requires: requiredDrains(before: node), after: startingMasterSteps))
     }
     let erased = erasure.erasesDisksFirst(for: node.name) ? erasure.losses(of: nodeState) : []
     guard nodeState.isReplaced || !erased.isEmpty else { return steps }
     var remove = step(
       .remove, node.name, reason: removeReason(nodeState, erases: !erased.isEmpty),
-      requires: drains(before: node))
+      requires: requiredDrains(before: node))
     if nodeState.isReplaced, let vm = nodeState.vm {
       remove.losses = step.assessor.removal(of: vm, erases: request.erasesDisks(of: node.name))
         .filter { !$0.erasesDiskData }
@@ -40,7 +41,7 @@ struct RemovalPlanner {
   }
 
   func needsQuorumGuard(_ nodeState: NodeState) -> Bool {
-    nodeState.isReplaced && nodeState.node.role == .master && drains(nodeState.node)
+    nodeState.isReplaced && nodeState.node.role == .master && leavesGracefully(nodeState.node)
       && nodeState.vm?.record.state == .running && !remainingMasters.isEmpty
       && (!rebuildsMasters || request.command == .wipe)
   }
@@ -75,7 +76,7 @@ struct RemovalPlanner {
   /// Returns true if the node leaves Mesos and the ensemble gracefully.
   ///
   /// With `wipe --force`, the wiped nodes do not, but all other nodes still do.
-  private func drains(_ node: NodeSpec) -> Bool {
+  private func leavesGracefully(_ node: NodeSpec) -> Bool {
     !request.force || !inventory.replacement.nodes.contains(node.name)
   }
 
@@ -83,8 +84,8 @@ struct RemovalPlanner {
   ///
   /// An agent waits for its own drain. A master waits for the drains of all agents, because it may
   /// be the Mesos leader.
-  private func drains(before node: NodeSpec) -> [StepID] {
-    guard drains(node) else { return [] }
+  private func requiredDrains(before node: NodeSpec) -> [StepID] {
+    guard leavesGracefully(node) else { return [] }
     // A master that is off does not wait for the drains, because they may need its replacement to
     // be running.
     let mayLead = node.role == .master && inventory.vm(of: node.name)?.record.state != .shutoff
@@ -135,7 +136,7 @@ struct RemovalPlanner {
         "\($0.metadata.node) is not in the cluster file; only `dcosforge up` retires it"
       }
     }
-    let count = spec.dcos.version.limitsAgentRemoval ? retirementSteps(after: []).count : 0
+    let count = spec.dcos.version.limitsAgentRemoval ? retirementSteps(requiring: []).count : 0
     guard count > 1 else { return [] }
     // Mesos drops the first agent after 20 pings of 15 seconds, which is 5 minutes.
     return [
@@ -148,7 +149,7 @@ struct RemovalPlanner {
   /// file.
   ///
   /// They run after all steps in `everything`.
-  func retirementSteps(after everything: [StepID]) -> [PlannedStep] {
+  func retirementSteps(requiring everything: [StepID]) -> [PlannedStep] {
     guard request.extent.uninspected(of: spec).isEmpty, request.command.canRunStep(.retire) else {
       return []
     }

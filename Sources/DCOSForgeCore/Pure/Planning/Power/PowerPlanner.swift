@@ -53,7 +53,7 @@ struct PowerPlanner {
         steps.append(step(.quorum, reason: "the masters must elect a leader again"))
       }
       let excluded = unselectedAgents(names).union(offline.map(\.node.name))
-      steps.append(step.health(after: steps, excluding: excluded))
+      steps.append(step.health(requiring: steps, excluding: excluded))
     }
     return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
   }

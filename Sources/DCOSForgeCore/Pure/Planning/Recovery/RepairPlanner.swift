@@ -34,7 +34,7 @@ struct RepairPlanner {
       if steps.contains(where: { [.resyncZooKeeper, .repairEpoch].contains($0.id.kind) }) {
         steps.append(step(.quorum, reason: "every master must serve again"))
       }
-      steps.append(step.health(after: steps))
+      steps.append(step.health(requiring: steps))
     }
     return Plan(ordering: steps)
   }
