@@ -16,16 +16,19 @@ struct DCOSForge: AsyncParsableCommand {
       Every command has a man page, such as `man dcosforge-up`; `man dcosforge` lists the guides.
 
       Examples:
-        dcosforge init     write a cluster file
-        dcosforge plan     show what up would do
-        dcosforge up       create the cluster
-        dcosforge status   show its health
+        dcosforge init          write a cluster file
+        dcosforge plan          show what up would do
+        dcosforge up            create the cluster
+        dcosforge status        show its health
+        dcosforge wipe lxb001   erase a node and give it a new VM
       """,
     version: VersionText.text,
     groupedSubcommands: [
       CommandGroup(
         name: "Basic",
-        subcommands: [InitCommand.self, PlanCommand.self, UpCommand.self, StatusCommand.self]),
+        subcommands: [
+          InitCommand.self, PlanCommand.self, UpCommand.self, StatusCommand.self, WipeCommand.self,
+        ]),
       CommandGroup(
         name: "Configuration",
         subcommands: [
@@ -35,7 +38,7 @@ struct DCOSForge: AsyncParsableCommand {
         name: "Lifecycle",
         subcommands: [
           StopCommand.self, StartCommand.self, RestartCommand.self, WaitCommand.self,
-          WipeCommand.self, DestroyCommand.self,
+          DestroyCommand.self,
         ]),
       CommandGroup(
         name: "Troubleshooting",

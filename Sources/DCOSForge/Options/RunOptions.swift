@@ -40,8 +40,9 @@ struct LockOptions: ParsableArguments {
 struct RiskOptions: ParsableArguments {
   @Flag(
     help: """
-      Allow upgrades and parameter changes that DC/OS does not document, rollbacks, undoing drift, \
-      and upgrading without an agent that only Mesos has.
+      Allow upgrades and parameter changes that DC/OS does not document, a rollback before any \
+      master has led on the new version, undoing drift, and upgrading without an agent that only \
+      Mesos has.
       """)
   var acceptRisk = false
 

@@ -11,10 +11,11 @@ struct CpCommand: AsyncParsableCommand {
     abstract: "Copy a file or directory to several nodes, or from one node.",
     discussion: """
       One side is NODE:PATH; in the destination, NODE may be a node set. :PATH means the nodes \
-      selected by --node, --role or --all. Each file is verified by SHA-256 and replaced \
-      atomically. Permissions are preserved; on nodes, files are owned by root. With -r, a \
-      directory is merged into an existing directory on the node; when copying from a node, the \
-      local directory must not exist yet.
+      selected by --node, --role or --all. A single file is verified by SHA-256 and replaced \
+      atomically. On nodes, files are owned by root and keep their permissions, except set-user-ID \
+      and set-group-ID. With -r, a directory is copied without the SHA-256 check. It is merged \
+      into an existing directory on the node, so an interrupted copy may leave some files. When a \
+      directory is copied from a node, its local copy must not exist yet, and your umask applies.
       Exit codes: 3 invalid local path; 5 a node is unreachable; 6 the copy failed on a node; 7 \
       timed out.
       Examples:

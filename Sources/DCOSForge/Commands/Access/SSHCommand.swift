@@ -11,7 +11,7 @@ import FoundationEssentials
 struct SSHCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "ssh",
-    abstract: "Open a shell or run a command on a node, using the cluster's SSH key.",
+    abstract: "Open a shell or run a command on a node, using the cluster's SSH login.",
     discussion: """
       Runs OpenSSH's ssh, which verifies the node's expected host key. The exit code is that of \
       ssh: the command's own, or 255 if the connection fails. After --, a single argument is run \

@@ -16,9 +16,10 @@ struct InitCommand: ParsableCommand {
     abstract: "Write a starter cluster file and DC/OS configuration.",
     discussion: """
       The DC/OS configuration consists of cluster.yaml and ip-detect in the genconf directory next \
-      to the cluster file. Only missing files are written; --force also regenerates the genconf \
-      files that init wrote, unless you have edited them. Your ~/.ssh/id_ed25519.pub is listed in \
-      ssh.authorized_keys, so that adopt can recover a lost state directory.
+      to the cluster file. Only missing files are written; --force also replaces the cluster file. \
+      It regenerates genconf files only if dcosforge 0.2.0 or earlier wrote them and you have not \
+      edited them. If you have ~/.ssh/id_ed25519.pub, it is listed in ssh.authorized_keys, so that \
+      adopt can recover a lost state directory.
       With --from, init writes a practice copy of another cluster, on which to try an upgrade: the \
       same DC/OS version, configuration and number of masters, on VMs in a free subnet, with up to \
       three private agents and one public agent. Parameters that tie the configuration to the \

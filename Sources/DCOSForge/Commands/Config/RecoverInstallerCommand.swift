@@ -20,7 +20,8 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
       it, it must reproduce the cluster's configuration ID. After an interruption, run the \
       command again to continue.
 
-      Exit code 8: DC/OS Enterprise, an unfinished upgrade, or a missing or changed package.
+      Exit code 8: DC/OS Enterprise, an unfinished upgrade, a running version other than \
+      dcos.version, no second node to compare with, or a missing or changed package.
 
       Examples:
         dcosforge recover-installer
@@ -29,7 +30,10 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "The installer to write.", discussion: "Default: the path in dcos.installer.source.",
+      "The installer to write.",
+      discussion: """
+        Default: the path in dcos.installer.source, or dcos_generate_config.sh if that is a URL.
+        """,
       valueName: "file"), completion: .file())
   var file: String?
 
@@ -37,7 +41,8 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "The node to copy from.", discussion: "Default: the first agent that responds.",
+      "The node to copy from.",
+      discussion: "Default: the first agent that responds, or else a master.",
       valueName: "node"), completion: Completions.nodes)
   var node: String?
 

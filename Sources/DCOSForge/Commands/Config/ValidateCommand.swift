@@ -45,7 +45,10 @@ struct ValidateCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "The DC/OS version.", discussion: "Default: the version in the cluster file.",
+      "The DC/OS version.",
+      discussion: """
+        Default: the version in the cluster file; \(DCOSVersion.default) with --genconf and no -c.
+        """,
       valueName: "x.y.z"))
   var dcosVersion: Release?
 
@@ -61,7 +64,11 @@ struct ValidateCommand: ParsableCommand {
   var strict = false
 
   @Option(
-    help: ArgumentHelp("Suppress dcosforge's findings with this ID; repeatable.", valueName: "id"))
+    help: ArgumentHelp(
+      """
+      Suppress dcosforge's findings with this ID; repeatable. Errors in the cluster file or the \
+      upgrade are still reported.
+      """, valueName: "id"))
   var silence: [String] = []
 
   func run() throws {

@@ -15,7 +15,8 @@ struct LogsCommand: AsyncParsableCommand {
     discussion: """
       Reads all masters and agents unless nodes are specified. Lines are sorted by time and \
       secrets are redacted.
-      Exit code 5: a node could not be read; logs from the other nodes are still shown.
+      Exit codes: 5 a node is unreachable; 6 a node's logs could not be read; 7 timed out. Logs \
+      from the other nodes are still shown.
       Examples:
         dcosforge logs lxzk01 --component exhibitor
         dcosforge logs --role agent --since 10m --follow

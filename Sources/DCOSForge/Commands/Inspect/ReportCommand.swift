@@ -6,8 +6,9 @@ struct ReportCommand: AsyncParsableCommand {
     abstract: "Write an HTML report of the cluster's health and its last run.",
     discussion: """
       The report is a single self-contained file without scripts. Secrets are redacted, as in \
-      evidence bundles. A report is also written when up changes something and when a run fails. \
-      Exit code 0 means that the report was written, regardless of the cluster's health.
+      evidence bundles. A report is also written when up succeeds with changes, and when up, wipe, \
+      repair --auto, restore, stop, start or restart fails with exit code 1 or 4 to 7. Exit code 0 \
+      means that the report was written, regardless of the cluster's health.
       Examples:
         dcosforge report
         dcosforge report cluster.html

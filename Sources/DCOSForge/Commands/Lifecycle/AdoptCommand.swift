@@ -16,9 +16,9 @@ struct AdoptCommand: AsyncParsableCommand {
 
       Otherwise, generations and public host keys are read from the VMs' ownership metadata. \
       Private host keys are fetched from the nodes and must match that metadata. The state \
-      directory's user key is then authorized on each node. Anything already in the state \
-      directory is kept. If a node is unreachable, the others are still adopted and the exit code \
-      is 5.
+      directory's user key is then authorized on each node. Valid keys in the state directory are \
+      kept, and corrupt ones are replaced. Existing machines are adopted only with --identity. If \
+      a node is unreachable, the others are still adopted and the exit code is 5.
       Examples:
         dcosforge adopt
         dcosforge adopt --identity ~/.ssh/id_ed25519

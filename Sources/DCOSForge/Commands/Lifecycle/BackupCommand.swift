@@ -21,7 +21,9 @@ struct BackupCommand: AsyncParsableCommand {
       holds secrets and has mode 0600. The data of tasks on agents are not part of it. See \
       the backup guide (`man dcosforge`).
 
-      Exit code 6: the backup failed, or it was written without a database that is down.
+      Exit codes: 5 a master became unreachable; 6 the backup failed, or it was written without a \
+      database that is down; 7 timed out; 8 the file already exists, or no master's ZooKeeper is \
+      known to be serving.
 
       Examples:
         dcosforge backup

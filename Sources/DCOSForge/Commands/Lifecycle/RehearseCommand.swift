@@ -16,8 +16,10 @@ struct RehearseCommand: AsyncParsableCommand {
     abstract: "Simulate a run of the cluster file, optionally with injected faults.",
     discussion: """
       Shows what would happen and how long it would take. Connects to nothing, changes nothing, \
-      and needs no image, installer or genconf/. --seed and --seeds inject random faults, kills \
-      and a wipe, and check every invariant listed in the testing guide (`man dcosforge`).
+      and needs no image, installer or genconf/. --seed and --seeds run a random command, such as \
+      up, wipe or restart, with random faults and kills, and check every invariant listed in the \
+      testing guide (`man dcosforge`). With --fault, --kill-at or --from, --seed runs up and adds \
+      no random faults.
       Exit codes: 1 an invariant was violated, or a run with random faults finished unhealthy; 3 \
       the first run finished before --kill-at.
       Examples:

@@ -12,15 +12,16 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
     commandName: "repair",
     abstract: "List problems, each with its resolution; --auto repairs them.",
     discussion: """
-      --auto starts, resumes or reconnects VMs, steps clocks, repairs or resynchronizes \
-      ZooKeeper, copies Mesos's replicated log to masters that lost it, gives an agent without \
-      tasks a new ID if it cannot use its own, rebuilds a lost majority of masters, \
-      creates whatever is missing, and replaces VMs that \
-      cannot be repaired otherwise, keeping their disks unless a wipe was interrupted. It never \
-      retires an agent, upgrades or risks the quorum. It repeats until the cluster is healthy, \
-      or only manual repairs remain. --dry-run prints the plan of its first round.
+      --auto starts, resumes or reconnects VMs, steps clocks, repairs or resynchronizes ZooKeeper, \
+      copies Mesos's replicated log to masters that lost it, gives an agent without tasks a new ID \
+      if it cannot use its own, rebuilds a lost majority of masters, creates whatever is missing, \
+      and replaces VMs that cannot be repaired otherwise, keeping their disks. It erases an old \
+      system disk to finish a `wipe --keep-data-disks`. It never retires an agent, upgrades or \
+      risks the quorum. It tries each repair once, and goes on until the cluster is healthy, a \
+      step fails, or only manual repairs remain. --dry-run prints the plan of its first round.
       Exit codes of --report: 0 no problems; 2 problems found, or the cluster is unhealthy. Exit \
-      code 8 of --auto: the quorum would be lost, or a problem needs a manual repair.
+      code 8 of --auto: the quorum would be lost, a problem needs a manual repair, or a repair was \
+      not confirmed.
 
       Examples:
         dcosforge repair

@@ -6,9 +6,10 @@ struct RestartCommand: AsyncParsableCommand {
     commandName: "restart",
     abstract: "Reboot the cluster, a role or nodes in a rolling restart.",
     discussion: """
-      Masters restart one at a time, the leader last, and only while the others keep the quorum. \
-      Agents follow in batches of parallel.upgrade_percent. The first node that does not come \
-      back ends the run.
+      The bootstrap node restarts first. Masters restart one at a time, the leader last, and only \
+      while the others keep the quorum; with only one master, the control plane is down meanwhile. \
+      One agent follows alone, then the rest in batches of parallel.upgrade_percent. The first \
+      node that does not come back ends the run.
       Exit code 8: the masters have no quorum or would lose it, or the restart was not confirmed.
       Examples:
         dcosforge restart

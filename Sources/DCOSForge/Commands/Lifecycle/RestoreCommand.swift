@@ -11,9 +11,10 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
     commandName: "restore",
     abstract: "Replace the masters' data with a backup.",
     discussion: """
-      Verifies the backup, shows what will change and which tasks will be killed, and asks. The \
-      masters' services are down for some minutes. The replaced data stay on the masters. If \
-      restore is interrupted, run it again. Exit code 0 means that the cluster is then healthy.
+      Verifies the backup, shows what will change and which tasks will be killed, and asks. When \
+      ZooKeeper is restored, the masters' services are down for some minutes. The replaced data \
+      stay on the masters. If restore is interrupted, run it again. Exit code 0 means that the \
+      cluster is then healthy.
 
       Exit code 3: the archive is corrupt. Exit code 8: it is from another cluster or DC/OS \
       version, persistent volumes would be destroyed, or the restore was not confirmed. \

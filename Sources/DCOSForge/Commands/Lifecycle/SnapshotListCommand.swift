@@ -10,8 +10,9 @@ struct SnapshotListCommand: AsyncParsableCommand {
     commandName: "list",
     abstract: "List the cluster's snapshots, oldest first.",
     discussion: """
-      A snapshot that is missing nodes cannot be restored: their VMs were created after it was \
-      taken.
+      A snapshot that is missing nodes, such as those whose VMs were created after it was taken, \
+      cannot be restored. If only agents are missing, remove them from the cluster file to restore \
+      it.
       Examples:
         dcosforge snapshot list -o json
       """)

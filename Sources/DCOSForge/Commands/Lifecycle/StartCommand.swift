@@ -6,8 +6,9 @@ struct StartCommand: AsyncParsableCommand {
     commandName: "start",
     abstract: "Start or resume the VMs of the cluster, a role or nodes.",
     discussion: """
-      Waits until the masters and the selected nodes are healthy, unless a master stays off. \
-      Of changes in the cluster file, it applies only SSH keys; up applies all, and starts VMs too.
+      Waits until the masters and the selected nodes are healthy, unless a master stays off or up \
+      has yet to install DC/OS. Of changes in the cluster file, it applies only SSH keys; up \
+      applies all, and starts VMs too.
       Examples:
         dcosforge start
         dcosforge start lxb001

@@ -7,7 +7,8 @@ struct StopCommand: AsyncParsableCommand {
     abstract: "Shut down the cluster, a role or nodes.",
     discussion: """
       Agents go first, then the masters with ZooKeeper's leader last, then the bootstrap node. \
-      Stopping a subset of the masters is refused if it would break the quorum.
+      Unless the agents stop too, stopping all masters is refused. Stopping some of them is \
+      refused if it would break the quorum.
       Exit codes: 7 a VM did not power off; 8 the quorum would be lost, or the stop was not \
       confirmed.
       Examples:

@@ -10,8 +10,10 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
     abstract:
       "Create or update the cluster to match the cluster file, or resume an interrupted run.",
     discussion: """
-      Exit code 0 means that every component on every node is healthy. The first Ctrl-C lets the \
-      running steps finish; the second one stops at once. Either way, the next up resumes.
+      Exit code 0 means that every component on every node is healthy, apart from the checks in \
+      health.ignore. Selecting nodes leaves the other agents unchecked, and --until with an \
+      earlier stage skips the check. The first Ctrl-C lets the running steps finish; the second \
+      one stops at once. Either way, the next up resumes.
 
       On a running cluster, up applies a changed DC/OS version or configuration as a rolling \
       upgrade, one master at a time: see the upgrading guide (`man dcosforge`). It applies \
@@ -19,8 +21,9 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       lists them.
 
       up prints such losses first, and at a terminal asks. An agent that is missing from the \
-      cluster file is retired, and its disks are kept. up erases a node's data only to finish an \
-      interrupted wipe.
+      cluster file is retired, and its disks are kept. When up replaces a VM or finishes an \
+      interrupted wipe, it keeps the old disks. Only when it finishes a `wipe --keep-data-disks` \
+      does it erase the old system disk.
 
       Examples:
         dcosforge up

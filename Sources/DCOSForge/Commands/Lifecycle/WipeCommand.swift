@@ -10,13 +10,18 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     abstract: "Reimage nodes: replace each VM with a new one of the same name and address.",
     discussion: """
       DC/OS has no uninstaller, so only a new disk makes a clean node. The new VM has no DC/OS on \
-      it. The next up reinstalls DC/OS; --rejoin does so right away. Agents are drained first. \
-      Name one master at a time; it is wiped only while the others keep the quorum. If the node \
-      has no prepared layer, wipe builds one, which speeds up later VMs.
+      it. The next up reinstalls DC/OS; --rejoin does so right away. On DC/OS 2.0 or later, agents \
+      are drained first, but an agent with persistent volumes is drained only with \
+      --keep-data-disks. Unless you wipe all nodes, name one master at a time; it is wiped only \
+      while the others keep the quorum. If the node has no prepared layer, wipe builds one, which \
+      speeds up later VMs. No layer is used if the cluster file has a script that runs before the \
+      prerequisites.
 
-      The last step erases the old disks, data disks included. Until then, --undo returns the \
-      node to them. With --keep-data-disks, only the system disk is erased, before the new one is \
-      created, and the node keeps its host key.
+      The last step erases the old disks, data disks included. Until then, --undo returns the node \
+      to them, but an agent that the wipe has already marked gone in Mesos cannot rejoin with its \
+      old ID. If the pool has no room for both the old and the new disks, the old ones are erased \
+      first, and the wipe cannot be undone. With --keep-data-disks, only the system disk is \
+      erased, before the new one is created, and the node keeps its host key.
 
       Exit code 8: the quorum would be lost, a node could not rejoin, or the wipe was not confirmed.
 
@@ -53,9 +58,10 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
 
   @Flag(
     help: """
-      Skip draining agents, and wipe even if the quorum would be lost, a node could not rejoin, or \
-      a recovered installer is not verified yet. With --keep-data-disks, give up reservations that \
-      cannot be read.
+      Do not drain agents or mark them gone, and wipe even if the quorum would be lost, a node \
+      could not rejoin, SSH keys are missing, a VM may hold the last copy of a disk, or a \
+      recovered installer is not verified yet. With --keep-data-disks, give up reservations that \
+      cannot be read. With --undo, erase the new VM even if it has persistent volumes.
       """)
   var force = false
 
