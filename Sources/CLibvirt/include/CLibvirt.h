@@ -127,7 +127,7 @@ CLV_CHECKED int clv_volume_resize(
 CLV_CHECKED int clv_volume_delete(virStorageVolPtr volume, clv_error *error);
 void clv_volume_free(virStorageVolPtr volume);
 
-/// What a stream of `VIR_STREAM_NONBLOCK` answers in place of waiting.
+/// A stream with `VIR_STREAM_NONBLOCK` returns this value when it would have to wait.
 #define CLV_NOT_YET (-2)
 
 CLV_CHECKED int clv_stream(

@@ -15,7 +15,7 @@ unsigned long ct_prepare(void) __attribute__((warn_unused_result));
 /// Takes ``ct_prepare`` back, for a program that takes over.
 void ct_restore(void);
 
-/// Whether the process ignores a signal.
+/// Returns true if the process ignores the signal.
 int ct_ignores(int number) __attribute__((warn_unused_result));
 
 /// Hands every key of the terminal on standard input through, unseen and not echoed.
