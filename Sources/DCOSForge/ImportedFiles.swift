@@ -20,7 +20,6 @@ struct ImportedFiles {
     var configPath: String
   }
 
-  /// This is the path of the cluster file.
   let config: String
 
   /// This file in `genconf/` records the DC/OS configuration that the last import found on the

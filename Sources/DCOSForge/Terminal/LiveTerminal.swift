@@ -8,9 +8,9 @@ import ForgeSupport
 
 /// Shows the progress of a run.
 ///
-/// On a terminal, it redraws a table of the nodes' progress (the live board) in place. Failures,
-/// and the observations that ended a wait, are printed above the board as permanent lines.
-/// Otherwise, it prints events as plain lines.
+/// On a terminal, it redraws a table of the nodes' progress in place. Failures, and the
+/// observations that ended a wait, are printed above the table as permanent lines. Without a
+/// terminal, it prints events as plain lines.
 final class LiveTerminal: Sendable {
   private struct State {
     var board: LiveBoard?

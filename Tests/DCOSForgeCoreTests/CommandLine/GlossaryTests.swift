@@ -35,13 +35,15 @@ import Testing
     (#""(?!ssh-[dr]s)([a-z]{2,}(?:-[a-z]+)+)""#, "Configuration/"),
     (#"(?:finding\(\s*|id: )"([a-z-]+)""#, "Genconf/"),
   ])
-  func glossaryExplainsEveryFindingAndDoctorCheckID(_ pattern: String, _ part: String) throws {
+  func glossaryExplainsTheIDOfEveryErrorWarningAndDoctorCheck(_ pattern: String, _ part: String)
+    throws
+  {
     let ids = try SourceText.matches(of: pattern, in: part)
     #expect(ids.count > 20)
     #expect(ids.subtracting(Glossary.ids) == [])
   }
 
-  @Test func findingTablesInConfigurationReferenceAreUpToDate() throws {
+  @Test func errorAndWarningTablesInConfigurationReferenceAreUpToDate() throws {
     let tables = [("Error", Glossary.errors), ("Warning", Glossary.warnings)].map {
       title, section in
       let rows = section.rows.map { "\n| `\($0.ids.joined(separator: "`, `"))` | \($0.meaning) |" }

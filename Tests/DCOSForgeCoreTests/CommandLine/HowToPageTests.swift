@@ -33,7 +33,8 @@ import Testing
     "# No block", "```sh\nfalse\ntrue\n```", "```sh exit=3\ntrue\n```",
     "```sh\necho a b\n```\n\n```text\na…c\n```", "```sh\necho a b\n```\n\n```text\n…a\n```",
   ])
-  func checkerReportsMissingBlockWrongExitCodeOrWrongOutput(_ page: String) async throws {
+  func manualExampleCheckReportsMissingBlockWrongExitCodeOrWrongOutput(_ page: String) async throws
+  {
     #expect(try await Self.mismatches(of: page) != [])
   }
 
@@ -44,7 +45,8 @@ import Testing
 
   /// Runs the examples in `page` and describes each difference from the documented result.
   private static func mismatches(of page: String) async throws -> [String] {
-    // Every second part is a code block, which consists of its info string followed by its lines.
+    // Splitting the page at its code fences makes every second piece a code block, which consists
+    // of its info string followed by its lines.
     let parts = "\n\(page)".components(separatedBy: "\n```")
     var mismatches = parts.count < 3 ? ["it has no block"] : []
     try await Executable.inDirectory { tool in
@@ -75,7 +77,8 @@ import Testing
 
   /// Returns whether `text` matches the pattern `wanted`, in which `…` matches any text.
   private static func matchesPattern(_ text: String, _ wanted: String) -> Bool {
-    // A NUL character at both ends anchors the first and last parts of the pattern.
+    // A NUL character at both ends makes the pattern match from the very start of the text to its
+    // very end.
     var rest = "\0\(text)\0"[...]
     return "\0\(wanted)\0".split(separator: "…").allSatisfy { part in
       guard let range = rest.firstRange(of: part) else { return false }

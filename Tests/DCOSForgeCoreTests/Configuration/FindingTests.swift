@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Pairs an invalid cluster file with the finding that it must produce.
+/// Pairs an invalid cluster file with the validation error that it must produce.
 struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
   var id: String
   var text: String
@@ -21,15 +21,16 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
     self.hint = hint
   }
 
-  /// Returns a file that has `version: 1` followed by `text`, with the finding expected in line 2.
+  /// Returns an invalid cluster file that has `version: 1` followed by `text`, and must produce the
+  /// error `id` in line 2.
   static func below(_ id: String, _ text: String, _ column: Int, hint: String = "")
     -> InvalidClusterFile
   {
     InvalidClusterFile(id, "version: 1\n" + text, 2, column, hint: hint)
   }
 
-  /// Returns a file that has one bootstrap node followed by `entries`, with the finding expected in
-  /// line 4.
+  /// Returns an invalid cluster file that has one bootstrap node followed by `entries`, and must
+  /// produce the error `id` in line 4.
   static func nodes(_ id: String, _ entries: String, _ column: Int, hint: String = "")
     -> InvalidClusterFile
   {
@@ -223,7 +224,7 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
     "nodes: [{names: a, role: master, address: 10.1.1.05}]",
     "nodes: [{names: a, role: master, address: 10.1.1.5, mac: 5254.0000.0001}]",
   ])
-  func invalidValueProducesExactlyOneBadValueFinding(_ line: String) {
+  func invalidValueInTheClusterFileIsReportedExactlyOnce(_ line: String) {
     let findings = readClusterFile("version: 1\n" + line).findings
     #expect(findings.map(\.id) == ["bad-value"], "\(findings)")
   }
@@ -234,7 +235,7 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
     ("packages: {docker: {version: 18.9.9}}", "unknown-docker"),
     ("dcos: {version: 1.13.99}", "unknown-release"),
   ])
-  func plausibleButWrongValueProducesAFinding(_ line: String, _ id: String) {
+  func plausibleButWrongValueInTheClusterFileIsReported(_ line: String, _ id: String) {
     #expect(readClusterFile("version: 1\n" + line).findings.map(\.id) == [id])
   }
 
@@ -245,7 +246,7 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
     #expect("\(finding.message) \(finding.hint)".contains("network.domain"), "\(finding)")
   }
 
-  @Test func allFindingsAreReportedTogetherInOrderWithTheirSourceLines() {
+  @Test func allClusterFileErrorsAreReportedTogetherInOrderWithTheirSourceLines() {
     let text = """
       cluster: A
       netwrok: {}
@@ -265,7 +266,7 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
   }
 
   /// One mistake must not cause follow-up errors.
-  @Test func rulesThatDependOnAnInvalidValueAreSkipped() {
+  @Test func clusterFileChecksThatDependOnAnInvalidValueAreSkipped() {
     let nodes =
       "nodes:\n- {names: b, role: bootstrap, address: 10.2.0.8}\n"
       + "- {names: m, role: master, address: 10.2.0.9}\n"
@@ -362,7 +363,7 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
     ("network: {domain: \(String(repeating: "a", count: 60))}", "19 long-hostname"),
     ("ssh: {user: default}", "13 reserved-user"),
   ])
-  func settingThatWouldFailOnTheNodeProducesWarning(_ text: String, _ expected: String) {
+  func clusterFileSettingThatWouldFailOnANodeProducesWarning(_ text: String, _ expected: String) {
     let reading = readClusterFile("version: 1\n" + text)
     #expect(reading.cluster != nil)
     #expect(reading.findings.map { "\($0.position?.column ?? 0) \($0.id)" } == [expected])
@@ -382,7 +383,7 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
       reading.findings.first?.id == (hint == "split it" ? "bad-value" : "unmatched-attribute"))
   }
 
-  @Test func numberOfReportedFindingsIsCapped() {
+  @Test func numberOfReportedClusterFileErrorsIsCapped() {
     let text = "version: 1\n" + (0..<5000).map { "zzz\($0): 1\n" }.joined()
     let findings = readClusterFile(text).findings
     #expect(findings.count == ClusterFileDecoder.maximumFindings + 1)
@@ -391,7 +392,8 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
 }
 
 extension InvalidClusterFile {
-  /// Returns a copy whose finding is expected at the given position.
+  /// Returns a copy of the invalid cluster file whose error is expected at the given line and
+  /// column.
   fileprivate func at(_ line: Int, _ column: Int) -> InvalidClusterFile {
     InvalidClusterFile(id, text, line, column, hint: hint)
   }

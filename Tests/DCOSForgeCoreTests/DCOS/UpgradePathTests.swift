@@ -122,8 +122,8 @@ import Testing
     2.1.1   x
     """
 
-  /// These upgrades are not in the tables, but follow from the documentation's sentence "from any
-  /// current release to the next".
+  /// These upgrades are not in the tables of DC/OS's documentation, but follow from its sentence
+  /// "from any current release to the next".
   private static let next = [
     "1.13.8 1.13.9", "2.1.1 2.1.2", "2.1.2 2.1.3", "2.2.0 2.2.1",
   ]

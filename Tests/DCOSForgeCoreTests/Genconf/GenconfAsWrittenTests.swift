@@ -38,14 +38,14 @@ import Testing
   }
 
   @Test(arguments: ["genconf/ip-detect", "/genconf/ip-detect", "./genconf/../genconf//ip-detect"])
-  func detectScriptIsCheckedUnderEverySpellingOfItsPath(_ path: String) {
+  func ipDetectScriptWithoutShebangIsReportedHoweverItsPathIsSpelled(_ path: String) {
     for key in ["ip_detect_filename", "ip_detect_public_filename", "ip6_detect_filename"] {
       let found = findings([(key, path)], script: "hostname -I\n")
       #expect(found.contains { $0.message.hasPrefix(key) && $0.message.contains("shebang") })
     }
   }
 
-  @Test func findingsNameInvisibleCharacters() {
+  @Test func genconfErrorsNameInvisibleCharactersSuchAsAByteOrderMark() {
     #expect(
       findings([], script: "\u{FEFF}#!/bin/sh\n").map { $0.message.contains("byte order mark") }
         == [true])
@@ -71,13 +71,13 @@ import Testing
   }
 
   @Test(arguments: ["127.0.0.53", "127.0.0.1", "10.1.1.49", "9.9.9.9"])
-  func hintDoesNotRecommendCopyingABadResolverFromTheClusterFile(_ address: String) {
+  func hintDoesNotRecommendCopyingABadResolverFromTheClusterFileIntoGenconf(_ address: String) {
     let found = findings([]) { $0.network.resolvers = [Samples.address(address)] }
     #expect(found.last?.hint == "correct network.resolvers first")
     #expect(found.allSatisfy { $0.severity == .warning })
   }
 
-  @Test func findingForAddressTakenFromTheClusterFileNamesTheKeyInThatFile() {
+  @Test func warningOrErrorAboutAnAddressFromTheClusterFileNamesItsKeyInThatFile() {
     let found = findings([("resolvers", nil)]) { spec in
       spec.network.resolvers = [Samples.address("127.0.0.1")]
       spec.site.proxy = ProxySpec(url: "http://172.17.0.1:3128")
@@ -108,8 +108,9 @@ import Testing
     ("http_proxy", "http://<host>:3128", "bad-url"),
     ("https_proxy", "http://proxy:PORT", "bad-url"),
   ])
-  func valueThatWouldBreakOnTheNodesProducesAFinding(_ name: String, _ value: String, _ id: String)
-  {
+  func genconfValueThatWouldFailOnlyOnTheNodesIsReportedInAdvance(
+    _ name: String, _ value: String, _ id: String
+  ) {
     #expect(findings([("use_proxy", "'true'"), (name, value)]).contains { $0.id == id })
   }
 
@@ -118,7 +119,7 @@ import Testing
     ("http_proxy", "http://jo:Hunter2@proxy:3128"), ("bootstrap_url", "http://jo:Hunter2@boot/"),
     ("cluster_docker_credentials", #"'{"auths": {"x": {"password": "Hunter2"}}'"#),
   ])
-  func findingsNeverContainSecrets(_ name: String, _ value: String) {
+  func genconfErrorsAndWarningsNeverContainSecretValues(_ name: String, _ value: String) {
     let text = "\(findings([(name, value)]))"
     #expect(
       text.contains(name) && !["Hunter2", "0424242", "141474"].contains(where: text.contains),

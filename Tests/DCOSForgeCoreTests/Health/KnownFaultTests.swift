@@ -30,7 +30,7 @@ enum FaultInjection: Sendable {
   case domain(@Sendable (any Hypervisor, String) async throws -> Void)
   /// Edits the observed health data directly, for faults that the simulation does not model.
   case seen(@Sendable (inout HealthSample) -> Void)
-  /// Provides the error that the detecting code would throw.
+  /// Supplies the fault's error directly, as dcosforge would throw it on detecting the fault.
   case error(ForgeError)
 }
 
@@ -96,15 +96,17 @@ enum FaultInjection: Sendable {
     .error(ForgeError(.hypervisor, "cannot start the network", observed: message))
   }
 
-  /// Returns an error on the workstation whose text also matches a message that identifies a
-  /// different known fault.
+  /// Returns a fault that is injected as an error on the workstation, with the fault code `code`
+  /// and a `text` that also matches a different known fault.
   private static func local(_ category: ForgeError.Category, _ text: String, _ code: FaultCode)
     -> FaultInjection
   {
     .error(ForgeError(category, "failed", observed: text, code: code))
   }
 
-  /// Together with `messages.tsv`, this list must cover every known fault.
+  /// This lists how the tests provoke each known fault.
+  ///
+  /// Together with the sample log messages in `messages.tsv`, it must cover every known fault.
   static let injections = generalInjections + journalInjections + upgradeInjections
 
   private static let generalInjections: [(id: String, plant: FaultInjection)] = [
@@ -453,7 +455,7 @@ enum FaultInjection: Sendable {
     return ForgeError(.step, "", observed: finding.line, code: finding.code)
   }
 
-  /// This is the error from a simulated `up` in which the DC/OS installer rejects a parameter.
+  /// This is the error from a simulated `up` in which DC/OS's config generator rejects a parameter.
   private static var generation: ForgeError {
     let cluster = SimulatedCluster(
       seed: 1, faults: [.generationRejected(parameter: "master_list", message: "Must be IPv4")])
@@ -462,7 +464,7 @@ enum FaultInjection: Sendable {
   }
 
   @Test(arguments: injections.indices)
-  func injectedFaultIsRecognizedAsTheExpectedKnownFault(_ index: Int) throws {
+  func injectedFaultIsMatchedToItsEntryInTheCatalogOfKnownFaults(_ index: Int) throws {
     let (id, plant) = Self.injections[index]
     let found: KnownFault?
     switch plant {

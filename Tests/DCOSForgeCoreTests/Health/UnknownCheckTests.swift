@@ -17,7 +17,8 @@ import Testing
   @Test(arguments: [
     HealthProbe.Kind.mesosMaster, .mesosDNS, .marathon, .jobs, .adminRouter, .cosmos, .etcd,
   ])
-  func probeTimeoutIsUnknownAfterAShortWaitAndAFailureAfterALongOne(_ kind: HealthProbe.Kind) {
+  func probeTimeoutMakesHealthUnknownAfterAShortWaitAndFailedAfterALongOne(_ kind: HealthProbe.Kind)
+  {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     sample.answer("lxzk01", kind) { $0.status = 28 }
     #expect(sample.health.verdict == (kind == .mesosMaster ? .unknown : .degraded))
@@ -28,7 +29,7 @@ import Testing
     #expect(sample.health.verdict == (kind == .mesosMaster ? .down : .degraded))
   }
 
-  @Test func slowZooKeeperIsUnknownUntilALongerProbeShowsThatItHangs() {
+  @Test func slowZooKeeperMakesHealthUnknownUntilALongerProbeShowsThatItHangs() {
     var sample = HealthSample()
     for name in ["lxzk01", "lxzk02"] { sample.change(name) { $0.zooKeeper = .hanging } }
     #expect(sample.health.verdict == .unknown && sample.health.firstCause == nil)
@@ -36,7 +37,7 @@ import Testing
     #expect(sample.health.faultCode == .zooKeeperHangs)
   }
 
-  @Test func slowDockerIsUnknownUntilALongerProbeShowsThatItIsStuck() {
+  @Test func slowDockerMakesHealthUnknownUntilALongerProbeShowsThatItIsStuck() {
     var sample = HealthSample()
     sample.change("lxzk01") { $0.docker = .init(status: 124) }
     #expect(sample.health.nodes[0][.docker]?.state == .unknown)
@@ -57,7 +58,8 @@ import Testing
     #expect(sample.health.summary.hasSuffix("curl failed with status 23: write error"))
   }
 
-  @Test(arguments: [28, 127]) func replicaInUnknownStateDoesNotCountTowardAQuorum(_ status: Int) {
+  @Test(arguments: [28, 127])
+  func masterWhoseMesosOrEtcdProbeIsInconclusiveDoesNotCountTowardTheQuorum(_ status: Int) {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     sample.answer("lxzk01", .mesosMaster) { $0.status = status }
     sample.answer("lxzk01", .etcd) { $0.status = status }

@@ -75,13 +75,14 @@ import Testing
     #expect(try await world.record(domain.uuid)?.state == .running)
   }
 
-  @Test func volumeWithPartialMarkerIsNotListedAndCanBeCreatedAgain() async throws {
+  @Test func volumeFromAKilledUploadIsNotListedAndCanBeCreatedAgain() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     let pool = world.pool().name
     try await hypervisor.ensurePool(world.pool())
     try await hypervisor.createVolume(HypervisorWorld.seed, in: pool)
-    // A process that is killed during an upload leaves this marker volume behind.
+    // A process that is killed during an upload leaves this empty `.partial` volume behind, which
+    // flags the upload as incomplete.
     try await hypervisor.perform("plant", on: "a companion") { connection in
       _ = try connection.pool(name: pool)?.createVolume(
         """
@@ -92,7 +93,8 @@ import Testing
     #expect(contents?.volumes == [] && contents?.partialVolumes == ["seed.iso"])
     try await hypervisor.createVolume(HypervisorWorld.seed, in: pool)
     #expect(try await world.volumes() == ["seed.iso"])
-    // A process that is killed before it creates the volume leaves only the marker.
+    // A process that is killed before it creates the volume leaves only the empty `.partial` volume
+    // that flags it as incomplete.
     try await hypervisor.deleteVolume("seed.iso", in: pool)
     try await hypervisor.perform("plant", on: "a companion") { connection in
       _ = try connection.pool(name: pool)?.createVolume(
@@ -104,9 +106,10 @@ import Testing
     #expect(try await world.volumes() == ["seed.iso"])
   }
 
-  /// dcosforge 0.3.0 and earlier left the `.partial` marker behind when they failed to create a
-  /// disk.
-  @Test func diskWithStalePartialMarkerIsTreatedAsComplete() async throws {
+  /// An empty `NAME.partial` volume flags a disk as incomplete.
+  ///
+  /// dcosforge 0.3.0 and earlier left that flag behind when they failed to create a disk.
+  @Test func failingToCreateAnExistingDiskClearsItsLeftoverIncompleteFlag() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     let pool = world.pool().name

@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test(arguments: ["network", "bridge"])
-  func interfaceUpdatesSwitchToATemporaryNetworkAndBackToTheDefinedSource(type: String) throws {
+  func xmlForReattachingAnInterfaceMovesItToATemporaryNetworkAndBack(type: String) throws {
     func domain(_ source: String) -> String {
       "<domain><devices><interface type='\(type)'><source \(source)/><target dev='vnet0'/>"
         + "</interface></devices></domain>"
@@ -50,7 +50,7 @@ import Testing
     #expect(DomainXML.migratable(new) == nil)
   }
 
-  @Test func resizeKeepsElementsThatWereAddedByHand() throws {
+  @Test func resizingADomainKeepsXMLElementsThatWereAddedByHand() throws {
     var wanted = domain()
     wanted.size.memory = .mebibytes(1)
     wanted.size.vcpus = 7
@@ -208,7 +208,7 @@ import Testing
     #expect(read.awaitsQuorumVerification)
   }
 
-  @Test func metadataWithMissingOrInvalidAttributeIsRejected() {
+  @Test func vmMetadataWithMissingOrInvalidXMLAttributeIsRejected() {
     let whole = """
       <dcosforge:node xmlns:dcosforge='urn:dcosforge:mark:1' \
       cluster='c' node='n' role='agent' address='10.1.1.13' generation='1'>\

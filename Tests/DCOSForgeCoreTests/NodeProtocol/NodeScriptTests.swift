@@ -9,7 +9,7 @@ import Testing
 @Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 
-  @Test func encodedRecordRoundTripsThroughTheParser() {
+  @Test func nodeScriptRecordRoundTripsThroughJSONEncodingAndParsing() {
     let text = "noise\n" + NodeReport.line("v", Value(value: "a/b\"\n€")) + NodeReport.end
     let report = NodeReport(reading: text)
     #expect(report.records("v") == [Value(value: "a/b\"\n€")])

@@ -7,7 +7,6 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These tests cover how VMs are assigned to hypervisors.
 @Suite(.limited(.cpu)) struct PlacementTests {
   private func placed(
     _ spec: ClusterSpec, fixedHypervisors: [NodeName: String] = [:], room: Int64 = 128
@@ -63,7 +62,7 @@ import Testing
     #expect(big <= 4)
   }
 
-  @Test func placementReportsTheEffectOfLosingOneHypervisor() {
+  @Test func placementSaysWhetherQuorumAndAgentsSurviveTheLossOfOneHypervisor() {
     func survival(_ count: Int, room: Int64 = 128) -> String? {
       let spec = Samples.spec(on: count)
       let rooms = Dictionary(
@@ -119,7 +118,7 @@ import Testing
     }
   }
 
-  @Test func placementRespectsHypervisorCapacityAndWeight() {
+  @Test func placementSpreadsVMsByHypervisorWeightAndNeverExceedsCapacity() {
     var spec = Samples.cluster(of: 12)
     spec.spread(over: 2)
     spec.hypervisors[1].weight = 2
@@ -142,7 +141,7 @@ import Testing
       Placement.room(for: Samples.spec, on: ["": host], own + [other]) == ["": .gibibytes(40)])
   }
 
-  @Test func twoMastersMayShareAHypervisorWhenOneOfThreeIsClosedToNewVMs() {
+  @Test func twoMastersMayShareAHypervisorWhenOneOfThreeHypervisorsAcceptsNoNewVMs() {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
     let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()

@@ -42,7 +42,7 @@ import Testing
     #expect(Redaction().text(text) == text)
   }
 
-  @Test func textAroundASecretIsPreserved() {
+  @Test func textAroundARedactedSecretIsLeftUnchanged() {
     #expect(
       Redaction().text(#"{"user":"x","password":"y","b":1}"#)
         == #"{"user":"x","password":"[redacted]","b":1}"#)
@@ -88,8 +88,8 @@ import Testing
             .joined(separator: "\n"),
         ]
         for shown in shown {
-          // A single line after other words is exempt, because the key's short last line cannot be
-          // recognized there.
+          // A key line that is logged alone after a prefix such as `INFO` need not be redacted,
+          // because the key's short last line cannot be recognized there.
           for line in Self.body where !(head == "INFO  " && first == last) {
             #expect(!shown.contains(line), "\(first) \(last) \(shown)")
           }
@@ -123,8 +123,8 @@ import Testing
     for form in Self.body.filter({ $0.count >= 20 }) + [hexadecimal, hexadecimal.uppercased()] {
       for text in ["\(form).", "x=\(form); y", "'\(form)' y", "A\(form)B."] {
         #expect(text.contains(form) && !redaction.text(text).contains(form.dropFirst()))
-        // Without the cluster's keys, only the first line of the key file is recognizable as a
-        // secret.
+        // A redactor that does not know the cluster's keys recognizes only the first line of the
+        // key file's body as a secret.
         let isKnown = !Redaction().text(text).contains(Redaction.placeholder)
         #expect(isKnown || form == Self.body[0])
       }

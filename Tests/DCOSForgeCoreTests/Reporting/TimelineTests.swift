@@ -35,7 +35,7 @@ import Testing
     return JournalReader(path: path)
   }
 
-  @Test func runReadFromTheJournalMatchesItsReport() throws {
+  @Test func runReadBackFromTheJournalHasTheSameStepsAndOutcomesAsTheOriginalRun() throws {
     let (report, events) = try Self.up()
     let scratch = try Scratch()
     var reader = try Self.journal(events.map { EventRecord($0).json }, in: scratch)

@@ -43,7 +43,7 @@ import Testing
   }
 
   /// The decoder must never trap, and any file that it accepts must yield the original key.
-  @Test func corruptPrivateKeyFilesAreRejected() throws {
+  @Test func corruptPrivateKeyFileIsRejectedOrStillYieldsTheOriginalKey() throws {
     let pair = try #require(KeyPair(seed: Array(repeating: 9, count: 32), comment: "fuzz"))
     let text = Array(pair.privateKeyFile.utf8)
     let lines = pair.privateKeyFile.split(separator: "\n")
@@ -111,7 +111,8 @@ import Testing
     #expect(one.publicLine == two.publicLine)
   }
 
-  /// This happens when two first runs of dcosforge start at the same time.
+  /// Two first runs of dcosforge that start at the same time both try to create the cluster's key
+  /// pair.
   @Test func concurrentCreatorsOfAStoredKeyPairAllGetTheSameKey() async throws {
     let scratch = try Scratch()
     let path = scratch.file("key")

@@ -21,8 +21,8 @@ import Testing
     #expect(times.eightfold <= Self.limit * times.once, "\(shape.name): \(times)")
   }
 
-  /// Each line comes from a different process and ends a private key whose BEGIN line never
-  /// appeared.
+  /// Each log line comes from a different process and is the END line of a private key whose BEGIN
+  /// line never appeared.
   @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"))
   func redactionTimeIsLinearInNumberOfLoggingProcesses() {
     let times = Self.times(Redaction()) { bytes in

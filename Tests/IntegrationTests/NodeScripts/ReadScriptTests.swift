@@ -29,7 +29,7 @@ import Testing
     let status =
       #"[{"code":3,"description":"serving","hostname":"10.1.1.49","isLeader":true}]"#
     try sandbox.answer("10.1.1.49:8181", "/exhibitor/v1/cluster/status", status)
-    // All stub servers run in the one sandbox. Of the listed addresses that the sandbox has, the
+    // All stub servers run in one sandbox. Of the master addresses that the sandbox has, the quorum
     // script treats the last as its own.
     let addresses = ["10.1.1.50", "10.1.1.51", "10.1.1.52", "10.1.1.49"].map(Samples.address)
     let result = try await sandbox.node.run(
@@ -147,7 +147,7 @@ import Testing
   }
 
   /// A Mesos master that is not the leader redirects both GET and POST requests to the leader.
-  @Test func clusterQueriesWorkThroughMasterThatIsNotLeader() async throws {
+  @Test func clusterQueriesSucceedThroughAMasterThatIsNotTheLeader() async throws {
     let question = Self.getMaster
     for path in ["/master/state-summary", question] {
       try sandbox.answer("10.1.1.49:5050", path, "redirect 10.1.1.50:5050")
@@ -179,7 +179,8 @@ import Testing
     #expect(try Workloads(result, on: master) == WorkloadSamples.workloads())
   }
 
-  /// This response exceeds the limits on bytes and JSON values that apply to all other responses.
+  /// Marathon's list of 10,000 apps exceeds the limits on bytes and JSON values that apply to all
+  /// other responses from a node.
   @Test func definitionsOfTenThousandAppsAreRead() async throws {
     let variables = (1...30).map { #""VARIABLE_\#($0)":"a value of usual length""# }
     let apps = (1...10_000).map {
@@ -362,7 +363,9 @@ import Testing
   }
 
   @Test(arguments: ["HUP", "TERM"])
-  func signalDuringCleanupLeavesNoTemporaryDirectory(_ signal: String) async throws {
+  func nodeScriptThatIsSignaledDuringCleanupLeavesNoTemporaryDirectory(_ signal: String)
+    async throws
+  {
     try sandbox.node.program(
       "usr/local/sbin/rm", #"echo "$3" >/removed; kill -\#(signal) $$; exec /usr/bin/rm "$@""#)
     let task = NodeTask.readQuorum(masters: [master.address])

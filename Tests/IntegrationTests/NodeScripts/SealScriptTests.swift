@@ -27,7 +27,8 @@ import Testing
     try sandbox.takeCalls().filter { !$0.hasPrefix("systemctl is-active") }
   }
 
-  /// These files are specific to one VM, so sealing must remove them.
+  /// These files are specific to one VM, so they must be removed before its disk becomes a backing
+  /// file for other VMs.
   private static let vmSpecificFiles = [
     "etc/ssh/ssh_host_ed25519_key", "etc/ssh/ssh_host_ed25519_key.pub",
     "var/lib/cloud/instances/c-n-1/user-data.txt", "var/lib/cloud/data/result.json",
@@ -43,7 +44,8 @@ import Testing
     "root/.ssh/authorized_keys", "etc/modules-load.d/dcosforge-overlay.conf",
   ]
 
-  @Test func sealingDiskRemovesOnlyVMSpecificFilesAndPowersOffVM() async throws {
+  @Test func turningADiskIntoABackingImageRemovesOnlyVMSpecificFilesAndPowersOffTheVM() async throws
+  {
     let sandbox = try sandbox()
     for _ in 1...2 {
       let result = try await sandbox.run(NodeTask.seal.script)
@@ -58,8 +60,9 @@ import Testing
     }
   }
 
-  /// Freed blocks remain readable from every disk that uses this one as its backing file.
-  @Test func sealOverwritesSecretsBeforeDeletingThem() async throws {
+  /// Sealing turns a VM's disk into a backing file for other VMs, which could read any secret left
+  /// in its freed blocks.
+  @Test func turningADiskIntoABackingImageOverwritesSecretsBeforeDeletingThem() async throws {
     let sandbox = try sandbox()
     let secrets = [
       "etc/ssh/ssh_host_ed25519_key", "var/lib/cloud/instances/c-n-1/user-data.txt",
@@ -77,7 +80,8 @@ import Testing
     }
   }
 
-  @Test func sealingDiskRemovesCloudInitInstanceSymlinkWithoutFollowingIt() async throws {
+  @Test func turningADiskIntoABackingImageRemovesCloudInitsSymlinkWithoutFollowingIt() async throws
+  {
     let sandbox = try sandbox()
     try FileManager.default.createSymbolicLink(
       atPath: sandbox.root.appendingPathComponent("var/lib/cloud/instance").path,
@@ -88,7 +92,7 @@ import Testing
   }
 
   @Test(arguments: ["opt/mesosphere/active", "opt/mesosphere/x"])
-  func sealRefusesNodeThatHasDCOSFiles(_ trace: String) async throws {
+  func turningADiskIntoABackingImageIsRefusedIfTheNodeHasDCOSFiles(_ trace: String) async throws {
     let sandbox = try sandbox()
     try sandbox.write(trace, "x")
     let result = try await sandbox.run(NodeTask.seal.script)
@@ -98,7 +102,7 @@ import Testing
     #expect(try changes(sandbox) == [])
   }
 
-  @Test func sealFailsWhenPowerOffCannotBeScheduled() async throws {
+  @Test func turningADiskIntoABackingImageFailsWhenPowerOffCannotBeScheduled() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/systemd-run", "exit 1\n")
     let result = try await sandbox.run(NodeTask.seal.script)

@@ -146,7 +146,7 @@ import Testing
 
   /// When the installation is killed, `/opt/mesosphere` already contains the pre-unpacked packages,
   /// but dcos-setup is not enabled yet.
-  @Test func installKilledAfterMovingPreUnpackedPackagesResumesWithoutReimage() async throws {
+  @Test func installKilledAfterMovingPreUnpackedPackagesSucceedsWhenRunAgain() async throws {
     _ = try await stage()
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")
     let torn = try await install()

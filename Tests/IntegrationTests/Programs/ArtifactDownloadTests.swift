@@ -234,7 +234,8 @@ import Testing
     let server = try await Server(serving: wasCached ? new : content)
     let artifacts = Artifacts(cache: cache)
     let url = server.url + "/installer"
-    // A cached installer of an earlier version is moved out of the cache too.
+    // A cached installer of an earlier version must also be moved out of the cache, so that it
+    // survives the cache's deletion.
     let urls = wasCached ? [url, url + "-old"] : [url]
     for url in urls where wasCached { try PrivateFile.write(content, to: path(of: url)) }
     let found = try await artifacts.fetch(ArtifactSource(url), as: .installer)

@@ -47,7 +47,8 @@ import Testing
       facts = options(of: try #require(root?["command"] as? [String: Any]), "")
       for call in calls where facts.contains("command " + call.prefix { $0 != " " }) {
         let result = try await run(call)
-        // A usage error means that this release does not have one of the options.
+        // A usage error means that this build of dcosforge lacks one of the options in the command
+        // line.
         guard !result.standardError.contains("Usage:") else { continue }
         facts.formUnion(
           (["\(result.status)"] + fields(in: result.standardOutput)).map { "\(call): \($0)" })
@@ -71,7 +72,7 @@ import Testing
     try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "genconf/ip-detect")
   }
 
-  /// Returns one line for each command, alias, option and listed option value.
+  /// Returns one line for each dcosforge command, alias, option and listed option value.
   private static func options(of command: [String: Any], _ words: String) -> Set<String> {
     var facts: Set<String> = []
     for argument in command["arguments"] as? [[String: Any]] ?? [] {

@@ -195,7 +195,8 @@ extension SSHServerTests {
     ]
 
     @Test(arguments: oddDirectories)
-    func sshAndScpWorkWithGeneratedConfigInOddlyNamedDirectory(_ directory: String) async throws {
+    func sshAndScpSucceedWithGeneratedConfigInOddlyNamedDirectory(_ directory: String) async throws
+    {
       let cluster = try await LoopbackCluster()
       let (client, file) = try cluster.clientConfig(in: cluster.scratch.file(directory))
       for name in ["n1", "n1.\(cluster.spec.domain)", "127.0.0.2"] {
@@ -228,7 +229,7 @@ extension SSHServerTests {
       #expect(refused.status == .exited(255), "\(refused)")
     }
 
-    @Test func generatedConfigSetsStrictOptionsForClusterNodesOnly() async throws {
+    @Test func generatedSSHConfigSetsStrictOptionsForClusterNodesOnly() async throws {
       let cluster = try await LoopbackCluster()
       let (_, file) = try cluster.clientConfig(in: cluster.scratch.file("a b"))
       // The user's settings for all hosts must not forward the SSH agent or X11 to a node.
@@ -252,7 +253,7 @@ extension SSHServerTests {
       #expect(!other.standardOutput.contains("a b"))
     }
 
-    @Test func configRejectsKeyPathWithNewlineOrVariable() throws {
+    @Test func sshConfigRejectsKeyPathWithNewlineOrVariable() throws {
       for path in ["/a\nb", "/${HOME}/x"] {
         #expect(throws: ForgeError.self) {
           try SSHClientConfig(Samples.spec, userKeyPath: path, knownHostsPath: "/k")

@@ -111,7 +111,8 @@ extension SSHServerTests {
       let (output, errors, ahead) = seen.withLock { $0 }
       #expect(output == 64 << 20)
       #expect(errors == 20 << 20)
-      // The channel's window is 2 MiB, and the kernel's buffers add a few more MiB.
+      // The remote command can get ahead of the reader only by the SSH channel's 2 MiB window and a
+      // few MiB of kernel buffers.
       let megabytes = try #require(Int(ahead.split(separator: "\n").first ?? "0"))
       #expect(megabytes < 16)
     }
@@ -132,7 +133,7 @@ extension SSHServerTests {
       #expect(ignored == CommandResult(status: .exited(2), standardOutput: "AAAAAAAAAA"))
     }
 
-    @Test func dataSurvivesRekeyingInBothDirections() async throws {
+    @Test func dataArrivesIntactInBothDirectionsAcrossSSHRekeying() async throws {
       let server = try await SSHServer(["RekeyLimit 1M"])
       let connection = try await server.open()
       let bytes = [UInt8](repeating: 90, count: 20 << 20)

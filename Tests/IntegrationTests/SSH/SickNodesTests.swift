@@ -20,7 +20,7 @@ private enum NodeFault: Int, CaseIterable {
   case refusing = 1
   case silent, closing, sendingGarbage, foreign, hanging, endless
 
-  /// Returns text that `exec`'s error for such a node must contain.
+  /// Returns text that the error from `dcosforge exec` must contain for a node with this fault.
   func words(timeout: Duration) -> String {
     switch self {
     case .refusing: "Connection refused"
@@ -71,8 +71,10 @@ extension SSHServerTests {
     private static let count = TestSize.isLarge ? 1000 : 70
     private static let faultyCount = TestSize.isLarge ? 100 : 14
 
-    /// This command hangs or prints endlessly on the corresponding faulty nodes, which it
-    /// recognizes by their address.
+    /// This shell command hangs on the nodes that simulate a hang, prints endlessly on those that
+    /// simulate endless output, and prints `fine` elsewhere.
+    ///
+    /// It tells the nodes apart by their address.
     private static let command = """
       case $SSH_CONNECTION in
         *' 127.\(NodeFault.hanging.rawValue).'*) exec sleep 600;;
@@ -122,7 +124,8 @@ extension SSHServerTests {
         let results = await Execute(Samples.spec, keys: keys, context: context)
           .run(Self.command, on: nodes.map(\.node), timeout: timeout)
         if TestSize.isLarge {
-          // The limit allows 40 seconds for a silent node, plus sshd's time for each healthy node.
+          // The time limit allows 40 seconds for a node that never responds, plus 100 ms of sshd's
+          // time per node.
           let limit = Duration.seconds(40) + Duration.milliseconds(100) * Self.count
           #expect(ContinuousClock.now - start < limit)
         }

@@ -12,8 +12,9 @@ struct LibvirtError: Error {
   let message: String
   /// This is true if the failed call tried to define or create an object.
   var isFromDefineCall = false
-  /// If set, this text names the specific operation that failed, and replaces the caller's general
-  /// one in the error message "cannot …".
+  /// If set, this names the specific operation that failed.
+  ///
+  /// It completes the error message "cannot …" in place of the caller's more general description.
   private var part: String?
 
   init(_ error: clv_error) {
@@ -27,7 +28,7 @@ struct LibvirtError: Error {
 
   static let buildingPool = "create the storage pool's directory"
 
-  /// Returns a copy that names the specific operation that failed.
+  /// Returns a copy of the error that names the specific operation that failed.
   ///
   /// `part` completes the error message "cannot …".
   func during(_ part: String) -> LibvirtError {

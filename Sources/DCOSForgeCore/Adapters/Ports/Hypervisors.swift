@@ -2,7 +2,7 @@ package import ForgeModel
 
 /// Contains the hypervisors of a cluster, keyed by their names in the cluster file.
 package struct Hypervisors: Sendable {
-  /// Lists the hypervisors' names, in the order of the cluster file.
+  /// The hypervisors' names are in the order of the cluster file.
   package let names: [String]
   private let byName: [String: any Hypervisor]
   /// Maps each hypervisor that the run skips to the error from the attempt to reach it.

@@ -114,10 +114,10 @@ extension BackupArchive {
     return archive
   }
 
-  /// Verifies the members against SHA256SUMS, and returns the manifest.
+  /// Verifies the archive's members against SHA256SUMS, and returns its manifest.
   ///
-  /// Returns nil for an archive from release 52b4c04, which has neither MANIFEST.json nor
-  /// SHA256SUMS. gzip's own checksum protects such an archive.
+  /// Returns nil for an archive from the old dcosforge release at commit 52b4c04, which has neither
+  /// MANIFEST.json nor SHA256SUMS. gzip's own checksum protects such an archive.
   private static func verifyChecksums(
     _ contents: BackupContents, of tarball: Tarball
   ) throws(ForgeError) -> Manifest? {

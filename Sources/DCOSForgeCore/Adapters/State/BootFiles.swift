@@ -63,7 +63,8 @@ package enum BootFiles {
     }
   }
 
-  /// Describes what the file actually is if it cannot serve as `role`.
+  /// Describes what the file actually is if it cannot serve as the kernel or initrd that `role`
+  /// specifies.
   ///
   /// Returns nil if the file is plausible.
   private static func mismatch(of file: FileStructure, with role: Role) -> String? {

@@ -25,9 +25,9 @@ struct DockerArchive: Codable {
   private enum Member {
     case content(Data)
     case absent
-    /// The archive member could not be read.
+    /// A file in the Docker archive could not be read.
     ///
-    /// The value is nil if tar's output does not show why.
+    /// The associated value is nil if tar's output does not show why.
     case unreadable(FileStructure.Damage?)
   }
 
@@ -69,8 +69,10 @@ struct DockerArchive: Codable {
     }
   }
 
-  /// Returns an error if the bootstrap node could not load or run the archive's image, and nil
-  /// otherwise.
+  /// Returns an error if the bootstrap node could not load or run the archive's Docker image, and
+  /// nil otherwise.
+  ///
+  /// `what` names the archive in the error message.
   func fault(_ what: String, on place: String) -> ForgeError? {
     if let damage { return damage.error(what, on: place) }
     let seen: String

@@ -13,9 +13,10 @@ package struct GenconfDirectory: Sendable {
 
   package init(path: String) { self.path = path }
 
-  /// Refers to a cluster's genconf directory.
+  /// Refers to a cluster's `genconf/` directory, or to `path` if it is given.
   ///
-  /// When files are read, the cluster's values replace the placeholders that `init` writes.
+  /// When files are read, the cluster's values replace the placeholders that `dcosforge init`
+  /// writes.
   package init(of cluster: ClusterSpec, path: String? = nil) {
     self.path = path ?? cluster.dcos.genconf
     self.cluster = cluster
@@ -26,7 +27,7 @@ package struct GenconfDirectory: Sendable {
   /// DC/OS itself reads only `config.yaml`.
   static let configNames = ["cluster.yaml", "config.yaml"]
 
-  /// These files are also sent to the installer if they exist.
+  /// These files in `genconf/` are optional, and are sent to DC/OS's installer if they exist.
   static let optionalNames = [
     "ip-detect-public", "ip6-detect", "fault-domain-detect", "license.txt",
   ]
@@ -43,10 +44,11 @@ package struct GenconfDirectory: Sendable {
     package var files: [String: [UInt8]]
     /// This is true if `check_bins` contains a subdirectory, which DC/OS cannot package.
     package var checkDirectoryHasSubdirectory: Bool
-    /// Contains findings about files that are ignored, or that must not be in the directory.
+    /// Contains warnings about files in `genconf/` that are ignored or must not be there.
     package var warnings: [Finding] = []
 
-    /// Returns the files under the names that the DC/OS installer would see.
+    /// Returns the files under the paths at which DC/OS's installer expects them, such as
+    /// `genconf/config.yaml`.
     package var asInstallerSees: GenconfContents {
       let pairs = files.map { ("genconf/" + $0.key, $0.value) } + [("genconf/config.yaml", config)]
       return GenconfContents(
@@ -128,7 +130,7 @@ package struct GenconfDirectory: Sendable {
       } + (files["check_bins/pkginfo.json"] == nil ? [] : [packageFileFinding]))
   }
 
-  /// Returns the finding for a `pkginfo.json` in `check_bins`.
+  /// Returns the problem to report if `genconf/check_bins` contains a `pkginfo.json`.
   ///
   /// See `make_custom_check_bins_package` in DC/OS's `gen/build_deploy/bash.py`.
   private var packageFileFinding: Finding {

@@ -7,7 +7,8 @@ internal import FoundationEssentials
 /// Such clusters share a state directory. Each has its own node generations (the counters that a
 /// wipe increments), so that a wipe of one cluster does not affect the other.
 extension StateDirectory {
-  /// Records a hypervisor on which a cluster with this name has been changed.
+  /// Records one hypervisor on which dcosforge has changed a cluster that uses this state
+  /// directory.
   private struct Entry {
     /// This number, starting at 1, distinguishes the cluster from others with the same name.
     var cluster: Int
@@ -29,10 +30,11 @@ extension StateDirectory {
     }
   }
 
-  /// Returns the state directory for the cluster on the hypervisors of `spec`.
+  /// Returns this state directory, set to the one of several same-named clusters that runs on the
+  /// hypervisors of `spec`.
   ///
-  /// If the directory lists none of those hypervisors, returns the state directory of the first
-  /// cluster with this name.
+  /// If the directory lists none of those hypervisors, the first cluster with this name is
+  /// selected.
   package func selecting(_ spec: ClusterSpec) throws(ForgeError) -> StateDirectory {
     var directory = self
     let uris = spec.hypervisors.map(\.uri)

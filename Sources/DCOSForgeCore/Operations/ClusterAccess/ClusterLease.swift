@@ -12,7 +12,8 @@ package struct ClusterLease: Sendable {
   /// A run that has failed to renew its lease for this long starts no new operations until a
   /// renewal succeeds.
   static let overdueThreshold = Duration.seconds(15)
-  /// dcosforge releases up to f3c29dd take over a lease that has not been renewed for this long.
+  /// Older dcosforge releases, up to commit f3c29dd, take over a lease that has not been renewed
+  /// for this long.
   static let earliestTakeover = Duration.seconds(20)
   /// A run that has failed to renew its lease for this long stops itself.
   package static let holdLimit = Duration.seconds(60)
@@ -25,7 +26,8 @@ package struct ClusterLease: Sendable {
   /// Another run's lease is polled at this interval, and a failed renewal is retried at the same
   /// interval.
   package static let pollInterval = Duration.seconds(1)
-  /// A call whose connection breaks is attempted at most this many times.
+  /// A call that reads or writes the lease is attempted at most this many times if its connection
+  /// breaks.
   static let attempts = 3
   /// A run gives up after losing the race for a free or expired lease this many times.
   static let maxAcquireAttempts = 5
@@ -69,8 +71,8 @@ package struct ClusterLease: Sendable {
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    // Clear the fences, which block calls while a lease renewal is overdue, so that an overdue
-    // lease on another hypervisor does not block the calls for this lease.
+    // A fence blocks hypervisor calls while a lease's renewal is overdue. Clear the fences here, so
+    // that an overdue lease on another hypervisor does not block the calls for this lease.
     let fences = LeaseFence.all
     return try await LeaseFence.$all.withValue([]) {
       let start = try await acquire(until: deadline)
@@ -97,7 +99,8 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Runs `body` while holding the leases that `policy` requires, which is always at least one.
+  /// Runs `body` while holding the cluster's lease on the hypervisors that `policy` requires, which
+  /// is always at least one.
   ///
   /// `body` receives the errors of the hypervisors that were skipped, and must not use those
   /// hypervisors.
@@ -211,8 +214,8 @@ package struct ClusterLease: Sendable {
       try await store.createLease(lease)
       return true
     } catch {
-      // The call was refused or its connection broke, so read the lease to find out whether it took
-      // effect.
+      // The call that creates the lease was refused or its connection broke, so read the lease to
+      // find out whether the call took effect.
       let refusal = error
       do throws(ForgeError) {
         let found = try await read()
@@ -233,7 +236,7 @@ package struct ClusterLease: Sendable {
   private struct Renewal {
     var at: Moment
     var failure: ForgeError?
-    /// This is false while libvirt has had no disk space to store the lease.
+    /// This is false if the lease has not been stored yet because libvirt has no disk space for it.
     var exists = true
   }
 
@@ -281,9 +284,9 @@ package struct ClusterLease: Sendable {
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         exists = try await save(lease, exists: exists)
-        // If the previous renewal was `earliestTakeover` ago or more, another run may be taking the
-        // lease over. Only the next renewal can rule that out, so this one is not recorded as
-        // successful.
+        // If the previous lease renewal was `earliestTakeover` ago or more, another run may be
+        // taking the lease over. Only the next renewal can rule that out, so the current renewal is
+        // not recorded as successful.
         if clock.now.since(previous) < Self.earliestTakeover {
           last.withLock { $0 = Renewal(at: start, exists: exists) }
         }
@@ -295,7 +298,8 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Renews the lease, or tries to create it if libvirt previously had no space.
+  /// Renews the lease or, if `exists` is false because libvirt had no disk space for it, tries to
+  /// create it.
   ///
   /// Returns true if the lease exists afterward.
   private func save(_ lease: Lease, exists: Bool) async throws(ForgeError) -> Bool {
@@ -327,9 +331,9 @@ package struct ClusterLease: Sendable {
       disposition: .final)
   }
 
-  /// Monitors the renewals until the task is canceled.
+  /// Monitors the lease's renewals until the task is canceled.
   ///
-  /// Throws if the last successful one is older than ``holdLimit``.
+  /// Throws if the last successful renewal is older than ``holdLimit``.
   private func watch(_ last: Locked<Renewal>) async throws(ForgeError) {
     var wasLate = false
     while true {
@@ -394,7 +398,7 @@ package struct ClusterLease: Sendable {
         guard error.disposition == .retry, attempt < Self.attempts else { throw error }
       }
       attempt += 1
-      // A canceled task retries without a pause.
+      // In a canceled task the sleep throws at once, so the call is retried without a pause.
       try? await clock.sleep(for: Self.pollInterval)
     }
   }

@@ -4,8 +4,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Caches which domains use each disk and network, for the checks that ``LossGate`` makes before a
-/// destructive operation.
+/// Caches which domains use each disk and network, for the safety checks that precede a destructive
+/// operation.
 ///
 /// Reading the usage is O(domains), so consecutive checks share one reading. A check that fails on
 /// cached data is repeated on a fresh reading, because the run's own steps may have removed the

@@ -4,13 +4,12 @@ package import ForgePlanning
 
 package struct RunReport: Sendable {
   package var plan: Plan
-  /// The records are in the order in which the steps finished.
+  /// There is one result per step, in the order in which the steps finished.
   package var records: [StepRecord]
   package var elapsed: Duration
   /// This lists what the run actually destroyed or interrupted, such as erased disks.
   package var losses: [Loss] = []
-  /// This is the health reading that found all nodes healthy, or nil if the run had no such
-  /// reading.
+  /// This is the result of the run's health check if it found all nodes healthy, and nil otherwise.
   package var health: ClusterHealth?
 
   /// Throws if the run was interrupted or a step failed.

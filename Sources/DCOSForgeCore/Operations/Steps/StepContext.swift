@@ -12,7 +12,7 @@ import ForgeSupport
 /// Provides the dependencies and the deadline for one attempt of a step.
 struct StepContext: Sendable {
   let id: StepID
-  /// The engine cancels the step at this moment.
+  /// The step is canceled if it is still running at this moment.
   private(set) var deadline: Moment
   let blueprint: Blueprint
   let forge: ForgeContext
@@ -20,13 +20,13 @@ struct StepContext: Sendable {
   let mesos: MesosClient
   let machines: Provisioner
   let gate: LossGate
-  /// Describes the restore that rebuilds the masters from a surviving master's data instead of from
-  /// a backup.
+  /// Describes the restore that recreates lost masters from a surviving master's data instead of
+  /// from a backup.
   ///
   /// ``SaveSurvivorStep`` adds that master's archive to it.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
-  /// The `health` step stores here the reading in which all nodes were healthy.
+  /// The final health check stores its result here once all nodes are healthy.
   let verdict: Locked<ClusterHealth?>
 
   private static let pollInterval = Duration.milliseconds(250)
@@ -113,8 +113,10 @@ struct StepContext: Sendable {
       })
   }
 
-  /// Returns the error with its cause added, if libvirt reports why one of these nodes does not
-  /// respond.
+  /// Adds the cause to an error about unresponsive nodes, if libvirt reports a fault for one of
+  /// their VMs.
+  ///
+  /// Other errors are returned unchanged.
   func addingVMFault(of nodes: [NodeSpec], to error: ForgeError) async -> ForgeError {
     guard [.nodeSilent, .portsSilent].contains(error.code) else { return error }
     for node in nodes where node.existing == nil {

@@ -14,9 +14,11 @@ struct ClusterRules {
   static let maximumItemWarnings = 20
 
   let file: ClusterFile
-  /// The decoder collects the findings and knows the source position of each key.
+  /// The decoder collects the cluster file's errors and warnings, and knows the source position of
+  /// each key.
   var decoder: ClusterFileDecoder
-  /// Findings that belong to no key are reported at this position, the start of the file.
+  /// Errors and warnings that belong to no key are reported at this position, the start of the
+  /// cluster file.
   let start: SourcePosition
 
   /// Pairs a node with the key path of the `nodes` item that defines it, such as `nodes[2]`.

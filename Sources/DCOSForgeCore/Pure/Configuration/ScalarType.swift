@@ -5,12 +5,13 @@ import FoundationEssentials
 
 /// Defines how one type of scalar value in the cluster file is parsed, written and described.
 struct ScalarType<Value: Sendable>: Sendable {
-  /// This phrase follows "must be" in error messages, as in `an IPv4 address such as 10.1.1.8`.
+  /// This names the value's type and follows "must be" in error messages, as in `an IPv4 address
+  /// such as 10.1.1.8`.
   let name: String
   let schema: JSONValue
-  /// Parses a text whose environment references are already expanded.
+  /// Parses a value from text in which environment variables are already expanded.
   ///
-  /// The reason of a thrown error is added to the error message.
+  /// If it throws, the error's reason is added to the message that the operator sees.
   let read: @Sendable (String) throws(ScalarError) -> Value
   let write: @Sendable (Value) -> JSONValue
   /// If this is true, a leading `~/` is expanded to the home directory.
@@ -24,12 +25,13 @@ struct ScalarType<Value: Sendable>: Sendable {
 
 /// Reports that a text is not a valid value of a scalar type.
 struct ScalarError: Error {
-  /// The reason is empty if the type's name already explains the error.
+  /// This explains why the text is invalid, or is empty if naming the expected type is explanation
+  /// enough.
   var reason = ""
 }
 
 extension ScalarType {
-  /// Creates a type that is a string in the JSON Schema.
+  /// Creates a type of cluster file value that is a string in the JSON Schema.
   ///
   /// `read` returns nil for invalid text.
   init(
@@ -56,7 +58,7 @@ extension ScalarType {
       }, write: write, isPath: isPath)
   }
 
-  /// Creates a string type whose values are written using their `description`.
+  /// Creates a type of cluster file value that is a string and is written using its `description`.
   init(_ name: String, pattern: String, read: @escaping @Sendable (String) -> Value?)
   where Value: CustomStringConvertible {
     self.init(name, pattern: pattern, write: \.description, read: read)

@@ -14,7 +14,8 @@ package enum UpgradePaths {
     let to: DCOSVersion
     let cells: [Int: ClosedRange<Int>]
 
-    /// Creates the table for two minor versions, each given as its `.0` release.
+    /// Creates the table of documented upgrades between two minor DC/OS versions, each given as its
+    /// `.0` release.
     init(_ from: DCOSVersion, _ to: DCOSVersion, _ cells: [Int: ClosedRange<Int>]) {
       self.from = from
       self.to = to

@@ -8,14 +8,14 @@ package struct HTTPResult: Codable, Hashable, Sendable {
   @InRange<NodeNumbers.HTTPStatus> package var http: Int
   /// This is the final URL, after redirects.
   package var url: String
-  /// This is the response body, or the fields that the script selected from it.
+  /// This is the response body, or the fields that the node script extracted from it.
   ///
   /// It is never truncated.
   package var text: String
   /// This is the error message from `curl`.
   package var error: String
 
-  /// Creates a result that defaults to a successful response with HTTP 200.
+  /// Creates a result whose defaults describe a successful response with HTTP 200.
   package init(
     status: Int = 0, http: Int = 200, url: String, text: String = "", error: String = ""
   ) {
@@ -28,7 +28,7 @@ package struct HTTPResult: Codable, Hashable, Sendable {
 
   package var isGood: Bool { status == 0 && (200..<300).contains(http) }
 
-  /// This is true if nothing listens on the port.
+  /// This is true if curl could not connect (exit status 7), as when nothing listens on the port.
   package var isRefused: Bool { status == 7 }
   /// This is true if no complete response arrived in time.
   package var isTimedOut: Bool { status == 28 }

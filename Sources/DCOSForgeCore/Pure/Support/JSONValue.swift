@@ -27,7 +27,7 @@ package indirect enum JSONValue: Hashable, Sendable {
     .object(members.map { Member(name: $0.key, value: $0.value) })
   }
 
-  /// This is empty if the value is not an object.
+  /// These are the members of a JSON object, or none if the value is not an object.
   package var members: [Member] {
     if case .object(let members) = self { members } else { [] }
   }

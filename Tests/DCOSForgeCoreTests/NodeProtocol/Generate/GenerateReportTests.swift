@@ -28,14 +28,14 @@ import Testing
     try read("failed", status: status, installer: installer, log: log).findings
   }
 
-  @Test func reportIndicatesAChangeOnlyIfTheGeneratorRan() throws {
+  @Test func resultIsMarkedChangedOnlyIfDCOSsConfigGeneratorRan() throws {
     #expect(try read("current", installer: true) == GenerateReport(changed: false))
     #expect(try read("generated", status: 0, installer: true) == GenerateReport(changed: true))
     #expect(try read("joined", status: 0, installer: true) == GenerateReport(changed: true))
     #expect(try read("generated", status: 0).failure(on: Samples.name("lxcm02")) == nil)
   }
 
-  @Test func rejectedParametersAreParsedFromColoredOutput() throws {
+  @Test func rejectedParametersAreParsedFromTheColoredOutputOfDCOSsConfigGenerator() throws {
     let found = try findings(
       Self.head
         + "\u{1b}[1;31mmaster_list: Must be a list of IPv4 addresses: 10.1.1.500\u{1b}[0m\n"
@@ -47,7 +47,7 @@ import Testing
     #expect(found[2].advice.contains("remove master_quorum"))
   }
 
-  @Test func parameterNameIsExtractedFromMessageWithoutPrefix() throws {
+  @Test func parameterNameIsExtractedFromDCOSsMustSetErrorMessage() throws {
     let found = try findings(Self.head + "Must set bootstrap_url, no way to calculate value.\n")
     #expect(found.map(\.parameter) == ["bootstrap_url"])
   }
@@ -76,13 +76,14 @@ import Testing
     ("Unable to load configuration file. Invalid YAML in genconf/config.yaml", "YAML"),
     ("write /x/layer.tar: no space left on device", "three times"),
   ])
-  func knownGeneratorErrorGetsSpecificAdvice(_ line: String, _ advice: String) throws {
+  func knownErrorFromDCOSsConfigGeneratorGetsSpecificAdvice(_ line: String, _ advice: String) throws
+  {
     let found = try findings(line + "\n")
     #expect(found.count == 1)
     #expect(found[0].advice.contains(advice), "\(found)")
   }
 
-  @Test func pythonTracebackIsTurnedIntoAFindingWithAdvice() throws {
+  @Test func pythonTracebackFromDCOSsConfigGeneratorIsReportedWithAdvice() throws {
     func crash(_ last: String) throws -> GenerationFinding {
       let log =
         Self.head + "Traceback (most recent call last):\n  File \"/x.py\", line 3, in <module>\n"
@@ -98,7 +99,7 @@ import Testing
     #expect(try crash("KeyError: 'x'").message == "the generator crashed: KeyError: 'x'")
   }
 
-  @Test func failedGenerationAlwaysProducesAFinding() throws {
+  @Test func failedRunOfDCOSsConfigGeneratorAlwaysReportsAProblem() throws {
     let silent = try findings("", status: 1)
     #expect(silent.count == 1 && silent[0].message.contains("status 1"))
     // The generator can exit with status 0 without writing its files, which must still count as a
@@ -111,7 +112,7 @@ import Testing
     #expect(error.category == .step && error.subject == "lxcm02")
   }
 
-  @Test func interruptedOrCorruptGenerationThrowsRetryableError() throws {
+  @Test func interruptedConfigGeneratorOrCorruptInstallerThrowsRetryableError() throws {
     for state in ["torn", "corrupt"] {
       let error = try #require(throws: ForgeError.self) { try read(state) }
       #expect(error.disposition == .retry)

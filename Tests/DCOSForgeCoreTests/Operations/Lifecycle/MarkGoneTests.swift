@@ -83,7 +83,8 @@ import Testing
     #expect(warnings.contains { $0.contains("MESOS-9545") })
   }
 
-  @Test(arguments: [nil, "outdated-S1"]) func upWithNoChangesStillRecordsTheAgentID(
+  @Test(arguments: [nil, "outdated-S1"])
+  func upWithNoChangesStillRecordsTheMesosAgentIDInVMMetadata(
     _ recorded: String?
   ) throws {
     let bench = try running()
@@ -106,7 +107,7 @@ import Testing
   }
 
   @Test(arguments: ["", "a'/><b", "a\u{1B}[2J", String(repeating: "a", count: 129)])
-  func malformedAgentIDIsIgnored(_ id: String) {
+  func malformedAgentIDInMesossAgentListIsIgnored(_ id: String) {
     let listed = AgentsReport.Agent(
       hostname: "10.1.1.13", id: id, isActive: true, cpus: 1, memory: 1)
     #expect(AgentsReport(agents: [listed], source: "").id(at: Samples.address("10.1.1.13")) == nil)
@@ -139,7 +140,7 @@ import Testing
     #expect(gone.withLock(\.isEmpty) && !bench.volumes.contains { $0.hasPrefix("lxb001") })
   }
 
-  @Test(arguments: [11, 13]) func planWarnsOfTheAgentRemovalRateLimitOnlyOnOldDCOS(minor: Int)
+  @Test(arguments: [11, 13]) func planWarnsOfTheAgentRemovalRateLimitOnDCOS111ButNot113(minor: Int)
     throws
   {
     var bench = try running(DCOSVersion(1, minor, 9))

@@ -18,7 +18,7 @@ import Testing
   private static let identity = ClusterIdentity(Samples.spec)
   private static let volumes = identity.volumes(of: agent, generation: 1)
 
-  /// Returns a cluster with all VMs on hv1 and no pool on hv2.
+  /// Returns a running simulated cluster with all VMs on hypervisor hv1 and no storage pool on hv2.
   ///
   /// `nodes[2]` is the agent.
   private func running() throws -> Bench {
@@ -125,7 +125,8 @@ import Testing
   ///
   /// A copy with the same time may be the same file in a shared pool, and a later copy may contain
   /// the node's current data.
-  @Test(arguments: [1, 2] as [Int64]) func diskCopyIsNotDeletedUnlessItIsOlderThanTheVMsDisk(
+  @Test(arguments: [1, 2] as [Int64])
+  func diskCopyLeftByAMigrationIsNotDeletedUnlessItIsOlderThanTheVMsDisk(
     written: Int64
   ) throws {
     let bench = try running()
@@ -138,7 +139,7 @@ import Testing
     #expect(error.summary == "uses a volume that would be erased")
   }
 
-  @Test func sharedDiskThatIsBeingWrittenIsNotTreatedAsASupersededCopy() throws {
+  @Test func sharedDiskThatIsBeingWrittenIsNotMistakenForACopyLeftByAMigration() throws {
     let bench = try running()
     try migrate(bench)
     let cluster = bench.cluster
@@ -176,7 +177,7 @@ import Testing
     #expect(agentVolumes(bench, on: "hv2") == before && !hasProbe(bench))
   }
 
-  @Test func upDoesNotMarkMetadataInASharedPoolAsSuperseded() throws {
+  @Test func afterMigrationUpDoesNotMarkDisksInASharedPoolAsOutdatedCopies() throws {
     let bench = try running()
     try migrate(bench)
     bench.cluster.change { world in
@@ -187,7 +188,9 @@ import Testing
     #expect(!vmMetadata.isEmpty && !vmMetadata.contains { $0.pending.contains(.superseded) })
   }
 
-  @Test(arguments: ["hv1", "hv2"]) func migrationCopiesCanBeDeletedWhileAPoolIsFull(host: String)
+  @Test(arguments: ["hv1", "hv2"]) func diskCopiesLeftByAMigrationCanBeDeletedWhileAPoolIsFull(
+    host: String
+  )
     throws
   {
     let bench = try running()
@@ -201,7 +204,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func leftoverVolumeFromTheSharedPoolTestDoesNotBlockDiskDeletionOrDestroy(
+  func leftoverVolumeThatProbedForASharedPoolDoesNotBlockDiskDeletionOrDestroy(
     destroys: Bool
   ) throws {
     let bench = try running()
@@ -229,7 +232,8 @@ import Testing
     #expect(try agentVolumes(bench, on: "hv2").isEmpty && !bench.plan().hasChanges)
   }
 
-  @Test(arguments: [false, true]) func reimageKeepsAMigratedVMOnTheHypervisorWithItsDataDisks(
+  @Test(arguments: [false, true])
+  func wipeThatKeepsDataDisksLeavesAMigratedVMOnTheHypervisorWithThoseDisks(
     isClosed: Bool
   ) throws {
     var bench = try running()

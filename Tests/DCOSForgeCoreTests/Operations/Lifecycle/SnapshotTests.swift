@@ -24,7 +24,8 @@ import Testing
     }.value
   }
 
-  /// Waits for the cluster to become healthy, as the `snapshot` command does.
+  /// Waits for the cluster to become healthy, as the `snapshot` command does, and returns whether
+  /// it did.
   private func isHealthy(_ bench: Bench) throws -> Bool {
     let wanted = bench.wanted
     return try Simulation.run(on: bench.cluster) { cluster in
@@ -77,7 +78,7 @@ import Testing
   }
 
   @Test(arguments: ["v1.2", "v1.2@1700000000000", "v1.2._.1700000000000"])
-  func deleteHandlesSnapshotNamesFromEveryDcosforgeRelease(name: String) throws {
+  func deleteRemovesSnapshotsNamedByAnyDcosforgeRelease(name: String) throws {
     let bench = try Bench.installed(Samples.cluster(masters: 1, agents: 0, publicAgents: 0))
     try on(bench) { try await $0.create("v1.2") }
     bench.cluster.change { (world) -> Void in
@@ -141,12 +142,14 @@ import Testing
     #expect(plan.refusals.count == left.count)
     #expect(plan.refusals.allSatisfy { $0.advice.contains("snapshot restore old") })
     if !left.isEmpty {
-      // A new snapshot would save the mixture of restored and unrestored VMs and then start them.
+      // Creating a snapshot is refused, because it would save the mixture of restored and
+      // unrestored VMs and then start them.
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
-      // After a wipe, the restore could never be finished.
+      // A wipe is refused while a snapshot restore is unfinished, because the restore could then
+      // never be finished.
       #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
-      // A restore that fails before it changes a disk must leave the pending restore recorded on
-      // the VMs.
+      // A repeated restore that fails before it changes a disk must leave the VMs marked as
+      // awaiting the earlier, unfinished restore.
       let calls = bench.cluster.state.hypervisorCalls
       _ = try on(bench) { try await $0.list() }
       let marking = 2 * bench.cluster.state.hypervisorCalls - calls + 4
@@ -191,7 +194,7 @@ import Testing
     #expect(error?.subject == "lxb001" && bench.cluster.state.changes == changes)
   }
 
-  @Test func restoreRetiresANewerAgentOnceItIsRemovedFromTheClusterFile() throws {
+  @Test func restoreRemovesTheVMOfAnAgentAddedAfterTheSnapshotOnceItLeavesTheClusterFile() throws {
     var spec = Samples.spec
     let agent = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -221,7 +224,7 @@ import Testing
     #expect(error?.category == .refused)
   }
 
-  @Test func restoreAndCreateRefuseAClusterThatCouldNotBeStartedAgain() throws {
+  @Test func snapshotRestoreRefusesDuringAWipeAndCreateRefusesAfterANodeIsRenamed() throws {
     var bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     bench.commitWipe(Samples.name("lxb001"))
@@ -233,7 +236,7 @@ import Testing
     #expect(bench.cluster.state.changes == changes)
   }
 
-  @Test func restoreAdvisesAdoptWhenTheSnapshotHasAnotherUserKey() throws {
+  @Test func restoreAdvisesTheAdoptCommandWhenTheSnapshotHasADifferentSSHLoginKey() throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     var wanted = bench.wanted
@@ -267,7 +270,7 @@ import Testing
     #expect(try isHealthy(bench))
   }
 
-  @Test func createNamesAVMThatDoesNotPowerOffAndRestartsTheOthers() throws {
+  @Test func snapshotCreateFailsNamingTheVMThatDoesNotPowerOffAndRestartsTheOthers() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Samples.name("lxb002")))
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("one") } }

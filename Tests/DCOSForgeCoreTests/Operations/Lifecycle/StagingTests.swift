@@ -11,8 +11,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover staging, which unpacks DC/OS packages on nodes and in prepared disk images
-/// before the installation.
+/// These tests cover staging, which unpacks DC/OS's packages before the installation, either on a
+/// node or in a backing image that nodes share.
 @Suite(.limited(.cpu)) struct StagingTests {
   private static let agent = Samples.name("lxb001")
 
@@ -74,20 +74,20 @@ import Testing
     #expect(upload.ended < yum.ended)
   }
 
-  @Test func runReportIncludesTheFinalHealthOfEveryNode() throws {
+  @Test func resultOfUpIncludesTheFinalHealthOfEveryNode() throws {
     let report = try Bench(seed: 305).up()
     #expect(report.health?.isHealthy == true && report.health?.nodes.count == 7)
   }
 
   // MARK: layers
 
-  @Test func limitOfTwoConcurrentPreparationsUnpacksPackagesInOneImageAndOnOneNode() throws {
+  @Test func withTwoNodesPreparedAtATimeUpPreUnpacksPackagesInOneImageAndOnOneMaster() throws {
     let report = try bench(seed: 306, preparations: 2).up()
     #expect(report.status == .success && changed(report, .preparedLayer).count == 1)
     #expect(changed(report, .stagePackages) == ["lxzk02"])
   }
 
-  @Test func agentBuildsThePreparedImageSoThatNoMasterWaitsForIt() throws {
+  @Test func upBuildsTheImageWithPreUnpackedPackagesOnAnAgentSoThatNoMasterWaits() throws {
     let bench = bench(seed: 307)
     let report = try bench.up()
     #expect(report.status == .success && changed(report, .preparedLayer) == ["lxb001"])
@@ -97,7 +97,7 @@ import Testing
     #expect(changed(wipe, .stagePackages) == [] && changed(wipe, .prerequisites) == [])
   }
 
-  @Test func upAfterDestroyReusesTheRemainingPreparedImageForEveryNode() throws {
+  @Test func upAfterDestroyReusesTheKeptImageWithPreinstalledSoftwareForEveryNode() throws {
     var bench = bench(seed: 308)
     try bench.up()
     let kept = layers(bench)
@@ -111,7 +111,7 @@ import Testing
     #expect(bench.volumes == [])
   }
 
-  @Test func preparedImageIsNotMarkedCompleteWithoutPackagesWhenDCOSRejectsTheConfig() throws {
+  @Test func upAfterARejectedConfigCompletesTheImageWithPreUnpackedPackages() throws {
     let bench = bench(seed: 309, preparations: 1)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     let failed = try bench.up()
@@ -122,7 +122,7 @@ import Testing
     #expect(report.status == .success && changed(report, .stagePackages) == [])
   }
 
-  @Test func destroyDeletesAnIncompletePreparedImageEvenWhenKeepingTheBaseImage() throws {
+  @Test func destroyDeletesAHalfBuiltImageWithPreinstalledSoftwareButKeepsTheBaseImage() throws {
     let bench = bench(seed: 310)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     try bench.up()
@@ -138,7 +138,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func outdatedPreparedImageIsKeptUntilDeletedByName() throws {
+  @Test func outdatedImageWithPreinstalledSoftwareIsKeptUntilDeletedByName() throws {
     var bench = bench(seed: 312)
     try bench.up()
     let first = layers(bench)
@@ -163,9 +163,9 @@ import Testing
     #expect(Set(first).isDisjoint(with: layers(bench)))
   }
 
-  /// The hypervisors may share the pool's directory, and the masters probe one agent on each
-  /// hypervisor.
-  @Test func hypervisorsBuildPreparedImagesInTurnAndOnlyIfFewNodesCanBePreparedAtOnce() {
+  /// The hypervisors build their images one after another because they may share the pool's
+  /// directory, and because the masters probe one agent on each hypervisor.
+  @Test func hypervisorsBuildPreinstalledImagesInTurnAndOnlyIfNodeSetupParallelismIsLow() {
     var wanted = Samples.wanted(Samples.spec(on: 2)).withInstaller(size: 900_000_000)
     func builds() -> [PlannedStep] {
       Planner(wanted, observed: Samples.empty(on: 2)).plan().steps.filter {

@@ -20,8 +20,8 @@ import Testing
 /// checks its invariants.
 @Suite(.limited(.cpu)) struct UpgradeTests {
   private static let rehearsal = Rehearsal(Samples.spec)
-  /// This rehearsal uses DC/OS 2.0, for which the scenario applies changed parameters with
-  /// `--drain`.
+  /// This simulated cluster runs DC/OS 2.0, on which the tests apply changed parameters with `up
+  /// --drain`.
   private static let draining: Rehearsal = {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 6)
@@ -29,7 +29,8 @@ import Testing
   }()
   private static let reconfiguration = Scenario.Act.upgrade(isRelease: false)
 
-  /// Runs the scenario, starting from a healthy cluster.
+  /// Simulates a DC/OS upgrade or parameter change on a healthy cluster, with the given faults and
+  /// interruption.
   private func simulate(
     _ act: Scenario.Act = reconfiguration, seed: UInt64 = 1, faults: FaultPlan = .none,
     interruption: Scenario.Interruption? = nil, drains: Bool = false
@@ -67,7 +68,9 @@ import Testing
     #expect(before.tasks(in: later) == "1 task; 1 finished or killed in the meantime: web.1")
   }
 
-  @Test(arguments: [false, true]) func upgradeResumesAfterBeingKilledAfterAnyMutation(drains: Bool)
+  @Test(arguments: [false, true]) func upgradeResumesAndCompletesWhenKilledAfterAnyChange(
+    drains: Bool
+  )
     throws
   {
     let changes = try #require(simulate(drains: drains).commandRuns.first).changes
@@ -79,7 +82,7 @@ import Testing
   }
 
   @Test(arguments: UpgradeFault.allCases)
-  func nodeWhoseUpgradeFailsIsRetried(_ fault: UpgradeFault) {
+  func upgradeCompletesWhenRetriedAfterFailingOnOneNode(_ fault: UpgradeFault) {
     let some = ["lxzk02", "lxb001"].map(Samples.name)
     let nodes = Samples.spec.nodes.filter { fault == .exchange || some.contains($0.name) }
     for node in fault == .exchange ? TestSize.every(2, of: nodes) : nodes {
@@ -106,7 +109,7 @@ import Testing
 
   /// The upgrade keeps running on the node while the connection is down, and the run reattaches to
   /// it.
-  @Test func upgradeSurvivesADroppedConnectionAtAnyCommand() {
+  @Test func upgradeCompletesWhenTheSSHConnectionDropsAtAnyCommand() {
     for command in TestSize.every(11, of: 1...20) {
       let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
       let run = simulate(faults: [.connectionDropped(node, atCommand: command)])
@@ -114,16 +117,16 @@ import Testing
     }
   }
 
-  @Test func upgradeSurvivesLeaderChanges() {
+  @Test func upgradeCompletesDespiteRepeatedZooKeeperLeaderChanges() {
     for seconds in TestSize.sample(stride(from: 10, through: 600, by: 60)) {
       let run = simulate(faults: [.leaderFlaps(times: 3, after: .seconds(seconds))])
       #expect(run.violation == nil, explanation(run))
     }
   }
 
-  /// A node that was powered off during the upgrade comes back with the old DC/OS, and must still
-  /// be upgraded.
-  @Test func upgradeAlsoCoversANodeThatLosesPowerMidway() {
+  /// A node that loses power during the upgrade comes back with the old DC/OS, and must still be
+  /// upgraded.
+  @Test func nodeThatLosesPowerDuringAnUpgradeStillEndsUpUpgraded() {
     for node in TestSize.every(3, of: Samples.spec.members) {
       for seconds in TestSize.sample([5, 100, 300, 500]) {
         let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
@@ -134,7 +137,7 @@ import Testing
     }
   }
 
-  /// The test kills an upgrade after each mutation, and then requests the old version.
+  /// The test kills an upgrade after each change that it makes, and then requests the old version.
   ///
   /// With two or more upgraded masters, the new version may have led the cluster, so `up` refuses
   /// and advises restoring a snapshot.
@@ -238,7 +241,9 @@ import Testing
     #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
   }
 
-  /// The first run fails at its first master, and the second run finishes that master.
+  /// A first `up` fails while upgrading its first master.
+  ///
+  /// The second `up` finishes that master, and must then stop because Marathon is deploying an app.
   @Test func resumedUpgradeDetectsADeploymentEvenIfOneMarathonIsDown() throws {
     let (bench, wanted, upgraded) = try prepareUpgrade()
     for node in Samples.spec.nodes(.master) { bench.cluster.plant(.upgradeFails(node.name)) }
@@ -264,9 +269,9 @@ import Testing
     #expect(upgraded.withLock(\.count) == 4)
   }
 
-  /// The first run fails at its first master.
+  /// A first `up` fails while upgrading its first master.
   ///
-  /// Then the same problem is injected on both other masters.
+  /// Before the second `up`, both other masters get a failed Mesos master or a full disk.
   @Test(arguments: [(HealthComponent.mesosMaster, 1), (.disk, 2)])
   func upgradeDoesNotStopAMasterThatIsNeededForQuorumOrHasAFullDisk(
     _ ill: HealthComponent, _ count: Int
@@ -293,7 +298,8 @@ import Testing
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
     #expect(report.status == .success)
     #expect(report.plan.releases.map(\.description) == ["1.11.1", "1.11.2"])
-    // Masters, like agents, have two changes: fetching the packages, and the upgrade itself.
+    // The summary counts two changes for each master, as for each agent: fetching the packages, and
+    // the upgrade itself.
     let rows = RunSummary(wanted.spec, report).lines.filter { $0.hasPrefix("lxzk") }
     #expect(rows.count(where: { $0.hasSuffix("healthy, 2 changes") }) == 3)
   }
@@ -310,7 +316,7 @@ import Testing
     #expect(plain.contains { $0.contains("FAILED: lxzk02: ") })
   }
 
-  @Test func failedParameterChangeCanBeReplacedByAnother() throws {
+  @Test func upAppliesADifferentDCOSParameterChangeAfterTheFirstOneFailed() throws {
     let (bench, _, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
     let ends = try ["1.1.1.1", "9.9.9.9"].map {
@@ -319,7 +325,7 @@ import Testing
     #expect(ends.map { $0.report.status == .success } == [false, true])
   }
 
-  @Test func upgradeInvariantsDetectInjectedViolations() throws {
+  @Test func simulationDetectsDeliberateViolationsOfItsUpgradeInvariants() throws {
     let (bench, wanted, _) = try prepareUpgrade()
     var world = bench.cluster.state
     var invariants = InvariantState(Samples.spec, secret: "private")
@@ -340,7 +346,9 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func newChangeAfterAFailedAgentUpgradeRepeatsTheHealthCheckAndBackup(reverts: Bool) throws {
+  func newParameterChangeAfterAFailedAgentUpgradeRepeatsTheHealthCheckAndBackup(reverts: Bool)
+    throws
+  {
     let (bench, _, _) = try prepareUpgrade()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     let first = bench.wanted.adding("resolvers: [1.1.1.1]")

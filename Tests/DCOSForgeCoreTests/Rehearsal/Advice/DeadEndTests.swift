@@ -35,19 +35,20 @@ import Testing
     return user.log
   }
 
-  /// Assigns the first incident to master m1, the second to m2, and so on.
+  /// Creates one failure of each kind, the first on master m1, the second on m2, and so on.
   private func incidents(_ kinds: [Incident.Kind]) -> [Incident] {
     zip(kinds, Self.topologies[0].spec.nodes(.master)).map(Incident.init)
   }
 
-  @Test(arguments: 0..<4) func randomIncidentsAreResolvedByFollowingTheAdvice(topology: Int) throws
+  @Test(arguments: 0..<4) func randomFailuresAreResolvedByFollowingDcosforgesAdvice(topology: Int)
+    throws
   {
     for round in 0..<TestSize.seeds(default: 1) { try expectRecovery(seed: 4 * round + topology) }
   }
 
-  /// Each of these seeds once led to advice that did not recover the cluster.
+  /// Each of these random seeds once led to advice from dcosforge that did not recover the cluster.
   ///
-  /// Each is paired with a kind of incident that the seed must still produce.
+  /// Each is paired with a kind of failure that the seed must still produce.
   private static let regressions: [(Int, Incident.Kind)] = [
     (28, .missingMaster), (219, .otherAddress), (447, .addedMasters),
     (464, .reinstalledHost),
@@ -58,7 +59,9 @@ import Testing
   ]
 
   @Test(arguments: TestSize.every(6, of: regressions))
-  func regressionSeedsAreResolvedByFollowingTheAdvice(seed: Int, kind: Incident.Kind) throws {
+  func regressionFailuresAreResolvedByFollowingDcosforgesAdvice(seed: Int, kind: Incident.Kind)
+    throws
+  {
     #expect(try expectRecovery(seed: seed).contains { $0.kind == kind })
   }
 
@@ -76,7 +79,9 @@ import Testing
       [.systemDiskLost, .tornZooKeeper], [.off, .filesDeleted], [.hostFull],
       [.addedMasters, .powerCut],
     ] as [[Incident.Kind]])
-  func adviceFromUpRecoversTheClusterAfterIncidents(of kinds: [Incident.Kind]) throws {
+  func followingTheAdviceThatUpPrintsRecoversTheClusterFromFailures(of kinds: [Incident.Kind])
+    throws
+  {
     try expectRecovery(from: incidents(kinds), with: "up")
   }
 
@@ -86,7 +91,7 @@ import Testing
       [.clock, .clock, .clock],
     ]
       as [[Incident.Kind]])
-  func oneAutomaticRepairFixesSeveralSimultaneousIncidents(_ kinds: [Incident.Kind]) throws {
+  func oneAutomaticRepairFixesSeveralSimultaneousFailures(_ kinds: [Incident.Kind]) throws {
     let log = try expectRecovery(from: incidents(kinds), with: "repair --auto")
     #expect(log.prefix(2) == ["repair --auto succeeded", "diagnose: healthy"])
   }

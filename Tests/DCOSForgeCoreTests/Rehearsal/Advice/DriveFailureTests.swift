@@ -36,7 +36,8 @@ import Testing
       [["a1"], ["a2"], ["m1"], ["m1", "m2"]].map { $0.map(Samples.name) } + [everyNode]
     let all = Layout.allCases.flatMap { layout in
       victims.flatMap(DriveFailure.all).filter {
-        // Without data disks, no data disk can be missing, and a2 is equivalent to a1.
+        // A layout without data disks cannot lose one, and its agents a1 and a2 are equivalent, so
+        // those cases are skipped.
         layout != .noDataDisks || $0.data == .present && $0.nodes != victims[1]
       }.map { (layout, $0) }
     }
@@ -46,13 +47,13 @@ import Testing
       DriveFailure(nodes: everyNode, system: .away), DriveFailure(nodes: everyNode, data: .gone),
       DriveFailure(nodes: everyNode, domain: .gone, data: .gone),
     ].map { (Layout.secondPool, $0) }
-    // The stride of 47 is not a multiple of 3, so each part (domain, disk or metadata) is present,
-    // temporarily missing and permanently gone somewhere in the sample.
+    // The stride of 47 is not a multiple of 3, so that the sample has each of a VM's domain, disks
+    // and metadata in all three states: present, temporarily missing and permanently gone.
     return TestSize.isExhaustive
       ? all : usual + TestSize.every(4, of: stride(from: 0, to: all.count, by: 47)).map { all[$0] }
   }()
 
-  @Test(arguments: cases) func recoveryLosesOnlyDataThatWasPermanentlyGone(
+  @Test(arguments: cases) func recoveryFromMissingVMsOrDisksLosesOnlyDataThatWasPermanentlyGone(
     layout: Layout, failure: DriveFailure
   ) throws {
     let rehearsal = try #require(Self.rehearsals[layout])
@@ -63,9 +64,10 @@ import Testing
     }
   }
 
-  /// In the first case, the data disk of only one master survives.
+  /// In the first case, all system disks are lost and the data disk of only one master survives.
   ///
-  /// In the second, those of all masters survive.
+  /// In the second, the data disks of all masters survive. In the third, one agent loses its data
+  /// disk.
   @Test(
     arguments: [
       (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), ["m1", "m2"]),
@@ -106,7 +108,8 @@ import Testing
     user.cluster.plant(.neverBoots(agent))
     _ = try user.run("repair --auto")
     user.cluster.powerOff(agent)
-    // Up to version 0.3.0, dcosforge gave the blank replacement disk the same name as the original.
+    // Imitate dcosforge 0.3.0 and earlier, which gave a blank replacement system disk the same name
+    // as the original.
     user.cluster.change { world in
       guard var domain = world.domains.named("\(rehearsal.spec.name)-a2") else { return }
       domain.record.disks[0].path.replace(/\.system-\d+/, with: "")

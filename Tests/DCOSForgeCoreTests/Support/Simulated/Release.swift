@@ -18,9 +18,9 @@ struct Release: CustomStringConvertible, Sendable {
   static let sinceFormat3 = Array(all.dropFirst(2))
   /// The backups of these releases include the overlay network's log.
   static let withOverlayLog = Array(all.dropFirst(5))
-  /// These are the releases whose recorded `import` is tested.
+  /// Tests read the files that `import` wrote in these dcosforge releases.
   ///
-  /// Only the first release that has `import` is listed, because the lab scenario
+  /// Only the first release that has `import` is listed, because the end-to-end scenario
   /// `previous-release` covers the newest.
   static let importing = [all[2]]
 
@@ -42,18 +42,20 @@ struct Release: CustomStringConvertible, Sendable {
     }
     var keys: [String: [String]]
     var pool: Pool
-    /// These pools contain data disks but are not managed by dcosforge.
+    /// These libvirt storage pools contain the cluster's data disks but are not managed by
+    /// dcosforge.
     var dataPools: [Pool]?
     var network: String
     var base: String
     /// These are the recorded libvirt domains, with the agent's domain first.
     var domains: [Domain]
-    /// This maps volume names to their lines of text, for the volumes that store a copy of a VM's
-    /// metadata or a record about the pool.
+    /// This maps the name of each volume in which dcosforge stores text about a VM or the pool to
+    /// the lines of that text.
     ///
     /// It is nil for releases up to 0.1.0.
     var metadata: [String: [String]]?
-    /// These are the lines of `/var/lib/dcosforge/installed` on a node.
+    /// These are the lines of `/var/lib/dcosforge/installed`, in which a node records what its
+    /// DC/OS was installed from.
     var installed: [String]
   }
 
@@ -87,7 +89,8 @@ struct Release: CustomStringConvertible, Sendable {
     return try #require(reading.cluster)
   }
 
-  /// Writes the recorded keys and journal into a state directory.
+  /// Writes the SSH keys and the event journal that were recorded from this dcosforge release into
+  /// a state directory.
   ///
   /// `keys` maps each key file's relative path to the lines between its BEGIN and END markers.
   func fill(_ directory: StateDirectory, keys: [String: [String]], journal: String) throws {

@@ -19,8 +19,8 @@ final class UnattendedDelegate: RunDelegate {
 
   /// Creates a delegate that acts as if `--yes` were given when `yes` is true.
   ///
-  /// `ring` contains the keys that a wipe renews, and is needed only if a node gets a new VM.
-  /// `beforeRun` is called after the plan is confirmed and before its first step.
+  /// `ring` contains the SSH host keys that a wipe replaces, and is needed only if a node gets a
+  /// new VM. `beforeRun` is called after the plan is confirmed and before its first step.
   convenience init(
     yes: Bool = true, ring: KeyRing? = nil,
     beforeRun: @escaping @Sendable () async throws -> Void = {}
@@ -121,7 +121,8 @@ extension Snapshots {
 }
 
 extension Invariants {
-  /// Permits powering off the VM and erasing its disks, for a test that does so outside of a run.
+  /// Allows this VM to be powered off and its disks erased, for a test that does so without running
+  /// a dcosforge command.
   func agreeToLose(_ vm: DomainRecord, of spec: ClusterSpec) {
     guard let metadata = vm.metadata else { return }
     let disks = ClusterIdentity(spec).disks(of: (vm, metadata))

@@ -27,18 +27,20 @@ package struct ExecRecord: Encodable, Sendable {
     package var omittedBytes: Int?
     /// This is the error message if the command produced no result.
     package var fault: String?
-    /// This ID can be passed to `dcosforge explain`.
+    /// This is the ID of the known fault that matches the node's error, which `dcosforge explain`
+    /// accepts.
     ///
     /// The field is absent if no known fault matches.
     package var knownFault: String?
   }
 
   package var schema = 1
-  /// This is the command line that each node's shell ran.
   package var command: String
-  /// The nodes are in the order of the cluster file.
+  /// There is one result per node, in the order of the cluster file.
   package var nodes: [Node]
 
+  /// Pairs each node with its result of running `command`.
+  ///
   /// `results` must be in the same order as `nodes`.
   package init(
     _ command: String, _ nodes: [NodeSpec], _ results: [Result<CommandResult, ForgeError>]
@@ -82,16 +84,19 @@ package struct CopyRecord: Encodable, Sendable {
     package var bytes: Int64?
     /// This is the error message if the copy failed.
     package var fault: String?
-    /// This ID can be passed to `dcosforge explain`.
+    /// This is the ID of the known fault that matches the copy's error, which `dcosforge explain`
+    /// accepts.
     ///
     /// The field is absent if no known fault matches.
     package var knownFault: String?
   }
 
   package var schema = 1
-  /// There is one entry per node, in the order in which the nodes were given.
+  /// There is one copy result per node, in the order in which the nodes were given.
   package var files: [File]
 
+  /// Pairs each node with its result of the file copy.
+  ///
   /// `results` must be in the same order as `nodes`.
   package init(_ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]) {
     files = zip(nodes, results).map { node, result in

@@ -8,11 +8,14 @@ package struct KeptDisksRecord: Encodable, Sendable {
   package struct Disk: Codable, Sendable {
     package var name: String
     package var pool: String
+    /// This names the hypervisor that stores the disk.
+    ///
     /// The field is absent if the cluster has only one hypervisor.
     package var hypervisor: String?
     package var node: String
     package var generation: Int
-    /// The value is `system disk`, or `data disk` followed by the mount point if that is known.
+    /// This is the disk's former purpose: `system disk`, or `data disk` followed by the mount point
+    /// if that is known.
     package var origin: String
     /// `size` is the disk's virtual size, and `used` is the space that the disk occupies on the
     /// hypervisor.
@@ -51,6 +54,8 @@ package struct KeptDisksRecord: Encodable, Sendable {
   package struct Layer: Codable, Sendable {
     package var name: String
     package var pool: String
+    /// This names the hypervisor that stores the image.
+    ///
     /// The field is absent if the cluster has only one hypervisor.
     package var hypervisor: String?
     package var used: Int64

@@ -7,9 +7,11 @@ package struct ProblemsRecord: Codable, Sendable {
   package struct Problem: Codable, Sendable {
     /// This is the kind of problem, such as `machine-stopped`.
     package var problem: String
+    /// This names the node that has the problem.
+    ///
     /// The field is absent for a problem that affects the whole cluster.
     package var node: String?
-    /// This describes the symptom that was observed.
+    /// This describes the problem's observed symptom.
     package var seen: String
     /// This names the action that repairs the problem, such as `start`.
     package var resolution: String

@@ -5,16 +5,16 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Runs a trial Marathon task on each new agent.
+/// Runs a test task through Marathon on each new agent.
 ///
-/// An agent that fails keeps the pending state `trial` in its VM's metadata, so the next `up` tests
-/// it again.
+/// An agent that fails stays marked as untested (`trial`) in its VM's metadata, so the next `up`
+/// tests it again.
 struct TrialStep: Step {
   let agents: [NodeSpec]
   let health: HealthStep
 
-  /// If the trial takes longer than this, the health check is repeated, because a node failure may
-  /// have caused the delay.
+  /// If the Marathon test tasks take longer than this, the cluster's health check is repeated,
+  /// because a node failure may have caused the delay.
   private static let healthVerdictLifetime = Duration.seconds(45)
   private static let maximumShownAgents = 5
 

@@ -23,8 +23,8 @@ struct ReachableStep: Step {
   ///
   /// It is shorter than a VM's, because such a machine does not need to boot.
   private static let existingMachineTimeout = Duration.seconds(60)
-  /// The wait ends this long before the engine cancels the step, which leaves time to read the VM's
-  /// console.
+  /// The wait for an SSH login ends this long before the step's deadline, which leaves time to read
+  /// the VM's console.
   private static let consoleReadReserve = Duration.seconds(2)
   /// This is how long to wait for Docker, which may start later than sshd and cloud-init.
   ///
@@ -64,15 +64,15 @@ struct ReachableStep: Step {
   }
 
   private func findDifference(_ context: StepContext) async throws(ForgeError) -> String? {
-    // A resize may still be due, because a VM that was only paused, saved or disconnected has not
-    // rebooted and has its old size.
+    // The VM's CPU or memory size may still differ from the cluster file, because a VM that was
+    // only paused, saved or disconnected has not rebooted.
     let vm = try await context.machines.vm(of: node)
     if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
       return change.description
     }
     let facts = try await factsAfterBoot(context)
-    // An attribute change that shows in the metadata is already in the plan, so only other
-    // attribute changes are reported.
+    // A change of the agent's Mesos attributes that shows in the VM's metadata is already in the
+    // plan, so only other attribute changes are reported.
     if vm.metadata.parts[.attributes] == context.blueprint.metadata(node).parts[.attributes],
       let record = facts.attributes,
       AttributeUpdate(record, of: node, vm: vm.record, in: context.spec).isDue
@@ -123,8 +123,8 @@ struct ReachableStep: Step {
   func waitForBoot(
     _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
   ) async throws(ForgeError) -> CloudInitReport {
-    // The reserve is at most a tenth of the remaining time, so that most of a short timeout is
-    // available for the login.
+    // The time reserved for reading the VM's console is at most a tenth of the remaining time, so
+    // that most of a short timeout is available for the login.
     let reserve = min(Self.consoleReadReserve, context.deadline.since(context.now) / 10)
     let end = context.deadline.advanced(by: .zero - reserve)
     var last: ForgeError?

@@ -41,8 +41,8 @@ package struct Restore: Sendable {
     let prepared = try await workflow.prepare()
     let spec = workflow.wanted.spec
     let backup = restoration.backup
-    // There is nothing to announce if the backup does not match the masters, or if the masters were
-    // not queried.
+    // The restore's effects cannot be described to the operator if the backup does not match the
+    // masters, or if the masters were not queried.
     guard !prepared.plan.steps.isEmpty, !prepared.observed.descriptions.isEmpty else {
       return prepared
     }

@@ -9,7 +9,7 @@ import ForgePlanning
 import ForgePorts
 package import ForgeRedaction
 
-/// Explains why a cluster is unhealthy, with the root cause, the evidence and the remedy.
+/// Explains why a cluster is unhealthy, with the root cause, the relevant log lines and the remedy.
 package struct Diagnosis: Sendable {
   package var health: ClusterHealth
   /// This is the known fault that matches the root cause.
@@ -20,9 +20,9 @@ package struct Diagnosis: Sendable {
   ///
   /// If no entry matches a known fault, they are an excerpt around the last error.
   package var journal: [LogEntry]
-  /// These are the last lines of the VM's console.
+  /// These are the last lines of the failing VM's serial console.
   ///
-  /// They are read only if the cause cannot be investigated over SSH.
+  /// They are read only if the failure cannot be investigated over SSH.
   package var console: [String]
   /// This is the error that prevented reading the journal, if there was one.
   package var journalError: ForgeError?
@@ -64,9 +64,9 @@ package struct Diagnose: Sendable {
   /// A diagnosis shows at most this many lines of the journal or the console.
   static let shownLines = 8
 
-  /// `deadline` is the timeout for each node, as it is in ``Status``.
+  /// Prepares a diagnosis of the cluster, in whose results secrets are redacted.
   ///
-  /// Secrets are redacted from the results.
+  /// `deadline` is the timeout for each node.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
     deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
@@ -163,7 +163,7 @@ package struct Diagnose: Sendable {
     return fault
   }
 
-  /// Adds the known fault and the evidence for `cause` to `diagnosis`.
+  /// Adds to `diagnosis` the known fault that matches `cause`, and the log lines that show it.
   ///
   /// Returns true if systemd keeps restarting the failing unit.
   private func explain(

@@ -22,8 +22,8 @@ package struct Workflow: Sendable {
     self.wanted = wanted
     self.context = context
     guard [.stop, .start, .restart].contains(request.command) else { return }
-    // Only the specification and the keys are kept, because starting and stopping must work even if
-    // the OS image or `genconf/` is missing.
+    // Starting and stopping VMs must work even if the OS image or `genconf/` is missing, so only
+    // the cluster's specification and SSH keys are kept.
     self.wanted = WantedCluster(spec: wanted.spec, keys: wanted.keys)
     // In bridge mode, the workstation's details are kept so that the bridge can be checked. libvirt
     // checks its own networks as it starts them, but not a host bridge.
@@ -43,7 +43,8 @@ package struct Workflow: Sendable {
     let runner = PlanRunner(context, delegate)
     // 1. Read the hypervisors and the nodes, and plan what differs from the cluster file.
     let planned = try await prepare(canConfirm: delegate.canConfirm)
-    // 2. If only broken VMs block the plan, plan again with their replacement.
+    // 2. If the plan is refused only because some VMs are broken, plan again with new VMs in their
+    //    place.
     let proposed = try await planned.replacingBrokenVMs(delegate)
     // 3. Stop if the plan is refused. Otherwise show what it destroys or interrupts, and ask the
     //    operator if necessary.
@@ -53,7 +54,9 @@ package struct Workflow: Sendable {
     return try await runner.apply(confirmed, within: consent)
   }
 
-  /// Observes and plans, and leaves the connections to the nodes open for the run.
+  /// Reads the cluster's current state and plans the request.
+  ///
+  /// The SSH connections to the nodes stay open for running the plan.
   func prepare(
     reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool = true, canConfirm: Bool = true
   ) async throws(ForgeError) -> PreparedRun {
@@ -63,7 +66,8 @@ package struct Workflow: Sendable {
     let planner = self.planner(for: observed)
     var plan = planner.plan()
 
-    // Some facts are slow to read, so they are read only for a plan that depends on them.
+    // Finding the agents' volumes that a surviving master does not know is slow, so it is done only
+    // if the plan recreates the other masters from that master's data.
     for case .saveSurvivor(let masters)? in plan.steps.map(\.arguments) where plan.refusals.isEmpty
     {
       let observer = Observer(
@@ -122,7 +126,8 @@ package struct Workflow: Sendable {
   }
 }
 
-/// Keeps a plan together with its inputs and the open connections to the nodes.
+/// Keeps a plan that is ready to run, together with the cluster state that it was made from and the
+/// open SSH connections to the nodes.
 struct PreparedRun: Sendable {
   var workflow: Workflow
   let observed: ObservedCluster
@@ -131,7 +136,8 @@ struct PreparedRun: Sendable {
   var connections: NodeConnections
   let servedInstaller: SHA256Sum?
 
-  /// Closes the connections to the nodes and returns the plan, for a caller that only shows it.
+  /// Closes the connections to the nodes and returns the plan, for a caller that shows the plan
+  /// without running it.
   @discardableResult
   func closeConnections() async -> Plan {
     await connections.close()

@@ -8,7 +8,7 @@ package indirect enum PythonValue: Hashable, Sendable {
   case float(Double)
   case string(String)
   case list([PythonValue])
-  /// The pairs are in the order in which their keys were first inserted.
+  /// A dictionary's pairs are in the order in which their keys were first inserted.
   case dictionary([PythonPair])
   /// The value has a type that DC/OS cannot serialize, such as a date, bytes or a set.
   ///
@@ -121,11 +121,12 @@ extension PythonValue {
 
 /// Describes how DC/OS's installer fails on a parameter.
 enum GenconfError: Error, Hashable {
-  /// DC/OS reports the message as a validation error of the parameter.
+  /// DC/OS's installer rejects the parameter with this validation message.
   ///
-  /// If `fix` is empty, the rule's description serves as the advice.
+  /// If `fix` is empty, the operator is shown the description of the parameter's validation rule as
+  /// advice.
   case rejected(String, fix: String = "")
-  /// The installer crashes with a Python traceback.
+  /// DC/OS's installer crashes on the parameter with a Python traceback.
   case crash(String, fix: String = "")
   /// The parameter is not validated, because an error was already reported for a value that it
   /// depends on.

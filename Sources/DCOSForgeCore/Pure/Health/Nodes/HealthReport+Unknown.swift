@@ -33,8 +33,8 @@ extension HealthReport {
     zooKeeper == .hanging && !timeoutsAreHangs ? nil : zooKeeper
   }
 
-  /// Returns an unknown result that explains why the report has no unit states, or nil if it has
-  /// them.
+  /// Returns an unknown health result that explains why the node reported no systemd unit states,
+  /// or nil if it reported them.
   var unknownUnits: Observation? {
     units.isEmpty ? failures[.units]?.failure(of: "systemctl") ?? timedOut("systemctl") : nil
   }

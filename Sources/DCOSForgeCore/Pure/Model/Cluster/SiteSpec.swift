@@ -1,9 +1,9 @@
 /// The site-specific additions to every node: a proxy, CA certificates, and scripts.
 package struct SiteSpec: Hashable, Sendable {
   package var proxy: ProxySpec?
-  /// Each entry is the absolute path of a PEM file.
+  /// These are the absolute paths of the PEM files with the site's CA certificates.
   package var certificates: [String] = []
-  /// The scripts run in this order.
+  /// The operator's scripts run on each node in this order.
   package var scripts: [ScriptSpec] = []
 
   package init() {}
@@ -11,7 +11,7 @@ package struct SiteSpec: Hashable, Sendable {
 
 /// An HTTP proxy for yum, Docker and the operator's scripts.
 package struct ProxySpec: Hashable, Sendable {
-  /// The URL may contain a user name and a password.
+  /// The proxy's URL may contain a user name and a password.
   package var url: String
   /// These hosts and domains are reached without the proxy.
   package var exceptions: [String]
@@ -29,7 +29,7 @@ package struct ScriptSpec: Hashable, Sendable {
     case afterInstall = "after_install"
   }
 
-  /// This is an absolute path on the workstation.
+  /// This is the absolute path of the operator's script on the workstation.
   package var file: String
   package var phase: Phase
   /// Only nodes with these roles run the script.

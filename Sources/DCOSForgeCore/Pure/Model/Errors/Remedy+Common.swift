@@ -38,7 +38,8 @@ extension Remedy {
       to: "discard the saved memory, as a power cut would, so that the VM boots from its disks")
   }
 
-  /// This remedy applies to a partial installation, because DC/OS has no uninstaller.
+  /// This remedy advises replacing a VM on which DC/OS is partially installed, because DC/OS has no
+  /// uninstaller.
   package static let replaceVM = Remedy.run("repair --auto", to: "replace the VM")
 
   package static let reimageMachine = Remedy.external(
@@ -67,8 +68,8 @@ extension Remedy {
 }
 
 extension [Remedy] {
-  /// Inserts `wipe --keep-data-disks` before each full wipe of the node, if the node is an agent VM
-  /// with data disks.
+  /// Returns these remedies with `wipe --keep-data-disks` suggested before each full wipe of the
+  /// node, if the node is an agent VM with data disks.
   package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {
     guard node.role.isAgent, node.existing == nil, !node.size.dataDisks.isEmpty else { return self }
     return flatMap { $0 == .wipe("\(node.name)") ? [.reimage("\(node.name)"), $0] : [$0] }

@@ -1,6 +1,6 @@
 /// A snapshot of one domain's disks, as libvirt reports it.
 package struct SnapshotRecord: Hashable, Sendable {
-  /// This is the domain's UUID.
+  /// This is the UUID of the domain that the snapshot belongs to.
   package var domain: String
   package var name: String
   /// This is the creation time, in seconds since 1970-01-01 00:00 UTC.

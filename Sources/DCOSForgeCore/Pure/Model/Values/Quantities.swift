@@ -3,7 +3,7 @@ package import ForgeSupport
 package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertible {
   package let bytes: Int64
 
-  /// Negative values are clamped to zero.
+  /// Creates a size from a number of bytes, clamping a negative number to zero.
   package init(bytes: Int64) { self.bytes = max(0, bytes) }
 
   package static func gibibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 30) }

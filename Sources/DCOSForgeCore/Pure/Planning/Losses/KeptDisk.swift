@@ -7,21 +7,23 @@ package struct KeptDisk: Hashable, Sendable {
   package let id: VolumeID
   package let node: NodeName
   package let generation: Int
-  /// The purpose is `system disk` or `data disk`, followed by the mount point if that can be
+  /// This is the text `system disk`, or `data disk` followed by the mount point if that can be
   /// determined.
   package let purpose: String
   package var volume: VolumeRecord
   /// This is the last metadata of the VM that the disk belonged to.
   package var metadata: VMMetadata?
-  /// This is the address and keys from the VM's seed image, which is read only when the disk has no
-  /// ``metadata``, as with disks kept by dcosforge 0.1.0 and earlier.
+  /// These are the address and keys from the cloud-init seed image of the VM that used this disk.
+  ///
+  /// The image is read only if no VM metadata is stored with the disk, as with dcosforge 0.1.0 and
+  /// earlier.
   package var seed: SeedIdentity?
   /// This is true if `wipe --undo` would return the node to this disk.
   ///
   /// Only the `disks` command determines it.
   package var isUndoTarget = false
-  /// This names the hypervisor on which the VM uses another file of the same name, as happens after
-  /// a migration.
+  /// If this disk is an outdated copy, as after a migration, this names the hypervisor on which the
+  /// VM now uses a disk of the same name.
   package var supersededOn: String?
 
   /// This describes the disk's purpose, name and size, for use in messages.
@@ -45,7 +47,8 @@ package struct KeptDisk: Hashable, Sendable {
 }
 
 extension [KeptDisk] {
-  /// The summary reads like `2 kept disks take 1.2 GiB`, and is nil if there are no disks.
+  /// This summarizes the disks that no VM uses, as in `2 kept disks take 1.2 GiB`, and is nil if
+  /// there are none.
   package var summary: String? {
     guard !isEmpty else { return nil }
     let space = ByteCount(bytes: reduce(0) { $0 + $1.volume.allocation.bytes })
@@ -61,8 +64,8 @@ extension ClusterIdentity {
     let attached = Set(vms.flatMap(disks).map(\.id))
     let own = found.poolContents?.volumes ?? []
     let plain = Set(plainVolumes(among: own, domains: found.domains))
-    // Only data disks count in other pools, because a file there with a system disk's name is
-    // someone's copy.
+    // Outside the cluster's own pool, only data disks are considered, because a file there with a
+    // system disk's name is someone's copy.
     let volumes =
       own.map { VolumeID($0, in: poolName, on: hypervisor) }
       + found.dataPools.sorted { $0.key < $1.key }.flatMap { pool, names in
@@ -95,12 +98,14 @@ extension ClusterIdentity {
     if let vm {
       let current = age(volumes(of: vm).disk, vm.metadata.node, vm.metadata.generation)
       candidates.removeAll { age($0) >= current }
-      // A master may return only to the disk of an unfinished wipe. On any other disk the other
-      // masters would overwrite its data, which after a rebuild may be the only copy.
+      // `wipe --undo` may return a master only to the disk of an unfinished wipe. On any other disk
+      // the other masters would overwrite its data, which may be the only copy if they were
+      // recreated since.
       if vm.metadata.role == .master, spec.nodes(.master).count > 1 {
         candidates.removeAll { !$0.isLeftByWipe }
       }
-      // A repeated undo must not continue back to a broken disk that an earlier repair replaced.
+      // A repeated `wipe --undo` must not go further back to a broken disk that an earlier repair
+      // replaced.
       candidates.removeAll(where: \.wasReplacedAsBroken)
       if vm.metadata.isReimaging { return nil }
     }

@@ -80,8 +80,8 @@ struct PowerPlanner {
       .flatMap(HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
   }
 
-  /// These are the states of the nodes that are VMs, with each transition reduced to keeping or
-  /// starting the VM.
+  /// These are the planning states of the nodes that are VMs, reduced so that each VM is either
+  /// left as it is or started.
   ///
   /// Other differences from the cluster file are ignored.
   private var vms: [NodeState] {
@@ -114,8 +114,8 @@ struct PowerPlanner {
   /// the followers because it has every transaction. The bootstrap node stops last because it may
   /// be the time server.
   func stopSteps(_ nodeStates: [NodeState], _ mode: StopMode) -> [PlannedStep] {
-    // A guest whose memory was saved to a file counts as stopped for a plain `stop`, but its disks
-    // are not in a consistent state.
+    // A guest whose memory was saved to a file counts as stopped for a plain `stop`. A snapshot or
+    // a forced stop must stop it too, because its disks are not in a consistent state.
     let stopsSaved = request.command == .snapshot || mode == .forced
     let on = Set(
       nodeStates.compactMap(\.vm).filter {
@@ -155,7 +155,8 @@ struct PowerPlanner {
         || vm.metadata.pending.contains(.reimage)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason else {
         let starts = request.command == .restart || nodeState.transition != .keep
-        // If the VM is on, the `lastCopy` guard checks for missing disks instead.
+        // Missing disks are checked here only for a stopped VM. For a running VM, the plan's
+        // `lastCopy` safety check covers them.
         return (vm.record.state.isOn ? nil : MissingDiskReview(nodeState, inventory).error)
           ?? (starts
             ? UsageRefusals(inventory: inventory).usageRefusal(starting: vm)

@@ -41,14 +41,16 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var drained: Set<IPv4Address> = []
   /// These drained agents are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
-  /// This maps the ID of every agent that Mesos has admitted to its disk and agent number.
+  /// This maps the ID of every agent that Mesos has admitted to the agent's system disk and the
+  /// number in that ID.
   ///
-  /// An admitted agent that is neither listed nor gone is unreachable.
+  /// An admitted agent that Mesos neither lists nor has marked gone is unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
   /// The current Mesos leader has marked these unreachable agents as gone in its registry, but
   /// still treats them as in transition, and rejects a second request (MESOS-9545).
   var markingGone: Set<String> = []
-  /// This records the highest agent number at each address, because Mesos never reuses an agent ID.
+  /// This records, for each address, the highest number used in a simulated agent ID, because Mesos
+  /// never reuses an agent ID.
   var agentNumbers: [IPv4Address: Int] = [:]
 
   /// These are all the DC/OS versions that a master has run while it was the Mesos leader.
@@ -151,7 +153,7 @@ extension SimulatedWorld {
     ensembleChanged()
   }
 
-  /// Removes the ZooKeeper leader, and schedules a new election.
+  /// Makes the ZooKeeper ensemble lose its leader, and schedules a new election.
   mutating func flap(round: Int) {
     guard round == ensemble.round, ensemble.leader != nil else { return }
     ensemble.leader = nil

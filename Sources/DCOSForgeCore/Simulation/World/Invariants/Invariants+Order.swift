@@ -45,10 +45,10 @@ extension InvariantState {
     return "unchecked: \(node) would run an installer that differs from the bootstrap node's"
   }
 
-  /// Records that the run has declared the quorum verified.
+  /// Records that the current dcosforge run has declared the masters' ZooKeeper quorum verified.
   ///
-  /// Returns a violation if the run listed no supporting observations in `evidence`, or if a master
-  /// was not serving.
+  /// Returns an invariant violation if the run listed no supporting observations in `evidence`, or
+  /// if a master was not serving.
   mutating func open(_ evidence: [String], _ world: SimulatedWorld) -> String? {
     let disks = masterDisks(world)
     proof = (world.run, disks)
@@ -68,8 +68,8 @@ extension InvariantState {
     spec.nodes(.master).map { world.node($0.name)?.disk }
   }
 
-  /// Returns a violation if the same generation of a node is defined twice, or if a disk that has
-  /// booted is created again.
+  /// Returns a violation if a node's VM is defined twice without a wipe in between, or if a disk
+  /// that has booted is created again.
   ///
   /// `destroy` resets this check.
   mutating func checkCreatedOnce(_ verb: String, _ object: String, _ world: SimulatedWorld)
@@ -87,8 +87,8 @@ extension InvariantState {
         defined[metadata.node]?.remove(metadata)
       }
     }
-    // VMs with data disks are exempt, because they are redefined in place after an interrupted
-    // first boot.
+    // VMs with data disks may be defined twice, because they are redefined in place after an
+    // interrupted first boot.
     guard verb == "define-domain",
       let metadata = world.domains.named(object)?.record.metadata, !metadata.hasCompletedFirstBoot,
       metadata.dataDisks.isEmpty

@@ -69,9 +69,9 @@ package final class SimulatedConnection: NodeConnection {
     return result
   }
 
-  /// Runs a task and forwards its output.
+  /// Simulates a task on the node and passes its output to `output`.
   ///
-  /// Only the shell command `cat` reads the input, and echoes it.
+  /// `input` is ignored unless the task is the shell command `cat`, which echoes it.
   package func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void

@@ -20,29 +20,30 @@ package struct SimulatedNode: Sendable {
   /// bootstrap node.
   struct Generated: Sendable {
     var inputs: String
-    /// The files include upgrade scripts for nodes that run these DC/OS versions.
+    /// The generated install files include upgrade scripts for nodes that run these DC/OS versions.
     var releases: [DCOSVersion]
     /// This is the SHA-256 checksum of the generated `dcos_install.sh`.
     var installer: SHA256Sum
     /// These are the addresses in the configuration's `master_list`.
     var masters: [IPv4Address]
-    /// These configuration files have the same keys as ``ActiveConfiguration/files``.
+    /// These are the contents of the configuration files from which the install files were
+    /// generated, keyed like ``ActiveConfiguration/files``.
     var genconf: [String: [UInt8]] = [:]
   }
 
-  /// The name comes from the domain's metadata.
+  /// The node's name comes from its domain's metadata.
   package let name: NodeName
   /// This is the key of the node's system disk, in the form `pool/volume`.
   package internal(set) var disk: String
-  /// The node got this address at its last boot.
+  /// The node got this IP address at its last boot.
   package internal(set) var address: IPv4Address?
   /// The host name comes from the seed image.
   package internal(set) var hostname: String
   /// This is the 32-byte Ed25519 public host key from the seed image, or empty if the seed has
   /// none.
   package internal(set) var hostKey: [UInt8]
-  /// An adopted existing machine stores this record of which cluster and node it belongs to
-  /// (``ClusterSpec/claim(of:)``).
+  /// A machine that dcosforge manages but did not create stores this record of which cluster and
+  /// node it belongs to.
   var claim: String?
   /// These Ed25519 public keys may log in to the node.
   package var authorizedKeys: [[UInt8]] { keys.file.compactMap(HostKey.publicKey(inLine:)) }
@@ -52,19 +53,17 @@ package struct SimulatedNode: Sendable {
   package internal(set) var exists = true
   /// This is true from the start of a boot until the VM is powered off.
   package internal(set) var isUp = false
-  /// This counts the node's boots.
   package internal(set) var boots = 0
   /// This accumulates the text that injected faults have printed on the console, because libvirt
   /// appends every boot to the same log.
   var console = ""
-  /// This is true once the node's sshd accepts connections.
   package internal(set) var isListening = false
   /// This is true if the power was cut during the first boot.
   ///
   /// The files that cloud-init writes only once are then incomplete, and sshd never starts.
   package internal(set) var hasInterruptedFirstBoot = false
-  /// This is true if the disk was cleared of the node's identity, so that disks that are backed by
-  /// it go through a first boot.
+  /// This is true if the node's identity was removed from its disk, so that the disk can be a
+  /// backing file for new VMs that each go through a first boot.
   package internal(set) var isSealed = false
   package internal(set) var cloudInit = CloudInit.running
   /// dcosforge has applied these time settings.
@@ -73,15 +72,17 @@ package struct SimulatedNode: Sendable {
   package internal(set) var time: TimeSettings?
   /// This is true if the kernel considers the clock synchronized.
   package internal(set) var isClockSynchronised = false
-  /// These prerequisite items have been installed or fixed.
+  /// These are the names of the DC/OS prerequisites, such as `selinux`, that have been installed or
+  /// fixed on the node.
   package internal(set) var satisfied: Set<String> = []
-  /// These are the digests of the operator's scripts that have run successfully.
+  /// These are the digests of the operator's custom scripts that have run successfully on this
+  /// node.
   var scripts: Set<String> = []
   /// This maps paths to content, for the uploaded files and the private host key.
   package internal(set) var files: [String: ByteSource] = [:]
-  /// This maps the path of each file to its permission bits.
   var modes: [String: UInt16] = [:]
-  /// This describes the container that serves the install files, or is nil if none is running.
+  /// These are the settings of the nginx container that serves DC/OS's install files, or nil if
+  /// none is running.
   package internal(set) var serving: NginxSettings?
   /// Docker and its containers are still starting until this moment.
   var dockerStarted = Moment(sinceStart: .zero)
@@ -91,7 +92,8 @@ package struct SimulatedNode: Sendable {
   /// This is true if DC/OS may be installed although the node's data disks contain state from an
   /// earlier installation.
   var isReimaged = false
-  /// This is true if the agent excludes ``unreservedDisks`` from the resources that it offers.
+  /// This is true if the agent does not offer the Mesos MOUNT disks whose reservations it has lost,
+  /// which protects their data from being erased.
   var withholdsDisks = false
   /// This is the DC/OS version whose packages were unpacked on the node ahead of the installation,
   /// if any.
@@ -116,7 +118,6 @@ package struct SimulatedNode: Sendable {
   /// its tasks.
   var agentNumber = 0
   var taskNumber = 0
-  /// This is true if Mesos has marked the agent as gone.
   var isGone = false
   var attributes = SimulatedAttributes()
   /// This is true once every DC/OS component of the node's role is healthy.
@@ -124,7 +125,8 @@ package struct SimulatedNode: Sendable {
 
   /// The node's Exhibitor saw these member states at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
-  /// This lists the version, installer and configuration that DC/OS was installed from.
+  /// This text lists the version, installer and configuration that DC/OS was installed from, one
+  /// per line.
   ///
   /// It is nil on a fresh disk.
   package internal(set) var installedFrom: String?
@@ -140,10 +142,11 @@ package struct SimulatedNode: Sendable {
   var stagedData: SimulatedData?
   /// This lists the ZooKeeper data that restores and repairs have replaced and set aside.
   package internal(set) var replacedData: [String] = []
-  /// This is true while a restore prevents ZooKeeper from starting, or a reimage prevents the Mesos
-  /// agent from starting.
+  /// This is true while a restore keeps ZooKeeper from starting, or while a wipe that keeps the
+  /// data disks keeps the Mesos agent from starting.
   var isFenced = false
-  /// A master of an imported cluster stores the cluster's lease here.
+  /// If the cluster was imported, a master stores here the lease that lets only one dcosforge run
+  /// change the cluster at a time.
   var lease: Lease?
   var rebuild: RebuildState?
   var generated: Generated?
@@ -161,13 +164,17 @@ package struct SimulatedNode: Sendable {
   ///
   /// Losing the leadership restarts them.
   var electing = Moment(sinceStart: .zero)
-  /// This is the marker that the node keeps for an unfinished upgrade.
+  /// This is the ID of the node's unfinished upgrade, or nil if there is none.
   var unfinishedChange: String?
-  /// This is the list of its Mesos tasks that the node saved before the upgrade began.
-  var notedTasks = ""
-  /// These are the upgrade targets for which the node has downloaded the packages.
+  /// Before its upgrade, an agent saves its Mesos agent ID and its running tasks here, one per
+  /// line.
   ///
-  /// Each is the text of the inputs to DC/OS's generator.
+  /// The text is empty if nothing is saved.
+  var notedTasks = ""
+  /// The node has downloaded the packages for these upgrades.
+  ///
+  /// Each upgrade is identified by the text that lists its DC/OS version, installer and
+  /// configuration.
   var fetched: Set<String> = []
   /// These are the addresses in the `master_list` of the node's installation.
   var masters: [IPv4Address] = []
@@ -239,8 +246,8 @@ extension SimulatedNode {
     init(_ bytes: [UInt8]) {
       var list: String?
       for line in bytes.split(separator: 0x0A) {
-        // Only the start of each line is parsed, because the line that lists all nodes' addresses
-        // grows with the cluster.
+        // Only the start of each line of the seed image is parsed, because the line that lists all
+        // nodes' addresses grows with the cluster.
         let start = String(decoding: line.prefix(2000), as: UTF8.self)
         let words = line.prefix(2000).split { " \"',:".utf8.contains($0) }
           .map { String(decoding: $0, as: UTF8.self) }

@@ -5,13 +5,13 @@ import ForgeSupport
 package struct RestoreRequest: Hashable, Sendable {
   /// The phases of a restore, in the order in which they run.
   package enum Part: String, CaseIterable, Sendable {
-    /// When the masters are rebuilt from a survivor, this stops a surviving master's services,
-    /// keeps them stopped across reboots, and records its last zxid.
+    /// When lost masters are recreated from a surviving master's data, this phase stops the
+    /// survivor's services, keeps them stopped across reboots, and records its last zxid.
     case fenceSource = "fence_source"
-    /// When the masters are rebuilt from a survivor, this keeps a new master's databases from
-    /// starting once they are installed.
+    /// When lost masters are recreated from a surviving master's data, this phase keeps a new
+    /// master's databases from starting once they are installed.
     case fenceTarget = "fence_target"
-    /// Verifies that there is space for the archive and its unpacked content.
+    /// Verifies that the node has disk space for the backup archive and its unpacked content.
     case space
     /// Unpacks the archive next to the live data.
     ///
@@ -21,15 +21,17 @@ package struct RestoreRequest: Hashable, Sendable {
     /// Stops ZooKeeper, etcd and their clients, keeps them stopped across reboots, and swaps in the
     /// unpacked backup data by renaming.
     case replace
-    /// Starts the services that the earlier phases stopped.
+    /// Starts the services that the restore stopped in order to replace their data.
     case resume
-    /// Writes etcd's v2 keys back, on the first master only.
+    /// Writes the backup's etcd v2 keys back into etcd, on the first master only.
     case keys
     /// Restores the IAM database, on the first master only.
     case users
-    /// Restarts the services that have cached the replaced data, on every master and agent.
+    /// Restarts the services on every master and agent that have cached data from before the
+    /// restore.
     case clients
-    /// Removes the master's ``RebuildState``, which marks the rebuild of the masters as finished.
+    /// Removes the master's record that lost masters are being recreated from a survivor's data,
+    /// which marks that recovery as finished.
     case finish
   }
 
@@ -39,16 +41,17 @@ package struct RestoreRequest: Hashable, Sendable {
   package var address: IPv4Address
   package var masters: [IPv4Address]
   package var stores = BackupStore.allCases
-  /// ZooKeeper continues from at least this epoch, which must be the same on all masters.
+  /// After the restore, ZooKeeper continues from at least this epoch, which must be the same on all
+  /// masters.
   package var epoch: Int64 = 0
   /// If true, the IAM database is replaced even if its current content cannot be saved beforehand.
   package var force = false
-  /// If true, the archive comes from a surviving master rather than a backup, and the IAM database
-  /// is emptied.
+  /// If true, lost masters are being recreated, so the archive comes from a surviving master rather
+  /// than a backup, and the IAM database is emptied.
   package var rebuilds = false
   /// If true, the overlay network's replicated log is restored too.
   package var replacesOverlay = false
-  /// `size` is the size of the archive, and `unpacked` is the size of its content.
+  /// `size` is the size of the backup archive, and `unpacked` is the size of its content.
   package var size = ByteCount(bytes: 0)
   package var unpacked = ByteCount(bytes: 0)
 
@@ -59,21 +62,23 @@ package struct RestoreRequest: Hashable, Sendable {
   }
 }
 
-/// The role that a master has recorded for itself in an unfinished rebuild of the masters from a
-/// survivor's data.
+/// The role that a master records for itself while lost masters are being recreated from the data
+/// of a surviving master.
 package enum RebuildState: String, Codable, Sendable {
-  /// This master is the survivor, and its services are stopped.
+  /// This master survived and supplies the data for recreating the other masters, so its services
+  /// are stopped.
   case source
-  /// This master is new, and has not received the survivor's data yet.
+  /// This master is being recreated, and has not received the surviving master's data yet.
   case target
-  /// All masters have unpacked the survivor's data, and this master has started to swap it in.
+  /// While lost masters are recreated, this means that all masters have unpacked the surviving
+  /// master's data, and that this master has started to swap it in.
   case committed
 }
 
 package struct RestoreReport: Codable, Hashable, Sendable {
   /// This is where the node keeps the data that the restore replaced, or empty if it replaced none.
   package var kept: String
-  /// The note is an additional message for the operator, and may be empty.
+  /// This is an additional message about the restore for the operator, and may be empty.
   package var note = ""
 
   package init(kept: String) { self.kept = kept }
@@ -86,7 +91,7 @@ package struct RestoreReport: Codable, Hashable, Sendable {
     note = note.shortened(to: 200)
   }
 
-  /// This is the output that the node script would print for this report.
+  /// This is what the restore script would print on a node to produce this report.
   package var text: String { NodeReport.line("restore", self) + NodeReport.end }
 }
 

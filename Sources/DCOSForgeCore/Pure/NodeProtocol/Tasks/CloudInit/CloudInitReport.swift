@@ -3,7 +3,9 @@ import ForgeSupport
 import FoundationEssentials
 
 extension NodeScript {
-  /// This script waits at most an hour, which is longer than the caller's own timeout.
+  /// This script waits on a node for cloud-init to finish.
+  ///
+  /// It gives up after an hour, which is longer than the caller's own timeout.
   static var awaitCloudInit: NodeScript {
     NodeScript(
       [("cloud_init_limit", .text("3600"))],
@@ -22,14 +24,14 @@ package struct CloudInitReport: Sendable {
   /// These describe cloud-init failures that did not harm the node.
   package private(set) var warnings: [String] = []
 
-  /// The script's `cloudInit` record.
+  /// The `cloudInit` JSON record that a node prints after waiting for cloud-init.
   ///
   /// Its state is `done`, or `absent` or `disabled` on a node where cloud-init does not run.
   private struct Record: Codable, Hashable {
     static let kind = "cloudInit"
 
     var state: String
-    /// `result` and `status` are the contents of `result.json` and `status.json`.
+    /// `result` and `status` are the contents of cloud-init's `result.json` and `status.json`.
     var result: String?
     var status: String?
     var hostname: String?
@@ -40,12 +42,14 @@ package struct CloudInitReport: Sendable {
   /// cloudinit/cmd/main.py.
   private struct File<Content: Decodable>: Decodable { var v1: Content }
 
-  /// The errors in `result.json` or in one stage of `status.json`.
+  /// The errors that cloud-init lists in its `result.json`, or for one boot stage in its
+  /// `status.json`.
   ///
-  /// Decoding never fails, because the other values in `status.json` are not objects.
+  /// Decoding never fails, because `status.json` also has values that are not objects next to the
+  /// stages.
   private struct Problems: Decodable {
     var errors: [String] = []
-    /// These errors are keyed by log level.
+    /// These are cloud-init's recoverable errors, keyed by log level.
     ///
     /// Since cloud-init 23.4, they make `cloud-init status` exit with 2.
     var recoverable: [String: [String]] = [:]

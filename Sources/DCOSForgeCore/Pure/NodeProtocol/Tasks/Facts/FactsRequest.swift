@@ -1,14 +1,15 @@
 package import ForgeModel
 
-/// The desired settings that ``NodeTask/facts(_:)`` compares a node with.
+/// The desired settings that a node is compared with when dcosforge inspects it without changing
+/// it.
 package struct FactsRequest: Hashable, Sendable {
   package var role: NodeRole
-  /// The task checks these prerequisites without fixing them.
+  /// This selects the DC/OS prerequisites that are checked on the node, without being fixed.
   package var preparation: Preparation
-  /// The task compares the node's time service with these settings.
+  /// The node's time service is compared with these settings.
   package var time: TimeSettings
-  /// The task compares the nginx container with these settings, which are set only for the
-  /// bootstrap node.
+  /// The bootstrap node's nginx container is compared with these settings, which are nil for other
+  /// nodes.
   package var serving: NginxSettings?
   /// If true, the node is a machine that dcosforge did not create, and it also reports its identity
   /// and what else runs on it.

@@ -2,7 +2,8 @@ import ForgeModel
 import FoundationEssentials
 
 extension HealthReport {
-  /// The script prints the ``InstallationRecord`` under this record kind.
+  /// The health script prints the state of the node's DC/OS installation as a JSON record with this
+  /// name.
   static let installation = "installation"
 
   /// A command that the health script runs.
@@ -11,21 +12,21 @@ extension HealthReport {
   package enum Question: String, Sendable {
     /// Reads the unit states with `systemctl show`.
     case units
-    /// Reads the free space of the file systems.
+    /// The health script reads the free space of the node's file systems.
     case disk
-    /// Lists the node's own addresses.
+    /// The health script lists the node's own IP addresses.
     case addresses
     /// Lists the ARP table.
     case neighbours
-    /// Pings the Docker daemon.
+    /// The health script pings the Docker daemon.
     case docker
-    /// Lists the packet filter's rules.
+    /// The health script lists the rules of the node's packet filter.
     case filter
     /// Runs DC/OS's `detect_ip`.
     case detect
     /// Looks up `ready.spartan` in DNS.
     case dns
-    /// Runs DC/OS's own checks.
+    /// The health script runs DC/OS's own node checks.
     case checks
     /// Reads the exit status of the previous run of DC/OS's checks, which a systemd timer starts
     /// periodically.
@@ -36,23 +37,24 @@ extension HealthReport {
     case paths
     /// Lists the listening TCP sockets with `ss -lnt`.
     case listeners
-    /// Reads how many seconds each component's units have been running.
+    /// The health script reads how many seconds the systemd units of each DC/OS component have been
+    /// running.
     case ages
     /// Runs `ping` once for each other master.
     case echoes
-    /// Reads the clock with `timedatectl` after the other methods have failed.
+    /// The health script reads the clock's state with `timedatectl` after its other ways of reading
+    /// it have failed.
     ///
     /// The result is reported only if `timedatectl` fails too.
     case timedatectl
   }
 
-  /// The exit status and output of one ``Question``.
+  /// The exit status and output of one diagnostic command that the health script ran on a node.
   package struct OutcomeRecord: Codable, Hashable, Sendable {
-    /// The exit status is 124 if the command timed out.
+    /// This is the diagnostic command's exit status, which is 124 if it timed out.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// This is the command's standard output.
+    /// This is the diagnostic command's standard output.
     package var text: String
-    /// This is the command's standard error.
     package var error: String
 
     package init(status: Int = 0, text: String = "", error: String = "") {
@@ -62,8 +64,8 @@ extension HealthReport {
     }
   }
 
-  /// The `time` record, which has the node's wall-clock time at the start and end of the script, in
-  /// milliseconds since 1970.
+  /// The health script's `time` record, which has the node's wall-clock time at the start and end
+  /// of that script, in milliseconds since 1970.
   package struct TimeRecord: Codable, Hashable, Sendable {
     package static let kind = "time"
 
@@ -75,7 +77,8 @@ extension HealthReport {
       self.ended = ended
     }
 
-    /// The script prints this line just before its `end` record.
+    /// This is the time record as a line of JSON, which the health script prints just before its
+    /// `end` record.
     var line: String { #"{"record":"\#(Self.kind)","began":\#(began),"ended":\#(ended)}"# + "\n" }
   }
 
@@ -83,13 +86,13 @@ extension HealthReport {
   package struct PortProbeRecord: Codable, Hashable, Sendable {
     static let kind = "knock"
 
-    /// This is the other node's address.
+    /// This is the address of the node whose port was probed.
     package var server: String
     @InRange<NodeNumbers.Port> package var port: Int
-    /// The status is 1 for an error, 124 for no response, 125 if there was too little time to tell,
-    /// and 90 (EMSGSIZE) if only large packets are lost.
+    /// The port probe's status is 1 for an error, 124 for no response, 125 if there was too little
+    /// time to tell, and 90 (EMSGSIZE) if only large packets are lost.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// This is the shell's error message.
+    /// This is the shell's error message from the failed attempt to connect to the port.
     package var error: String
 
     package init(server: String, port: Int, status: Int, error: String = "") {
@@ -113,8 +116,8 @@ extension HealthReport {
     static let kind = "name-server"
 
     package var server: String
-    /// The status is 0 for any response, 142 for no response, and otherwise the shell's exit
-    /// status.
+    /// The DNS query's status is 0 for any response, 142 for no response, and otherwise the shell's
+    /// exit status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
 
     package init(server: String, status: Int = 0) {
@@ -190,8 +193,7 @@ extension HealthReport {
     }
   }
 
-  /// Returns the output that the node script would print for these lines, followed by the time
-  /// record.
+  /// Returns what the health script would print on a node: `lines`, followed by the time record.
   ///
   /// Pass nil for `time` if `lines` already contains it.
   package static func text(_ lines: String, _ time: TimeRecord?) -> String {

@@ -13,7 +13,7 @@ package enum Prerequisites {
     var command: String
   }
 
-  /// Returns the CentOS packages that the node's role and DC/OS version require.
+  /// Returns the CentOS packages that a node needs for the role and DC/OS version in `preparation`.
   static func packages(for preparation: Preparation) -> [Package] {
     var packages = [("tar", "tar"), ("xz", "xz"), ("curl", "curl")]
     if preparation.role != .bootstrap {
@@ -36,8 +36,8 @@ package enum Prerequisites {
     return preparation.version.requiresNogroup ? ["nogroup", "docker"] : ["docker"]
   }
 
-  /// Returns the names of all items that are reported for a role, in the order in which they are
-  /// fixed.
+  /// Returns the names of all prerequisites that are checked on a node, such as `selinux`, in the
+  /// order in which they are fixed.
   package static func items(for preparation: Preparation) -> [String] {
     let isMember = preparation.role != .bootstrap
     var items = isMember ? ["leftovers", "cgroups"] : []

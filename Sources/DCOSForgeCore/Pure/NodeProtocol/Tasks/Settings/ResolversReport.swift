@@ -19,13 +19,13 @@ package struct ResolversReport: Codable, Hashable, Sendable {
     self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
   }
 
-  /// These are the first three resolvers, and the list is empty if the configuration has an unknown
-  /// format.
+  /// These are the first three DNS servers in the VM's network configuration, or none if that
+  /// configuration has an unknown format.
   package var servers: [IPv4Address] {
     Array(text.split { " ;\"".contains($0) }.compactMap { IPv4Address(String($0)) }.prefix(3))
   }
 
-  /// This is the output that the node script would print for this report.
+  /// This is what the resolver script would print on a node to produce this report.
   package var output: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 

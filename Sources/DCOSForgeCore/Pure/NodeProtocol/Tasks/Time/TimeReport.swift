@@ -11,7 +11,7 @@ extension NodeScript {
 }
 
 extension TimeSettings {
-  /// `time.sh` reads these variables.
+  /// These are the variables for `time.sh`, the script that configures a node's time service.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("time_servers", .list(servers)),
@@ -21,13 +21,14 @@ extension TimeSettings {
   }
 }
 
-/// The result of ``NodeTask/configureTime(_:)``.
+/// The result of configuring a node's time service.
 package struct TimeReport: Hashable, Sendable {
-  /// The script's `time` record.
+  /// The `time` JSON record that a node prints after configuring its time service.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "time"
 
-    /// The state is `satisfied` or `fixed`.
+    /// This is `satisfied` if the node's time service was already configured correctly, and `fixed`
+    /// if it had to be changed.
     package var state: PrerequisiteRecord.State
     /// This is the systemd unit of the time service.
     package var unit: String?
@@ -52,7 +53,7 @@ package struct TimeReport: Hashable, Sendable {
     changed = record.state == .fixed
   }
 
-  /// Returns the output that the node script would print for this record.
+  /// Returns what the script that configures a node's time service would print to report `record`.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

@@ -5,15 +5,16 @@ import ForgeModel
 /// new DC/OS version, a new configuration, or both.
 package struct Upgrade: Hashable, Sendable {
   package var bootstrapURL: String
-  /// The served files were generated from these ``GenerateRequest/inputs``, which the node records.
+  /// This text lists the DC/OS version, installer and configuration that the node is upgraded to.
+  ///
+  /// The node stores it, so that a later run can tell what is installed.
   package var inputs: String
   /// There is an upgrade script for each DC/OS version that the nodes run, and always at least one.
   package var scripts: [UpgradeScript]
   package var part = Part.exchange
-  /// This is the list of an agent's running tasks (``AgentStateReport/note``), which the agent
-  /// stores on its disk.
+  /// This text has an agent's Mesos ID and its running tasks, one per line.
   ///
-  /// It is used only with ``Part/begin``.
+  /// The agent stores it on its disk when its upgrade begins, and later phases ignore it.
   package var tasks = ""
 
   /// A phase of a node's upgrade, which is performed in one SSH exchange.
@@ -35,8 +36,10 @@ package struct Upgrade: Hashable, Sendable {
     self.scripts = scripts
   }
 
-  /// Returns the identifier of an upgrade to these inputs, which a node stores while that upgrade
-  /// is unfinished.
+  /// Returns the ID that a node stores while an upgrade is unfinished.
+  ///
+  /// The ID is a hash of `inputs`, the text that lists the target DC/OS version, installer and
+  /// configuration.
   package static func note(for inputs: String) -> String {
     String(SHA256Sum(hashing: Array(inputs.utf8)).description.prefix(16))
   }
@@ -44,17 +47,19 @@ package struct Upgrade: Hashable, Sendable {
 
 /// A `dcos_node_upgrade.sh` on the bootstrap node.
 ///
-/// ``NodeTask/generate(_:)`` prints it as the record `upgrade-script`.
+/// The node script that runs DC/OS's config generator reports it as the JSON record
+/// `upgrade-script`.
 package struct UpgradeScript: Codable, Hashable, Sendable {
   static let kind = "upgrade-script"
 
-  /// Only nodes with this DC/OS version may run the script.
+  /// Only nodes with this DC/OS version may run this upgrade script.
   package var release: String
-  /// The script upgrades to this DC/OS version, according to its own text.
+  /// This is the DC/OS version that the upgrade script's own text says it upgrades to.
   package var target: String
-  /// The path is relative to the bootstrap URL, such as `/upgrade/9f…/dcos_node_upgrade.sh`.
+  /// This is the upgrade script's path relative to the bootstrap URL, such as
+  /// `/upgrade/9f…/dcos_node_upgrade.sh`.
   package var path: String
-  /// This is the script's SHA-256, as reported by the bootstrap node itself over SSH.
+  /// This is the upgrade script's SHA-256, as reported by the bootstrap node itself over SSH.
   package var sum: String
 
   package init(release: String, target: String, path: String, sum: String) {
