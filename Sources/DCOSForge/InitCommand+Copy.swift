@@ -39,8 +39,8 @@ extension InitCommand {
       }
       try starter.rename(name)
     }
-    // Use the original cluster's installer if the copy has the same DC/OS version and no installer
-    // of its own.
+    // Reuse the source cluster's installer if the new cluster has the same DC/OS version and no
+    // installer next to its cluster file.
     let own = FilePath(config).removingLastComponent().appending("dcos_generate_config.sh").string
     if dcosVersion?.version ?? source.dcos.version == source.dcos.version,
       Self.identity(of: source.dcos.installer.location) != nil, Self.identity(of: own) == nil

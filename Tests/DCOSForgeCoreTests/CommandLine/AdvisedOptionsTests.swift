@@ -38,7 +38,7 @@ import Testing
     #expect(with { text.advised } == expected ?? text)
   }
 
-  @Test func suggestedImportCommandNamesClusterFileFromEnvironmentButNeverStandardInput() {
+  @Test func suggestedImportCommandRepeatsClusterFileFromEnvironmentUnlessItIsStandardInput() {
     let text = "dcosforge import m; dcosforge adopt"
     #expect(
       with(config: nil, variable: "v") { text.advised }

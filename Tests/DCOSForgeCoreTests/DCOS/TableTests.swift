@@ -31,14 +31,16 @@ import Testing
     (DCOSVersion(2, 1, 0), [15055, 61420], [179, 2379, 2380, 62020, 62091, 64000]),
     (DCOSVersion(2, 2, 1), [15055, 61420], [179, 2379, 2380, 62020, 62091, 64000]),
   ])
-  func requiredPortsChangeInReleasesAfter1Dot11(_ version: DCOSVersion, gone: [Int], added: [Int]) {
+  func portsRequiredByDCOSDifferBetweenRelease1Dot11AndLaterReleases(
+    _ version: DCOSVersion, gone: [Int], added: [Int]
+  ) {
     let masters = Set(Self.masterPorts1_11).subtracting(gone).union(added)
     #expect(listed(.master, version) == masters.sorted())
     let agents = Set(Self.agentPorts1_11).subtracting(gone).union(added).subtracting([2379, 2380])
     #expect(listed(.agent, version) == agents.sorted())
   }
 
-  @Test func componentThatOwnsAPortDependsOnTheRelease() throws {
+  @Test func requiredPortsNameTheComponentThatUsesThemInEachDCOSRelease() throws {
     func component(_ port: Int, _ role: NodeRole, _ version: DCOSVersion) -> String? {
       RequiredPort.list(for: role, version).first { $0.number == port }?.component
     }
@@ -49,7 +51,7 @@ import Testing
     #expect(component(53, .master, DCOSVersion(1, 11, 2)) == "dcos-net")
   }
 
-  @Test func tableIncludesPortsThatDCOSPreflightDoesNotCheck() throws {
+  @Test func requiredPortsIncludeThoseThatDCOSPreflightDoesNotCheck() throws {
     let unlisted = RequiredPort.list(for: .master, DCOSVersion(1, 11, 2)).filter { !$0.isListed }
     #expect(unlisted.map(\.number) == [2888, 3888, 8443, 15101, 15201, 64000])
     #expect(unlisted.filter { $0.transports == [.udp] }.map(\.number) == [64000])
@@ -162,7 +164,7 @@ import Testing
       ])
   }
 
-  @Test func everyUnitOfAHealthComponentExistsInTheRelease() {
+  @Test func everySystemdUnitThatAHealthCheckWatchesExistsInEachTestedRelease() {
     for version in [DCOSVersion(1, 11, 0), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1)] {
       for role in NodeRole.allCases {
         let installed = Set(DCOSUnit.list(for: role, version).map(\.name))
@@ -173,7 +175,7 @@ import Testing
     }
   }
 
-  @Test func knownDCOSQuirksStartAndEndAtTheExactPatchRelease() {
+  @Test func versionSpecificDCOSBehaviorsAreFlaggedForExactlyTheAffectedPatchReleases() {
     let broken = [(11, 11, 12), (12, 4, 5), (13, 3, 4)]
     for (minor, last, fixed) in broken {
       #expect(DCOSVersion(1, minor, last).misreadsDockerVersion)

@@ -27,7 +27,7 @@ import Testing
     #expect(!evaluation.findings.contains { $0.severity == .error }, "\(evaluation.findings)")
   }
 
-  @Test func completeConfigIsLeftUnchanged() throws {
+  @Test func configWithoutMissingParametersIsLeftUnchanged() throws {
     let text = """
       # a comment, which stays
       bootstrap_url: http://10.1.1.8:8080
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test(arguments: ["", "- a\n", "a: [", "\u{FEFF}é: 1\n"])
-  func unreadableConfigIsPassedThroughUnchanged(_ text: String) {
+  func configThatCannotBeParsedIsReturnedUnchangedWithoutFilledInValues(_ text: String) {
     #expect(fill(text).config == Array(text.utf8))
     #expect(fill(text).entries.isEmpty)
   }

@@ -55,7 +55,7 @@ import Testing
     #expect(text.contains("AAAAone b<U+FC>ro <U+1F511>") && !text.contains("AAAAtwo"))
   }
 
-  @Test func instanceIDChangesWithTheNodesGeneration() throws {
+  @Test func instanceIDChangesWhenTheNodeIsWiped() throws {
     var keys = keys
     let name = Samples.name("lxzk01")
     let first = try object(try files()["meta-data"])["instance-id"] as? String

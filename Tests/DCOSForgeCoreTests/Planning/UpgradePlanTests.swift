@@ -112,7 +112,7 @@ import Testing
         == "all masters and agents must run the same version and configuration before an upgrade")
   }
 
-  @Test func differenceInAParameterThatAffectsOnlyNewNodesDoesNotBlockAnUpgrade() {
+  @Test func upgradeProceedsIfNodesDifferOnlyInAParameterThatAppliesJustToNewNodes() {
     let later = Blueprint(Samples.wanted().adding("process_timeout: 900")).generation.inputs
     let observed = Samples.complete(Samples.wanted()) { node in
       node.name == Samples.name("lxb003") ? .facts(Samples.goodFacts(node, generated: later)) : nil
@@ -121,8 +121,8 @@ import Testing
     #expect(plan(wanted, observed: observed).refusals.isEmpty)
   }
 
-  /// The run would deadlock: the agent without DC/OS would wait for the upgrade, and the upgrade
-  /// would wait for a healthy cluster.
+  /// Without the refusal, the run would deadlock: the agent without DC/OS would wait for the
+  /// upgrade, and the upgrade would wait for a healthy cluster.
   @Test func upgradeIsRefusedWhileAnAgentIsNotInstalled() {
     let observed = Samples.complete(Samples.wanted()) { node in
       guard node.name == Samples.name("lxb003") else { return nil }
@@ -143,7 +143,7 @@ import Testing
   }
 
   @Test(arguments: [(3, [1, 1, 1]), (30, [1, 3, 3, 3, 3, 3, 3, 3, 3, 3, 2])])
-  func agentsUpgradeOneFirstThenInBatchesOfTenPercent(_ count: Int, _ sizes: [Int]) {
+  func upgradeStartsWithOneAgentAndContinuesInBatchesOfTenPercent(_ count: Int, _ sizes: [Int]) {
     let spec = Samples.cluster(masters: 3, agents: count, publicAgents: 0)
     let plan = plan(
       Samples.wanted(spec).adding("resolvers: [1.1.1.1]"),
@@ -180,7 +180,7 @@ import Testing
   }
 
   @Test(arguments: [DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6)])
-  func upgradeWithDrainIsRefusedBeforeDCOS2AndPlannedFromThenOn(_ version: DCOSVersion) throws {
+  func upgradeWithDrainIsRefusedOnDCOS1AndDrainsAgentsOnDCOS2(_ version: DCOSVersion) throws {
     var spec = Samples.spec
     spec.dcos.version = version
     let wanted = Samples.wanted(spec).adding("resolvers: [1.1.1.1]")
@@ -203,8 +203,8 @@ import Testing
     let note = Upgrade.note(for: Blueprint(wanted).generation.inputs)
     facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished \(note)"
     observed.nodes[Samples.spec.nodes(.master)[0].name] = .facts(facts)
-    // A different parameter value may correct the interrupted change, but a different DC/OS version
-    // is refused.
+    // After an interrupted parameter change, the operator may choose another value for the
+    // parameter, but not another DC/OS version.
     let corrected = plan(Samples.wanted().adding("resolvers: [8.8.8.8]"), observed: observed)
     #expect(corrected.refusals.isEmpty)
     var later = Samples.spec

@@ -26,9 +26,9 @@ import Testing
     #expect(Set(stages) == Set(Stage.allCases))
   }
 
-  /// This order rules out dependency cycles among one node's steps, and among the cluster-wide
-  /// steps.
-  @Test func everyCatalogRowFollowsTheRowsThatItDependsOnForTheSameNode() {
+  /// Listing each kind of step after those that it depends on rules out dependency cycles among one
+  /// node's steps, and among the cluster-wide steps.
+  @Test func catalogListsEachStepKindAfterTheKindsThatItWaitsForOnTheSameNode() {
     for (index, row) in StepCatalog.rows.enumerated() {
       let earlier = Set(StepCatalog.rows[..<index].map(\.kind))
       for case .step(let kind) in row.requires + row.after {
@@ -186,10 +186,10 @@ import Testing
     ]
   }
 
-  /// These plans build prepared disk images.
+  /// These plans build disk images with the prerequisites preinstalled.
   ///
-  /// Two images wait for the DC/OS packages, one in a first `up` and one in a wipe, and another is
-  /// built on two hypervisors.
+  /// Two images also wait for the DC/OS packages, one in a first `up` and one in a wipe, and
+  /// another is built on two hypervisors.
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
     let wipedNodes = ["lxcm02", "lxb001"].map(Samples.name)
@@ -208,7 +208,8 @@ import Testing
     ]
   }
 
-  /// This plan resumes a reimage after the hypervisor has lost its pool and network.
+  /// This plan resumes replacing a node's system disk after the hypervisor has lost its pool and
+  /// network.
   private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
     var observed = Samples.complete()
     observed.only.domains[4].metadata?.pending = [.reimage]
@@ -362,7 +363,7 @@ import Testing
       ])
   }
 
-  @Test func everySamplePlanHasTheDependenciesThatTheCatalogDeclares() {
+  @Test func everySamplePlanOrdersItsStepsAsTheStepCatalogDeclares() {
     for (spec, plan) in plans { #expect(deviations(plan, spec) == []) }
   }
 
@@ -374,8 +375,8 @@ import Testing
     for plan in plans { #expect(deviations(plan, Samples.spec) == []) }
   }
 
-  /// A row or dependency that appears in no plan is obsolete.
-  @Test func everyCatalogRowAndDependencyAppearsInSomePlan() {
+  /// A kind of step or a dependency that the step catalog declares but no plan uses is obsolete.
+  @Test func everyStepKindAndDependencyInTheCatalogAppearsInSomePlan() {
     var kinds: Set<StepKind> = [.adopt]
     var unused = StepCatalog.rows.flatMap { row in
       (row.requires.map { (row.kind, $0, true) }) + row.after.map { (row.kind, $0, false) }
@@ -396,7 +397,7 @@ import Testing
     #expect(unused.isEmpty, "\(unused)")
   }
 
-  @Test func comparisonWithTheCatalogDetectsADeviatingPlan() throws {
+  @Test func catalogCheckReportsAPlanWithAMissingOrUndeclaredStepDependency() throws {
     var plan = Planner(Samples.wanted(), observed: Samples.empty).plan()
     let agent = try #require(plan.steps.firstIndex { $0.id.kind == .installAgent })
     plan.steps[agent].requires.removeAll { $0.kind == .quorum }

@@ -16,9 +16,9 @@ import Testing
 /// These tests check that the output fields and options that scripts rely on in released versions
 /// still exist.
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
-  /// No command prints these fields unless an invariant is violated, so the test builds the record
-  /// itself.
-  @Test func jsonForAFailedSeedHasBothTheLawFieldAndTheInvariantField() throws {
+  /// The JSON fields for a failed simulation seed appear only if an invariant is violated, so the
+  /// test fakes a violation instead of running a command.
+  @Test func rehearseJSONReportsAViolatedInvariantUnderBothTheKeysLawAndInvariant() throws {
     var entry = SeedSummary.Entry(Simulated.rehearsal.simulate(seed: 3))
     entry.violation = "order"
     let summary = SeedSummary("x", [entry])
@@ -28,8 +28,8 @@ import Testing
     #expect(fields.isSuperset(of: [".broken[].law", ".broken[].invariant", ".broken[].repeat"]))
   }
 
-  /// These commands need a running cluster, so the release's `output/` directory contains what they
-  /// printed for a mock cluster.
+  /// `import`, `export` and `backup` need a running cluster, so each release's `output/` directory
+  /// contains what they printed for a mock cluster.
   @Test(arguments: Release.sinceFormat3)
   func importExportAndBackupKeepTheirReleasedJSONFields(_ release: Release) async throws {
     let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)

@@ -95,7 +95,9 @@ import Testing
   /// The bootstrap archive contains `active/` and the `bootstrap` marker file in any order, and
   /// systemd skips dcos-download once `active/` exists.
   @Test(arguments: [false, true])
-  func partiallyUnpackedBootstrapArchiveIsUnpackedAgain(hasMarker: Bool) async throws {
+  func retriedInstallUnpacksAPartiallyUnpackedDCOSBootstrapArchiveAgain(hasMarker: Bool)
+    async throws
+  {
     try sandbox.setStubBehavior(Self.failing)
     _ = try await install()
     try sandbox.node.write("opt/mesosphere/active/pkgpanda", "")
@@ -159,7 +161,7 @@ import Testing
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func killedInstallUnitIsReportedAsInterrupted() async throws {
+  @Test func installationWhoseSystemdUnitWasKilledIsReportedAsInterrupted() async throws {
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")
     let (state, result) = try await install()
     #expect(state == "torn")
@@ -259,7 +261,9 @@ import Testing
     try sandbox.setStubBehavior("[ ! -t 1 ] || exit 3; cat /var/stub/text; exit \(status)")
   }
 
-  @Test func preflightFailsOnNetworkManagerOnlyForAffectedVersionAndKernel() async throws {
+  @Test func preflightRejectsNetworkManagerOnlyOnDCOSVersionsAndKernelsWhereItBreaksDCOSNet()
+    async throws
+  {
     try check(SampleOutput.preflight)
     func codes(_ version: DCOSVersion, on kernel: String = "4.18.0-553.el8_10.x86_64")
       async throws -> [FaultCode?]

@@ -9,9 +9,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the node script of `restore`.
+/// These tests cover the script that `restore` runs on each master.
 ///
-/// `lab/run drill` runs the script against real ZooKeeper and etcd.
+/// `lab/run drill` runs it against real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
   private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
   private static let later = BackupSandbox.logs + "/log.900000001"
@@ -33,7 +33,7 @@ import Testing
 
   private var stores: [String?] { [Self.later, "var/stub/users", "var/stub/keys"].map(node.read) }
 
-  @Test func restoreKeepsCopyOfReplacedDataAndEachPhaseIsIdempotent() async throws {
+  @Test func restoreKeepsCopyOfReplacedDataAndEachPhaseCanSafelyRunTwice() async throws {
     try await box.restore(.stage, .stage)
     #expect(stores == ["new", "new", #""key" new"#])
     let calls = try node.takeCalls()
@@ -81,7 +81,7 @@ import Testing
     for part in parts { try await box.restore(part) { $0.rebuilds = true } }
   }
 
-  @Test func rebuiltMasterCannotStartZooKeeperUntilItHasDataOfSurvivingMaster() async throws {
+  @Test func reinstalledMasterCannotStartZooKeeperUntilItHasTheSurvivingMastersData() async throws {
     let logs = ["", "overlay_"].map { "var/lib/dcos/mesos/master/\($0)replicated_log/1.log" }
     for log in logs { try node.write(log, "replica") }
     try await box.shell("rm \(Self.later)")
@@ -123,13 +123,15 @@ import Testing
     "head -c 999 $s/snapshot.100000013 >$s/snapshot.10000001f; seal $s/snapshot.10000001f",
     "head -c 40 $l/log.100000015 >$l/log.100000020",
   ])
-  func restoreClosesSessionsAndRewritesEtcdMembersBeforeZooKeeperStarts(change: String) async throws
-  {
+  func restoreClosesBackedUpZooKeeperSessionsAndRewritesEtcdMembersBeforeZooKeeperStarts(
+    change: String
+  ) async throws {
     try await uploadForeignData(after: change)
     try await box.restore(.stage, .stage, .replace) { $0.stores = [.zooKeeper] }
     try await box.shell("cmp foreign/expected.log $l/log.100000020")
-    // The damaged snapshot is removed before the next backup. It looks complete, so that backup
-    // would include an older snapshot only on a second attempt.
+    // This ZooKeeper snapshot is truncated but has a valid trailer, so it is removed before the
+    // next backup. Otherwise that backup would take it for complete, and fail verification on its
+    // first attempt.
     if change.contains("seal") { try await box.shell("rm $s/snapshot.10000001f") }
     let next = try await BackupArchive.read(try await box.archive())
     #expect(!next.unverified.contains(.zooKeeper))
@@ -160,7 +162,9 @@ import Testing
     #expect(staged == (isEdited ? "edited\n" : node.read("etcd.db")))
   }
 
-  @Test func unpackingBackupFailsCleanlyWhenCalicoNodesCannotBeDeleted() async throws {
+  @Test func unpackingBackupFailsAndLeavesNoTemporaryEtcdDataIfCalicoNodesCannotBeDeleted()
+    async throws
+  {
     try node.write("var/stub/down", "the temporary etcd")
     await #expect(throws: ForgeError.self) { try await stageCalicoNodes(ofMastersIn: "10.2.2") }
     #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
@@ -173,7 +177,9 @@ import Testing
     try await box.restore(.space) { $0.stores = [.zooKeeper] }
   }
 
-  @Test func diskSpaceCheckReservesRoomForRetryUnlessRestoreIsAlreadyARetry() async throws {
+  @Test func restoreRequiresExtraDiskSpaceForARetryUnlessItResumesAnInterruptedRestore()
+    async throws
+  {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
     await #expect(throws: ForgeError.self) {
       try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
@@ -190,7 +196,9 @@ import Testing
 
   /// After an interrupted restore, ZooKeeper must stay blocked from starting, because the other
   /// masters may not have received their data yet.
-  @Test func restoringOnlyEtcdLeavesOtherDatabasesUnchangedAndZooKeeperBlocked() async throws {
+  @Test func restoringOnlyEtcdChangesNoOtherDatabaseAndDoesNotRestartAStoppedZooKeeper()
+    async throws
+  {
     try node.write(Self.fence, "of an interrupted restore")
     try await box.restore(.stage, .replace, .resume, .keys, .users, .clients) {
       $0.stores = [.etcd]
@@ -199,7 +207,9 @@ import Testing
     #expect(try !node.takeCalls().contains { $0.contains("exhibitor") || $0.contains("bouncer") })
   }
 
-  @Test func userDatabaseThatCannotBeSavedIsReplacedOnlyWithForce() async throws {
+  @Test func restoreReplacesUserDatabaseOnlyWithForceIfTheCurrentOneCannotBeSavedFirst()
+    async throws
+  {
     try await box.restore(.stage)
     try node.remove("var/stub/users")
     await #expect(throws: ForgeError.self) { try await box.restore(.users) }
@@ -209,10 +219,11 @@ import Testing
     #expect(node.read("var/stub/users") == "CREATE old;")
   }
 
-  /// The backup has no etcd v2 keys, so the restore keeps the cluster's current ones.
+  /// A backup that release f3c29dd wrote has no etcd v2 keys, so the restore keeps the cluster's
+  /// current ones.
   ///
   /// A second run must not replace those with keys that clients wrote to the restored etcd.
-  @Test func format3BackupIsRestoredWithClustersCurrentEtcdV2Keys() async throws {
+  @Test func restoringOldBackupWithoutEtcdV2KeysKeepsTheClustersCurrentV2Keys() async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
     try await box.shell("cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
     try node.write("var/stub/down", "10.1.1.49:2379 10.1.1.50:2379 10.1.1.51:2379")
@@ -261,7 +272,7 @@ import Testing
   @Test(arguments: [
     ("", true, "saved"), ("newer", false, "newer"), ("of new masters", true, "saved"),
   ])
-  func overlayNetworkLogIsRestoredOnlyWhereItWasLost(
+  func restoreReplacesOverlayNetworkLogOnlyIfTheCurrentOneIsLost(
     current: String, isLost: Bool, expected: String
   )
     async throws
@@ -277,7 +288,7 @@ import Testing
     #expect(node.read(log) == expected)
   }
 
-  @Test func rebuildingMasterMovesCockroachDBDataAsideEvenOnSeparateMount() async throws {
+  @Test func rebuildingMasterKeepsCopyOfOldCockroachDBDataEvenIfItIsAMountPoint() async throws {
     try node.link(["mountpoint"])
     try node.write("var/lib/dcos/cockroach/store", "no quorum")
     try await rebuild(.fenceSource, .stage)

@@ -32,7 +32,7 @@ import Testing
     return try KeysReport(try await sandbox.run(script, before: before), on: node)
   }
 
-  @Test func keyEditPreservesOtherKeysSymlinkAndFileMode() async throws {
+  @Test func editingAuthorizedKeysKeepsUnrelatedKeysTheSymlinkAndTheFileMode() async throws {
     let sandbox = try sandbox()
     for before in ["mv /\(file) /etc/keys; chmod 640 /etc/keys; ln -s /etc/keys /\(file)", ""] {
       let report = try await edit(sandbox, before: before)
@@ -42,7 +42,7 @@ import Testing
     #expect(status.standardOutput == "/etc/keys\n640\n")
   }
 
-  @Test func keyScriptReadsFileWith300RSA4096Keys() async throws {
+  @Test func listingAuthorizedKeysReturnsAllOf300RSA4096Keys() async throws {
     let sandbox = try sandbox()
     let line = "ssh-rsa \(String(repeating: "A", count: 716)) jo@example.org\n"
     try sandbox.write(file, String(repeating: line, count: 300))
@@ -50,14 +50,15 @@ import Testing
     #expect(try KeysReport(result, on: node).file.count == 300)
   }
 
-  @Test func keyIsRevokedInPlaceWhenDiskIsFull() async throws {
+  @Test func authorizedKeyIsRevokedEvenWhenTheNodesDiskIsFull() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/cp", "echo 'No space left on device' >&2; exit 1\n")
     await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
     #expect(sandbox.read(file) == lines.joined(separator: "\n").replacing("no-pty", with: "#o-pty"))
   }
 
-  @Test func keyEditFailsWhenFileLacksClustersOwnKey() async throws {
+  @Test func editingAuthorizedKeysFailsAndChangesNothingIfTheClustersOwnKeyIsMissing() async throws
+  {
     let sandbox = try sandbox()
     try sandbox.write(file, lines[1])
     await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }

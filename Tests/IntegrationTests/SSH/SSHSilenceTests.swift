@@ -7,7 +7,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests cover failures that take several seconds to detect.
+/// These tests cover SSH connections and remote commands that stop responding, which takes several
+/// seconds to detect.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5)))
 struct SSHSilenceTests: ConnectionLossTestSupport {
   @Test func timedOutCommandThatIgnoresSIGHUPIsKilled() async throws {
@@ -42,7 +43,7 @@ struct SSHSilenceTests: ConnectionLossTestSupport {
     return result?.succeeded == true ? connection : nil
   }
 
-  @Test func keepaliveDetectsStoppedServer() async throws {
+  @Test func sshKeepaliveDetectsAServerThatHasStoppedResponding() async throws {
     let server = try await SSHServer()
     let idle = try await withGrowingTimeout(from: 5) {
       (seconds: Int) async throws -> SSHConnection? in

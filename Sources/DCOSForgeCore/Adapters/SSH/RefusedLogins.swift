@@ -34,9 +34,9 @@ final class RefusedLogins: Sendable {
     self.pause = pause
   }
 
-  /// Waits until a login may be attempted.
+  /// Waits until an SSH login to the node may be attempted.
   ///
-  /// Throws the remembered error if the node or its jump host has recently refused a login.
+  /// If the node or its jump host has recently refused a login, throws that error again instead.
   func admit(_ endpoint: NodeEndpoint) async throws(ForgeError) {
     let jumpHost = endpoint.login?.jumpHost
     let targets = [Target(endpoint)] + (jumpHost.map { [Target.jumpHost($0)] } ?? [])
@@ -57,9 +57,11 @@ final class RefusedLogins: Sendable {
     }
   }
 
-  /// Records the result of a login that the jump host, if any, did not refuse.
+  /// Records the result of an SSH login to a node, so that a refused login is not retried for a
+  /// while.
   ///
-  /// `error` is nil if the login succeeded.
+  /// `error` is nil if the login succeeded. If the node's jump host refused, use
+  /// ``noteJumpHost(of:said:)`` instead.
   func note(_ endpoint: NodeEndpoint, error: ForgeError? = nil) {
     if let jumpHost = endpoint.login?.jumpHost { openings.withLock { $0[jumpHost] = .now } }
     guard let error, error.code == .loginRefused else { return }

@@ -35,11 +35,10 @@ package enum RemoteCommand {
 
   /// Specifies the shell that runs a script.
   enum Interpreter {
-    /// The script runs in the user's login shell.
     case loginShell
     /// The script runs in `bash` as root.
     ///
-    /// `sudo` is the prefix from ``NodeEndpoint/sudo``.
+    /// `sudo` is the command prefix that gains root on the node.
     case rootBash(sudo: String)
   }
 
@@ -108,7 +107,8 @@ package enum RemoteCommand {
   }
 }
 
-/// Strips the start and end markers of ``RemoteCommand/framed(_:nonce:)`` from one output stream.
+/// Extracts a remote command's output from one SSH stream, by stripping the start and end markers
+/// that ``RemoteCommand/framed(_:nonce:)`` adds.
 package struct FrameReader {
   private enum State {
     case beforeHead, body, ended
@@ -117,13 +117,15 @@ package struct FrameReader {
   private let marker: [UInt8]
   private var state = State.beforeHead
   private var held: [UInt8] = []
-  /// Contains up to 2 KiB of the output before the start marker.
+  /// Contains up to 2 KiB of what the remote shell printed before the command started.
   ///
   /// This comes from the shell's startup files, or explains why the command never started.
   private(set) var noise: [UInt8] = []
-  /// This is the shell's process ID from the start marker.
+  /// This is the remote shell's process ID, which it prints in the marker that precedes the
+  /// command's output.
   private(set) var processID: Int32?
-  /// This is the exit status from the end marker.
+  /// This is the remote command's exit status, or nil until the marker that ends its output has
+  /// arrived.
   private(set) var status: Int32?
 
   private static let noiseLimit = 2048
@@ -131,13 +133,15 @@ package struct FrameReader {
 
   init(nonce: String) { self.marker = [0x1E] + Array(nonce.utf8) + [0x20] }
 
-  /// This is true once the start marker has arrived, even if its process ID is invalid.
+  /// This is true once the marker that precedes the remote command's output has arrived, even if
+  /// the process ID in it is invalid.
   var hasBegun: Bool { state != .beforeHead }
 
-  /// This is true once the end marker has arrived.
+  /// This is true once the marker that ends the remote command's output has arrived.
   var hasEnded: Bool { state == .ended }
 
-  /// Consumes the next bytes of the stream, and returns those that the command itself printed.
+  /// Consumes the next bytes of an SSH output stream, and returns those that the remote command
+  /// printed, without the markers that delimit its output.
   mutating func feed(_ bytes: [UInt8]) -> [UInt8] {
     if state == .ended { return [] }
     var rest = held.isEmpty ? bytes[...] : (held + bytes)[...]
@@ -154,7 +158,8 @@ package struct FrameReader {
       guard let end = number.firstIndex(of: 0x0A) else {
         take(rest[..<start], into: &body)
         if number.count == Self.numberLimit {
-          // The number is too long, so this is not a real marker.
+          // The process ID or exit status is too long, so this text is ordinary output and not a
+          // marker that delimits it.
           take(rest[start...start], into: &body)
           rest = rest[(start + 1)...]
           continue
@@ -187,8 +192,8 @@ package struct FrameReader {
     }
   }
 
-  /// Returns the index at which an incomplete marker may begin at the end of `bytes`, or `endIndex`
-  /// if there is none.
+  /// Returns the index at which `bytes` ends with a prefix of the marker that delimits a remote
+  /// command's output, or `endIndex` if it does not.
   private func startOfPossibleMarker(in bytes: ArraySlice<UInt8>) -> Int {
     let tail = bytes.suffix(marker.count - 1)
     guard let start = tail.lastIndex(of: marker[0]), marker.starts(with: tail[start...]) else {

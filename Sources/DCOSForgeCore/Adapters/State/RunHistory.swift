@@ -16,7 +16,7 @@ package struct RunHistory: Sendable {
     case killed
   }
 
-  /// The runs are in the order in which they started.
+  /// These are the runs in the journal, in the order in which they started.
   package let runs: [PastRun]
   /// Contains messages about the parts of the journal that were not read, such as unreadable lines
   /// or a skipped beginning.

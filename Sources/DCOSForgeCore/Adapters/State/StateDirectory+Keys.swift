@@ -107,8 +107,8 @@ extension StateDirectory {
     return (user, all)
   }
 
-  /// Deletes the nodes' corrupt generation and host key files, so that they count as missing from
-  /// then on.
+  /// Deletes those of the nodes' host key and wipe counter files that are corrupt, so that they
+  /// count as missing from then on.
   package func removeCorruptFiles(of nodes: [NodeSpec]) throws(ForgeError) {
     for node in nodes.map(\.name) {
       if let text = try text(of: generationPath(node)), Self.count(text) == nil {
@@ -160,7 +160,10 @@ extension StateDirectory {
     try applyCommittedGenerations()
   }
 
-  /// Copies the committed generations into each node's own file, and then removes the commit file.
+  /// Copies the generations (wipe counters) from the commit file, which records a wipe of several
+  /// nodes at once, into each node's own file.
+  ///
+  /// The commit file is then removed.
   private func applyCommittedGenerations() throws(ForgeError) {
     let committedGenerations = try committedGenerations()
     for node in committedGenerations.keys.sorted() {
@@ -170,8 +173,8 @@ extension StateDirectory {
     try? FileManager.default.removeItem(atPath: commitPath)
   }
 
-  /// Returns the generations that have been committed, but may not have been copied to each node's
-  /// own file yet.
+  /// Returns the nodes' new generations (wipe counters) from the commit file, which records a wipe
+  /// before each node's own file is updated.
   ///
   /// A corrupt commit file is treated as never committed. This is safe because nothing acts on a
   /// change before the nodes' own files are updated.
@@ -187,7 +190,8 @@ extension StateDirectory {
     return counts
   }
 
-  /// Resets nodes to earlier generations, whose host keys are still in the state directory.
+  /// Resets the nodes' generations (wipe counters) to earlier values, whose host keys are still in
+  /// the state directory.
   package func restore(generations: [NodeName: Int]) throws(ForgeError) {
     try make()
     try applyCommittedGenerations()
@@ -196,7 +200,7 @@ extension StateDirectory {
     }
   }
 
-  /// Saves the host key and generation of a node's existing VM.
+  /// Saves the host key and generation (wipe counter) of a node's existing VM.
   ///
   /// The key is written first, so that a saved generation always has its key.
   package func adopt(_ key: KeyPair, of node: NodeName, generation: Int) throws(ForgeError) {
@@ -205,8 +209,8 @@ extension StateDirectory {
     try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
   }
 
-  /// Returns the saved host key for a generation of the node, or nil if it is missing or
-  /// unreadable.
+  /// Returns the host key that was saved for the node at the given generation (wipe counter), or
+  /// nil if it is missing or unreadable.
   package func hostKey(of node: NodeName, generation: Int) -> KeyPair? {
     try? key(at: hostKeyPath(node, generation))
   }
@@ -227,7 +231,7 @@ extension StateDirectory {
     return max(own, committedGenerations ?? 1)
   }
 
-  /// Parses a generation number.
+  /// Parses a node's generation (wipe counter).
   ///
   /// Returns nil unless the text is a valid generation in canonical form.
   private static func count(_ text: some StringProtocol) -> Int? {

@@ -21,11 +21,11 @@ struct Scheduler: Sendable {
   /// These steps will be skipped, because a step that they require did not succeed.
   private var skipped: [(index: Int, outcome: StepOutcome)] = []
   private var running = 0
-  /// Each element is the number of further steps that may start under one `parallel` limit.
-  ///
-  /// The array is indexed by the raw value of `Lane`.
+  /// Each element is the number of further steps that may start under one of the cluster file's
+  /// `parallel` limits: `steps`, `machines`, `transfers` and `installs`, in that order.
   private var freeSlots: [Int]
-  /// These nodes currently count against the `parallel.preparations` limit.
+  /// These nodes currently count against the limit on nodes being set up at once
+  /// (`parallel.preparations`).
   private var preparing: Set<NodeName> = []
   private(set) var records: [StepRecord] = []
 
@@ -34,13 +34,18 @@ struct Scheduler: Sendable {
   /// Only the first step of each queue is a candidate to start.
   private struct Queue: Hashable {
     let lane: Int
-    /// This is true if the queue's steps must acquire a `parallel.preparations` slot for their
-    /// node, false if their node already holds one, and nil if they need none.
+    /// This tells how the queue's steps relate to the limit on nodes being set up at once
+    /// (`parallel.preparations`).
+    ///
+    /// It is true if they must acquire a slot for their node, false if their node already holds
+    /// one, and nil if they need none.
     let startsNode: Bool?
 
-    /// The queues are scanned in this order, so that a step whose node lost its
-    /// `parallel.preparations` slot is moved to the queue of steps that must acquire one before
-    /// that queue is scanned.
+    /// These are all queues of ready steps, in the order in which they are scanned.
+    ///
+    /// A step whose node lost its slot among the nodes being set up at once
+    /// (`parallel.preparations`) thus moves to the queue of steps that need a slot before that
+    /// queue is scanned.
     static let all = Lane.allCases.indices.flatMap { lane in
       ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
     }
@@ -138,8 +143,8 @@ struct Scheduler: Sendable {
     return first.flatMap { ready[$0.queue]?.removeFirst() }
   }
 
-  /// Returns true if the step was queued while its node held a `parallel.preparations` slot, and
-  /// the node has since lost that slot.
+  /// Returns true if the step was queued while its node counted toward the limit on nodes being set
+  /// up at once (`parallel.preparations`), and the node has since given up its slot.
   private func hasLostPreparationSlot(_ index: Int, from queue: Queue) -> Bool {
     queue.startsNode == false && self.queue(of: index) != queue
   }
@@ -165,8 +170,9 @@ struct Scheduler: Sendable {
 
   private mutating func record(_ index: Int, _ record: StepRecord) {
     records.append(record)
-    // The node keeps its `parallel.preparations` slot if its next preparation step is ready,
-    // because a started VM keeps booting even before the step that waits for the boot starts.
+    // The node keeps its slot among the nodes being set up at once (`parallel.preparations`) if its
+    // next setup step is ready, because a started VM keeps booting even before the step that waits
+    // for the boot starts.
     var keepsSlot = false
     for follower in waits.followers[index] where isWaiting[follower] {
       pendingDependencies[follower] -= 1

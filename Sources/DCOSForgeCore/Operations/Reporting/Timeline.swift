@@ -16,13 +16,16 @@ package struct Timeline: Sendable {
     package var duration: Duration { record.ended - record.started }
   }
 
+  /// Each bar shows when one step was active.
+  ///
   /// The bars are in the order in which their steps started.
   package let bars: [Bar]
   package let path: CriticalPath
   /// This is the time at which the last step finished, measured from the start of the run.
   package let end: Duration
 
-  /// `records` must be in the order in which the steps finished.
+  /// Creates the timeline of a run from the results of its steps, which must be in the order in
+  /// which the steps finished.
   package init(_ records: [StepRecord]) {
     let end = records.map(\.ended).max() ?? .zero
     let path = CriticalPath(records)

@@ -9,14 +9,15 @@ struct ClusterFileDecoder {
   static let maximumFindings = 200
 
   private var references: EnvironmentReferences
-  /// The findings are in the order in which they were encountered.
+  /// These are the errors and warnings about the cluster file, in the order in which they were
+  /// found.
   private(set) var findings: [Finding] = []
   /// Maps the path of each key in the file, such as `network.cidr` or `nodes[2].address`, to the
   /// position of its value.
   private(set) var places: [String: SourcePosition] = [:]
   /// The values of these keys started with `~/` before they were expanded.
   private(set) var homePaths: Set<String> = []
-  /// The values at these paths are invalid.
+  /// The values at these key paths of the cluster file, such as `network.cidr`, are invalid.
   private var invalidPaths: Set<String> = []
   /// Each of these paths is an ancestor of a path with an invalid value.
   private var ancestorsOfInvalidPaths: Set<String> = []
@@ -52,7 +53,8 @@ struct ClusterFileDecoder {
     ancestorsOfInvalidPaths.formUnion(Self.ancestors(of: path))
   }
 
-  /// Returns true if the value at `path` is valid, and so are its ancestors and descendants.
+  /// Returns true if no error was found at a key path of the cluster file, such as `network.cidr`,
+  /// or in any key above or below it.
   ///
   /// Validation rules should check only such values.
   func isValid(_ path: String) -> Bool {
@@ -343,7 +345,7 @@ extension YAMLNode {
     return ["", "~", "null", "Null", "NULL"].contains(text)
   }
 
-  /// Returns the name for this kind of node in error messages.
+  /// This names the kind of YAML node, for use in error messages.
   var kindName: String {
     switch content {
     case .scalar where isNull: "empty"

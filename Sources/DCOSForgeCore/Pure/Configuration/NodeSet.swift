@@ -18,7 +18,8 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     package var reason: String
   }
 
-  /// Represents one part of an item: either literal text or the numbers in a bracket.
+  /// One part of a name pattern such as `n[08-11]`: either literal text or the numbers in a
+  /// bracket.
   private enum Piece: Hashable {
     case text(Substring)
     case numbers([Numbers])
@@ -62,7 +63,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The description is the original text of the set.
+  /// This is the node set as it was written, such as `n[08-11]`.
   package let description: String
   /// This is the number of names after expansion.
   package let count: Int

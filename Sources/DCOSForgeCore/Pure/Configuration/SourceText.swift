@@ -5,7 +5,7 @@ import ForgeSupport
 /// Stores the lines of an input file, so that an error message can quote a line and point to a
 /// column.
 package struct SourceText: Hashable, Sendable {
-  /// A finding does not quote a line that is longer than this many bytes.
+  /// An error or warning does not quote a source line that is longer than this many bytes.
   static let maximumQuotedLineBytes = 500
   /// A value is assumed to span at most this many lines.
   ///
@@ -47,7 +47,8 @@ package struct SourceText: Hashable, Sendable {
     }
   }
 
-  /// Returns the secrets that findings at these positions could quote.
+  /// Returns the secrets in the file that an error or warning at one of these positions could
+  /// quote, so that they can be redacted.
   package func secrets(for positions: [SourcePosition]) -> SourceSecrets {
     let count = positions.map(\.line).max().map { $0 + Self.lookahead } ?? 0
     return SourceSecrets(lines.prefix(count).map(String.init))
@@ -85,7 +86,8 @@ package struct SourceSecrets {
   let lines: [String]
   private var secrets: [(text: Substring, line: Int)] = []
 
-  /// A secret shorter than this is removed only from findings on its own line.
+  /// A secret shorter than this is redacted only from errors and warnings about the line that
+  /// contains it.
   private static let minimumSecretLength = 4
   /// A message is searched for at most this many secrets.
   private static let limit = 500

@@ -21,7 +21,8 @@ package struct GenconfContents: Sendable {
     self.hasUsableKey = hasUsableKey
   }
 
-  /// Describes what the installer finds when it opens a path.
+  /// Describes what DC/OS's installer finds when it opens a path, such as a text file, a directory
+  /// or nothing.
   enum Finding: Hashable {
     case missing
     case directory

@@ -65,8 +65,9 @@ package struct ActiveConfiguration: Hashable, Sendable {
 
   package init() {}
 
-  /// Reads the configuration from the output of a script on the node, or returns nil if that output
-  /// has no `active` record.
+  /// Parses the output of the script that reports a node's active DC/OS configuration.
+  ///
+  /// Returns nil if the output describes none.
   init?(_ report: NodeReport) {
     guard let record = report.records(Record.kind, as: Record.self).last else { return nil }
     self.record = record
@@ -75,7 +76,8 @@ package struct ActiveConfiguration: Hashable, Sendable {
     }
     let programs = report.records(ProgramRecord.kind, as: ProgramRecord.self)
     hasCheckDirectory = !programs.isEmpty
-    // Unsafe names are skipped, because these names are later used for local files.
+    // A check program whose name is not a safe file name is skipped, because the names are later
+    // used for local files.
     for program in programs
     where !["", ".", "..", Self.packageFile].contains(program.name)
       && !program.name.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "/") })

@@ -5,7 +5,7 @@ import CCrypto
 /// libcrypto stores the key, and erases it when the object is released.
 @safe package final class SigningKey: Sendable {
   private nonisolated(unsafe) let raw: OpaquePointer
-  /// The public key has 32 bytes.
+  /// This is the raw Ed25519 public key, which has 32 bytes.
   package let publicKey: [UInt8]
 
   private init?(owning raw: OpaquePointer?) {

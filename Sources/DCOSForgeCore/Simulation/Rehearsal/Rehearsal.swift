@@ -18,7 +18,8 @@ package struct Rehearsal: Sendable {
   let genconf: GenconfFiles
   private let changedGenconf: GenconfFiles
   let host: HostFacts
-  /// All simulated clusters of the rehearsal share this cache of their nodes' output.
+  /// All simulated clusters of this rehearsal share this cache of the script output that their
+  /// nodes produce.
   let cache = OutputCache()
   private let healthy = Locked<HealthyCluster?>(nil)
 
@@ -40,8 +41,10 @@ package struct Rehearsal: Sendable {
       freeMemory: ByteCount(bytes: memory), offersKVM: true)
   }
 
-  /// Returns the wanted cluster with stand-ins for the image and the installer, and with the edit
-  /// that `act` makes to the cluster file, such as a newer version for an upgrade.
+  /// Returns the desired state of the simulated cluster after the operator has edited the cluster
+  /// file for `act`, such as by choosing a newer version for an upgrade.
+  ///
+  /// The image and the installer are stand-ins.
   func wanted(_ keys: ClusterKeys, after act: Scenario.Act) -> WantedCluster {
     var spec = spec
     var genconf = genconf
@@ -195,11 +198,11 @@ package struct Rehearsal: Sendable {
 /// This is the result of simulating one scenario, which may consist of several dcosforge commands.
 package struct SimulationRun: Sendable {
   package enum Ending: Sendable {
-    /// The command finished with this exit code.
+    /// The simulated dcosforge command finished with this exit code.
     case ended(ExitStatus)
-    /// The command threw this error.
+    /// The simulated dcosforge command threw this error.
     case threw(ForgeError)
-    /// The simulation killed the command.
+    /// The simulation killed the dcosforge command before it finished.
     case killed
   }
 
@@ -208,17 +211,20 @@ package struct SimulationRun: Sendable {
     /// This is the command line, such as `wipe lxb001`.
     package var command: String
     package var ending: Ending
-    /// The duration is measured in virtual time.
+    /// This is how long the simulated dcosforge command took, in virtual time.
     package var elapsed: Duration
     /// The command made this many changes to the simulated world.
     package var changes: Int
-    /// The command wrote this many records to the journal.
+    /// The simulated dcosforge command wrote this many entries to the cluster's run journal.
     package var records: Int
-    /// The simulation's executor ran this many jobs for the command.
+    /// The simulation's Swift concurrency executor ran this many jobs during this dcosforge
+    /// command.
     ///
     /// The count is 0 if the command did not finish.
     package var jobs = 0
-    /// This is nil if the command did not finish, or is one that produces no run report.
+    /// This is the simulated command's report on its steps.
+    ///
+    /// It is nil if the command did not finish, or is one that produces no such report.
     package var report: RunReport?
 
     package var isKilled: Bool { if case .killed = ending { true } else { false } }
@@ -231,9 +237,12 @@ package struct SimulationRun: Sendable {
   ///
   /// It was either generated from a seed or specified by the caller.
   package var scenario: Scenario
-  /// The commands are in the order in which they ran.
+  /// These are the results of the dcosforge commands in the simulation, in the order in which they
+  /// ran.
   package var commandRuns: [CommandRun] = []
-  /// This contains the events of all commands, but only if the driver was asked to keep them.
+  /// These are the progress events of all dcosforge commands in the simulation.
+  ///
+  /// The list is empty unless the caller asked to keep them.
   package var events: [Event] = []
   /// This describes the violated invariant, or is nil if every invariant held.
   package var violation: String?
@@ -278,6 +287,8 @@ package struct SeedSummary: Sendable {
   }
 
   package let cluster: String
+  /// Each entry summarizes the simulation of one seed.
+  ///
   /// The entries are sorted by seed.
   package let entries: [Entry]
 

@@ -18,7 +18,7 @@ import Testing
     return try ReachReport(result, on: node).failure(on: node, to: [peer])?.observed
   }
 
-  @Test func failureNamesLostPingsMTUProblemOrAddressConflict() throws {
+  @Test func reachabilityErrorSaysWhetherPingsAreLostMTUIsTooSmallOrAddressIsInConflict() throws {
     #expect(try failure { _ in } == nil)
     #expect(try failure { $0.hardware = "" } == nil)
     #expect(try failure { $0.small = false } == "lxzk01 (10.1.1.49) does not respond to ping")
@@ -30,7 +30,8 @@ import Testing
     #expect(try failure { $0.address = "10.1.1.99" }?.hasSuffix("was not checked") == true)
   }
 
-  @Test(arguments: [true, false]) func optionalPeerMayBeOffButMustNotRespondWithAnotherMAC(
+  @Test(arguments: [true, false])
+  func reachabilityCheckToleratesAPoweredOffPeerButFailsIfAnotherMACRespondsForIt(
     answers: Bool
   ) throws {
     let record = ReachReport.Record(

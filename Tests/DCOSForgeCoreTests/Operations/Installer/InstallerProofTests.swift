@@ -30,7 +30,9 @@ import Testing
     return report.records.map(\.step.id.kind)
   }
 
-  @Test func swappingOriginalAndRecoveredInstallersChangesOnlyTheBootstrapNode() throws {
+  @Test func switchingBetweenOriginalInstallerAndOneRecoveredFromANodeChangesOnlyBootstrapNode()
+    throws
+  {
     #expect(try steps(of: recovered) == [.uploadInstaller, .generate, .serve, .health])
     #expect(try steps(of: recovered) == [.health])
     #expect(try steps(of: recovered.adding("dns_search: a.example")).contains(.upgradeMasters))
@@ -54,20 +56,21 @@ import Testing
     #expect(try bench.node("lxzk01").installedFrom == before[1].installedFrom)
   }
 
-  @Test func planRefusesARecoveredInstallerOfAnotherVersion() {
+  @Test func planRefusesAnInstallerThatWasRecoveredFromANodeOfAnotherDCOSVersion() {
     var wanted = recovered
     wanted.installer.recoveredVersion = DCOSVersion(2, 2, 1)
     let refusals = Planner(wanted, observed: Samples.empty).plan().refusals
     #expect(refusals.map(\.summary) == ["installer version mismatch"])
   }
 
-  @Test func upAcceptsAVersionMismatchInTheInstallerTheClusterAlreadyUses() throws {
+  @Test func upAcceptsAnInstallerThatDiffersFromConfiguredVersionIfTheClusterAlreadyUsesIt() throws
+  {
     var wanted = bench.wanted.adding("dns_search: a.example")
     wanted.installer.publishedVersion = DCOSVersion(2, 2, 1)
     #expect(try steps(of: wanted).contains(.generate))
   }
 
-  @Test func wipingAllNodesIsRefusedUntilTheRecoveredInstallerIsVerified() {
+  @Test func wipingAllNodesIsRefusedUntilAnInstallerRecoveredFromThemIsVerified() {
     let blueprint = Blueprint(recovered)
     let all = bench.spec.nodes.map(\.name)
     let before = Samples.complete(bench.wanted)
@@ -84,7 +87,7 @@ import Testing
     #expect(try steps(of: recovered).contains(.installMaster))
   }
 
-  @Test func installerVerificationUsesPathsFromTheNodesConfigExceptThoseOutsideGenconf() throws {
+  @Test func verifyingARecoveredInstallerUsesTheNodesConfiguredFilePathsOnlyInsideGenconf() throws {
     var about = NodeDescription.Record(hostname: "", address: "")
     var active = ActiveConfiguration()
     about.packages = "/opt/mesosphere/packages/custom-check-bins--1\n"

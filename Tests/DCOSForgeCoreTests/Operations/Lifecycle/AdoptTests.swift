@@ -71,8 +71,8 @@ struct AdoptionBench {
     let wanted = try wanted(stateDirectory)
     let user = try stateDirectory.keys(for: spec).user
     return try Simulation.run(on: cluster) { _ in
-      // A run that stops before the health stage does not reach the final state that the invariants
-      // check.
+      // An `up` that stops before its final health check is marked as partial, so that the
+      // simulation does not expect a healthy cluster from it.
       try await Workflow(
         Request(.up(.cluster(until: stage))), wanted,
         context: context(user, isPartial: stage != .health)
@@ -198,7 +198,7 @@ struct AdoptionBench {
     }
   }
 
-  @Test func summaryShowsEachNodesGenerationAndHostKeyFingerprint() throws {
+  @Test func adoptSummaryShowsEachNodesWipeCounterAndHostKeyFingerprint() throws {
     let bench = try AdoptionBench(seed: 302)
     try bench.up(try bench.stateDirectory("old"))
     let stateDirectory = try bench.stateDirectory("new")
@@ -225,7 +225,7 @@ struct AdoptionBench {
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     try bench.wipe("lxb001", stateDirectory)
-    // After the wipe, the host key of the first generation is unused.
+    // The wipe gave the node a new host key, so its first one is unused.
     try FileManager.default.removeItem(atPath: stateDirectory.path + "/hosts/lxb001-1")
     let before = try stateDirectory.contents()
     #expect(before.count == 2 + 5 + 1)
@@ -235,8 +235,8 @@ struct AdoptionBench {
       #expect(try bench.adopt(stateDirectory).status == .success, "\(file)")
       #expect(bench.cluster.state.changes == changes, "\(file)")
       let after = try stateDirectory.contents()
-      // New files are ignored, because `adopt` may add a generation file for a first-generation
-      // node, which needs none.
+      // Only files that existed before are compared, because `adopt` may add an optional wipe
+      // counter file for a node that was never wiped.
       let others = before.keys.filter { after[$0] != before[$0] }
       #expect(others == [], "\(file)")
       #expect(try !bench.plan(stateDirectory).hasChanges, "\(file)")
@@ -303,8 +303,8 @@ struct AdoptionBench {
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await cluster.hypervisor.startDomain(uuid: record.uuid)
     }
-    // The state directory's key is enough to start the run, because other nodes accept it. This
-    // node does not accept it yet.
+    // `adopt` starts without the operator's SSH key, because the other nodes accept the state
+    // directory's key. It fails only on lxzk02, which does not accept that key yet.
     let second = try bench.adopt(stateDirectory)
     #expect(second.plan.steps.map(\.id.node?.description) == ["lxzk02"])
     #expect(second.status == .unreachable)
@@ -397,7 +397,7 @@ struct AdoptionBench {
 
   /// A wipe that is pending in the state directory but absent from the VM's metadata was meant for
   /// another cluster with the same name.
-  @Test func adoptCancelsAPendingWipeThatTheVMMetadataDoesNotRecord() throws {
+  @Test func adoptCancelsAWipeThatIsPendingInTheStateDirectoryButNotInTheVMMetadata() throws {
     let bench = try AdoptionBench(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
@@ -409,7 +409,7 @@ struct AdoptionBench {
     #expect(try bench.record("lxb001").metadata?.generation == 1)
   }
 
-  @Test func adoptKeepsAPendingWipeThatTheVMMetadataRecords() throws {
+  @Test func adoptKeepsAnUnfinishedWipePendingIfTheVMMetadataRecordsIt() throws {
     let bench = try AdoptionBench(seed: 313)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
@@ -470,7 +470,7 @@ extension StateDirectory {
     }
   }
 
-  @Test func adoptResumesAfterBeingKilledAfterAnyMutation() throws {
+  @Test func adoptKilledAfterAnyChangeToANodeOrVMIsFinishedByTheNextAdopt() throws {
     var points = 0
     var killed = 0
     while killed == points {
@@ -488,7 +488,7 @@ extension StateDirectory {
     #expect(killed == 10)
   }
 
-  @Test func adoptResumesAfterBeingKilledAtAnyProgressEvent() throws {
+  @Test func adoptKilledAtAnyProgressEventIsFinishedByTheNextAdopt() throws {
     var points = 0
     var killed = 0
     while killed == points {
@@ -512,7 +512,9 @@ extension StateDirectory {
     #expect(killed > 10)
   }
 
-  @Test(arguments: [false, true]) func adoptResumesAfterAnyHypervisorCallFails(afterEffect: Bool)
+  @Test(arguments: [false, true]) func adoptCanStillFinishAfterAnyOneHypervisorCallFails(
+    afterEffect: Bool
+  )
     throws
   {
     let (reference, first) = try lost(322)

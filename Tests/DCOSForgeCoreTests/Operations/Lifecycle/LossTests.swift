@@ -66,7 +66,8 @@ import Testing
   /// An accident is an everyday operator or hypervisor mistake between two runs.
   ///
   /// The random seed selects the command that runs after the accident.
-  @Test(arguments: accidents) func noCommandCausesAnUnapprovedLossAfterAnAccident(
+  @Test(arguments: accidents)
+  func noCommandDestroysAnythingWithoutConsentAfterAnOperatorOrHypervisorMishap(
     _ accident: Accident
   ) throws {
     let isMigration = [VirshAction.migrate, .migrateAndUndefine, .move].contains {
@@ -122,11 +123,11 @@ import Testing
     #expect(!bench.volumes.contains { $0.hasPrefix("lxb001") })
   }
 
-  /// The state directory can be outdated in this way on a second workstation.
+  /// A second workstation's state directory may not know that a node was wiped and then removed.
   ///
   /// Without the refusal, the node would start with empty disks although the disks of its removed
   /// VM still exist.
-  @Test func upRefusesWhenARemovedVMsDisksAreOfALaterGenerationThanTheStateDirectory() throws {
+  @Test func upRefusesToRecreateANodeFromAStateDirectoryThatMissedTheNodesLastWipe() throws {
     var bench = try running(11)
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
@@ -135,7 +136,7 @@ import Testing
     #expect(try refusal(late) { try late.up() }.summary.hasPrefix("has kept disks of a later"))
   }
 
-  @Test func repairAndWipeDoNotRetireAnAgentRemovedFromTheClusterFile() throws {
+  @Test func repairAndWipeOfOtherNodesLeaveAnAgentRemovedFromTheClusterFileRunning() throws {
     var bench = try running(3)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
     #expect(try run(bench) { try await Repair($0, context: $1).problems() } == [])
@@ -156,7 +157,7 @@ import Testing
     }
   }
 
-  @Test func upRefusesAPendingWipeThatTheVMMetadataDoesNotRecord() throws {
+  @Test func upRefusesAWipeThatIsPendingInTheStateDirectoryButNotInTheVMMetadata() throws {
     let bench = try running(5)
     _ = bench.ring.renew([Self.agent: 1])
     #expect(try refusal(bench) { try bench.up() }.summary.contains("the VM does not record"))
@@ -169,8 +170,8 @@ import Testing
     #expect(try refusal(bench) { try bench.destroy() }.subject == "domain rescue")
   }
 
-  /// The system disk is lost, so the only remedy is a new VM.
-  @Test func replacedVMKeepsItsDataDisk() throws {
+  /// The VM's system disk has disappeared, so `up` can only replace the VM.
+  @Test func upKeepsTheDataDiskWhenItReplacesAVMWhoseSystemDiskIsLost() throws {
     let bench = try running(7)
     bench.cluster.powerOff(Self.agent)
     let ring = bench.ring
@@ -185,7 +186,7 @@ import Testing
     #expect(report.plan.needsConfirmation)
   }
 
-  @Test func resizeDoesNotMoveOnToTheNextAgentUntilTheFirstRecovers() throws {
+  @Test func resizeLeavesTheSecondAgentRunningUntilTheFirstRegistersAgain() throws {
     var bench = try running(8)
     for index in 2...3 { bench.spec.nodes[index].size.memory = .gibibytes(9) }
     bench.cluster.plant(.neverRegisters(Self.agent))
@@ -239,7 +240,8 @@ import Testing
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
   }
 
-  @Test func upPromptsOnlyForDestructiveStepsAndRefusesLossesThatAriseDuringThePrompt() throws {
+  @Test func upPromptsOnlyForDestructiveStepsAndRefusesIfMoreWouldBeLostThanThePromptShowed() throws
+  {
     var bench = try running(9)
     let uuid = ClusterIdentity(bench.spec).domainUUID(Self.agent)
     let delegate = Operator { [cluster = bench.cluster] in
@@ -255,7 +257,7 @@ import Testing
     #expect(delegate.questions.withLock(\.self) == 1)
   }
 
-  @Test func eachBlanketConsentCoversItsKindsOfLossButNoneCoversErasure() {
+  @Test func generalConsentCanCoverPowerOffDetachAndMarkGoneButNeverErasingData() {
     let losses = [
       Loss(.powerOff, .vm, of: Self.agent, ""), Loss(.detach, .data, of: Self.agent, ""),
       Loss(.markGone, .agent, of: Self.agent, ""), Loss(.erase, .vm, of: Self.agent, ""),
@@ -268,7 +270,7 @@ import Testing
     #expect(covered(.allButErasures) == [true, true, true, false])
   }
 
-  @Test func destructiveHypervisorCallsAreRefusedUnlessThePlanDeclaresTheirLoss() throws {
+  @Test func destructiveHypervisorCallsAreRefusedUnlessThePlanAnnouncedThem() throws {
     let bench = try running(10)
     let identity = ClusterIdentity(bench.spec)
     let vm = try #require(
@@ -286,7 +288,8 @@ import Testing
       }
       #expect(error.summary.hasPrefix("this loss is not part of the plan"))
     }
-    // The plan declares this erasure, but the disk is still attached to its VM.
+    // The plan declares that the disk will be erased, but the disk is still attached to its VM, so
+    // erasing it must be refused.
     let declared = [Loss(.erase, .disk(disk), of: Self.agent, "")]
     let error = try refusal(bench) {
       try run(bench) { try await LossGate(declared, identity: identity, context: $1).erase(disk) }

@@ -59,7 +59,9 @@ import Testing
     #expect(scripts(in: try bench.plan()).count == 3)
   }
 
-  @Test func operatorScriptThatRunsBeforePrerequisitesDisablesPreparedImages() throws {
+  @Test func operatorScriptBeforePrerequisitesPreventsDiskImagesWithPreinstalledPrerequisites()
+    throws
+  {
     var bench = bench([:])
     bench.spec.parallel.preparations = 1
     #expect(try !bench.plan().steps.contains { $0.id.kind == .preparedLayer })
@@ -93,7 +95,7 @@ import Testing
     return withExtendedLifetime(scratch) { (found[0], found[1]) }
   }
 
-  @Test func readerAcceptsBOMAndCRLFButRejectsBinaryAndUTF16Files() throws {
+  @Test func certificateAndScriptFilesMayHaveBOMAndCRLFButAreRejectedIfBinaryOrUTF16() throws {
     let saved = try read([0xEF, 0xBB, 0xBF] + Self.pem.replacing("\n", with: "\r\n").utf8)
     #expect(saved == (Self.pem, Self.pem))
     #expect(try read([0x23, 0xFC, 0x0A] + Self.pem.utf8).certificate == Self.pem)

@@ -52,7 +52,7 @@ import Testing
     #expect(cluster.state.domains.values.count == 6)
   }
 
-  @Test func removedAgentIsNotRetiredWhileAnotherStepFails() throws {
+  @Test func upKeepsTheVMOfAnAgentRemovedFromTheClusterFileWhenAnotherNodeFailsToBoot() throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     bench.cluster.plant(.neverBoots(Samples.name("lxb001")))
@@ -61,7 +61,7 @@ import Testing
     #expect(try bench.metadata("lxb003").generation == 1)
   }
 
-  @Test func destroyReportsADomainDefinedWhileItWasRunning() throws {
+  @Test func destroyFailsIfAnotherProcessDefinesADomainOfTheClusterMeanwhile() throws {
     let bench = try Bench.installed(until: .machines)
     let spec = bench.spec
     let own = bench.cluster.state.domainRecords(on: "")[0]
@@ -142,7 +142,7 @@ import Testing
     #expect(logins == 1)
   }
 
-  @Test func wipeChecksTheQuorumAgainAfterThePrompt() throws {
+  @Test func wipeChecksTheQuorumAgainAfterTheOperatorConfirms() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let master = bench.spec.nodes(.master)[0]
@@ -186,7 +186,7 @@ import Testing
     #expect(try bench.metadata("lxb002").generation == 2)
     #expect(touched.withLock { $0 } == ["lxb002"])
     #expect(!bench.volumes.contains(Samples.volumes("lxb002")[0]))
-    // The next `up` reinstalls this agent and changes no other node.
+    // The next `up` finishes the agent's wipe by reinstalling it, and changes no other node.
     let next = try bench.up()
     #expect(next.status == .success)
     #expect(Set(next.plan.steps.filter(\.changes).compactMap(\.id.node)) == [new.name])
@@ -221,7 +221,7 @@ import Testing
     return order
   }
 
-  @Test func markGoneCallIsRetriedWhenTheLeaderRefusesIt() throws {
+  @Test func wipeRetriesMarkingAnAgentGoneWhenTheMesosLeaderRefuses() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.callRefused, .callRefused)
     let order = record(bench)
@@ -229,7 +229,7 @@ import Testing
     #expect(order.withLock(\.self) == ["destroyed", "refused", "refused", "gone", "erased"])
   }
 
-  @Test func refusedDrainCallIsRetriedBeforeTheVMIsRemoved() throws {
+  @Test func wipeRetriesARefusedDrainRequestBeforeRemovingTheAgentsVM() throws {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 0)
     let bench = try Bench.installed(spec)
@@ -249,7 +249,7 @@ import Testing
     #expect(order.withLock(\.self) == ["destroyed", "gone", "erased"])
   }
 
-  @Test func agentIsMarkedGoneBeforeItsDiskIsErasedUnlessForced() throws {
+  @Test func wipeMarksAnAgentGoneBeforeErasingItsDiskButSkipsThatWithForce() throws {
     let bench = try Bench.installed()
     let order = record(bench)
     try bench.wipe(["lxb001"], rejoins: true).check()
@@ -302,7 +302,7 @@ import Testing
     #expect(try bench.wipe(["lxzk02"], rejoins: true).status == .success)
   }
 
-  @Test func quorumGuardCountsAnUnreachableMasterAsNotServing() throws {
+  @Test func wipeRefusesAHealthyMasterWhileAnotherIsUnreachableButAllowsTheUnreachableOne() throws {
     let bench = try Bench.installed()
     bench.cluster.powerOff(Samples.name("lxzk02"))
     // Wait for an election, because the powered-off master may have been the leader.
@@ -317,7 +317,8 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// A wipe passes its commit point while the cluster is healthy, and is then killed.
+  /// A master's wipe is recorded as started while the cluster is healthy, and the process is then
+  /// killed.
   ///
   /// Another master goes down before the next `up` resumes the wipe.
   @Test func resumedMasterWipeWaitsUntilTheOtherMastersHaveAQuorum() throws {

@@ -55,7 +55,7 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  @Test func resizeResumesToTheSameResultAfterBeingKilledAfterAnyMutation() throws {
+  @Test func resizeKilledAfterAnyChangeToTheClusterEndsWithTheSameResultOnTheNextUp() throws {
     var whole = try bench([Self.mesos])
     let world = whole.cluster.state
     whole.spec.nodes[2].size.memory = .gibibytes(9)
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func planRefusesResizesThatWouldLoseOrHideDataOrCannotBeProvided() throws {
+  @Test func planRefusesResizesThatWouldLoseOrHideDataOrExceedWhatTheHypervisorHas() throws {
     let bench = try bench([Self.mesos])
     let changes: [(inout MachineSize) -> Void] = [
       { $0.disk = .gibibytes(59) }, { $0.dataDisks[0].size = .gibibytes(99) },

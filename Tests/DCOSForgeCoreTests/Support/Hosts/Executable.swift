@@ -63,7 +63,8 @@ struct Executable {
     return result.standardOutput.replacing("\r\n", with: "\n")
   }
 
-  /// The executable is in the same directory as the test runner.
+  /// This is the path of the built `dcosforge` executable, which is in the same directory as the
+  /// test runner.
   static let path = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath()
     .deletingLastPathComponent().appending(path: "dcosforge").path(percentEncoded: false)
 

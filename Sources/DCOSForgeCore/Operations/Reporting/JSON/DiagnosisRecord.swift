@@ -19,7 +19,7 @@ package struct DiagnosisRecord: Codable, Sendable {
 
   package struct TrialEntry: Codable, Sendable {
     package var node: String
-    /// The value is `passed`, `failed` or `not-tested`.
+    /// The outcome of the test task on this node is `passed`, `failed` or `not-tested`.
     package var outcome: String
     package var reason: String
   }
@@ -35,6 +35,8 @@ package struct DiagnosisRecord: Codable, Sendable {
   package var journal: [String]
   /// These are the last lines of the VM's console output.
   package var console: [String]
+  /// These are the results of launching test tasks on the cluster.
+  ///
   /// The field is absent unless `--trial` was given.
   package var trial: [TrialEntry]?
   package var nextRemedies: [RemedyRecord]
@@ -90,7 +92,7 @@ package struct KnownFaultsRecord: Encodable, Sendable {
 
   package var schema = 1
   package var faults: [Fault]
-  /// These glossary terms have the ID that was looked up.
+  /// These are the glossary terms that match the argument of `explain`.
   package var terms: [Glossary.Term]
 
   package init(_ faults: [KnownFault], terms: [Glossary.Term] = []) {

@@ -4,16 +4,15 @@ import ForgeHealth
 /// Describes the results of `doctor`, for JSON output.
 package struct DoctorRecord: Codable, Sendable {
   package struct Check: Codable, Sendable {
-    /// This is the name of the check.
     package var check: String
     /// This names the subject of the check, such as a hypervisor.
     package var on: String
     /// The value is `ok`, `warn`, `fail` or `unknown`.
     package var state: String
     package var evidence: String
-    /// The advice is empty if nothing is wrong.
+    /// This advice says how to fix what the check found, and is empty if nothing is wrong.
     package var fix: String
-    /// These shell commands apply the fix.
+    /// These shell commands fix the problem that the check found.
     package var commands: [String]
     /// This ID can be passed to `dcosforge explain`.
     ///
@@ -28,7 +27,7 @@ package struct DoctorRecord: Codable, Sendable {
 
   package var schema = 1
   package var cluster: String
-  /// This is true if no check failed.
+  /// This is true if none of `doctor`'s checks failed.
   package var ready: Bool
   package var checks: [Check]
 

@@ -13,7 +13,8 @@ package struct FindingRecord: Encodable, Sendable {
   ///
   /// It is empty if the finding is not about a parameter.
   package var parameter: String
-  /// The path is empty if the finding is not about a file.
+  /// This is the path of the file that has the error or warning, and is empty if it is not about a
+  /// file.
   package var file: String
   /// Lines are numbered from 1.
   ///
@@ -24,7 +25,8 @@ package struct FindingRecord: Encodable, Sendable {
   /// The value is 0 if the finding has no position.
   package var column: Int
   package var message: String
-  /// The advice is empty if the message already says what to do.
+  /// This advice says how to fix the error or warning, and is empty if the message already says
+  /// what to do.
   package var fix: String
   /// This tells whether DC/OS's installer also reports the finding, or only dcosforge does.
   package var source: GenconfFinding.Source
@@ -78,7 +80,10 @@ package struct FindingReport: Encodable, Sendable {
 
   private enum Name: CodingKey { case schema, verdict, findings }
 
-  /// Encodes a missing verdict as null.
+  /// Encodes the findings.
+  ///
+  /// If the DC/OS configuration was not evaluated, `verdict` is written as null rather than
+  /// omitted.
   package func encode(to encoder: any Encoder) throws {
     var container = encoder.container(keyedBy: Name.self)
     try container.encode(schema, forKey: .schema)

@@ -2,7 +2,6 @@ import ForgeDCOS
 package import ForgeGenconf
 import ForgeModel
 
-/// Formats the description of a DC/OS configuration parameter.
 package struct ParameterText: Sendable {
   private let parameter: GenconfParameter
 

@@ -46,7 +46,7 @@ package struct SharedFailure: Sendable {
   /// The list is empty for a cluster-wide failure.
   var nodes: [NodeName] { members.compactMap(\.node) }
 
-  /// Returns the step's name with the affected nodes, such as `time lxb00[1-3]`.
+  /// This is the name of the failed step with the affected nodes, such as `time lxb00[1-3]`.
   var step: String {
     guard let step = members[0].step else { return "" }
     return members.count > 1 ? "\(step.kind.rawValue) \(nodes.nodeSet)" : step.description
@@ -102,7 +102,9 @@ package struct SharedFailure: Sendable {
 }
 
 extension ForgeError {
-  /// Returns a key that is equal for all errors that belong to the same ``SharedFailure``.
+  /// Returns a key for reporting the same error on several nodes only once.
+  ///
+  /// Errors with equal keys are reported together.
   func groupingKey(on node: NodeName, in spec: ClusterSpec) -> [String] {
     ([subject, summary] + adviceLines).map { spec.generalized($0, of: node) }
   }

@@ -12,20 +12,22 @@ import ForgeSupport
 struct AgentTransition {
   let agent: NodeName
   let address: IPv4Address
-  /// This text is the summary of any error that the transition throws.
+  /// This is the summary of the error if the agent cannot be drained, reactivated or marked gone.
   let failure: String
-  /// This advice is appended to any error that the transition throws.
+  /// This advice is appended to the error if the agent cannot be drained, reactivated or marked
+  /// gone.
   var alternative = ""
 
-  /// Tells the transition what to do next, given the agent's entry in the Mesos leader's list.
+  /// The next action in draining, reactivating or removing an agent, chosen from the agent's entry
+  /// in the Mesos leader's list.
   enum Action {
     case finish
     case send(OperatorCall)
     case wait(Blocker)
   }
 
-  /// Describes the condition that the transition is waiting for, and what the operator can do about
-  /// it.
+  /// Describes what draining, reactivating or removing an agent is waiting for, and what the
+  /// operator can do about it.
   struct Blocker {
     var status: String
     var advice: String
@@ -63,8 +65,8 @@ struct AgentTransition {
   /// They are listed only once, because the size of that list is O(nodes).
   private static let slowDrainThreshold = Duration.seconds(20)
 
-  /// Polls the masters in turn for the leader's agent list, and performs the action that `decide`
-  /// returns.
+  /// Drives an agent to its target state by polling the masters in turn for the leader's agent
+  /// list, and performing the action that `decide` returns.
   ///
   /// `list` must return a list that was requested after the given moment, or nil if there is none
   /// yet. `decide` receives nil if the leader does not know the agent. It is not called while the

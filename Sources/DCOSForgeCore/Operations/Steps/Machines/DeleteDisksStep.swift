@@ -2,7 +2,8 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Erases kept disks, which belong to the cluster but are not attached to any VM.
+/// This step erases disks that belong to the cluster but are not attached to any VM, such as those
+/// kept from a removed node.
 struct DeleteDisksStep: Step {
   let hypervisor: HypervisorSpec
   let disks: [VolumeID]

@@ -233,8 +233,8 @@ final class Provisioner: Sendable {
       try await recordDataPools(of: metadata, on: host)
       try await upload(Array(DomainXML.metadataXML(metadata).utf8), as: name, on: host)
     } catch {
-      // A full pool must not block retiring a node. If the metadata copy is missing, later runs
-      // read the node's identity from its cloud-init seed image instead.
+      // A full pool must not block removing a node's VM. If the metadata copy is missing, later
+      // runs read the node's identity from its cloud-init seed image instead.
       guard error.category == .hypervisor, error.disposition != .retry else { throw error }
     }
   }
@@ -248,9 +248,9 @@ final class Provisioner: Sendable {
     try await recordDataPools(of: vm.metadata, on: host)
     try await storeMetadata(vm.metadata, on: host)
     let current = identity.volumes(of: vm.metadata.node, generation: vm.metadata.generation)
-    // Volume names in the old naming scheme (format 1) do not show which cluster owns them once the
-    // node has left the cluster file, so an empty volume with a name in the current scheme is
-    // created to show that.
+    // In the oldest naming scheme, a volume's name does not show which cluster owns it once the
+    // node has left the cluster file. An empty volume with a name in the current scheme is created
+    // to show that.
     if identity.volumes(of: vm).seed != current.seed { try await record(current.console, on: host) }
     try await gate.undefine(vm.record)
   }
@@ -342,8 +342,8 @@ final class Provisioner: Sendable {
 }
 
 extension VMMetadata {
-  /// Returns true if this metadata differs enough from `old` that the copy in the pool must be
-  /// rewritten.
+  /// Returns true if this VM metadata differs enough from `old` that its backup copy in the storage
+  /// pool must be rewritten.
   ///
   /// Clearing the pending state `disks` counts, because that completes a resize.
   fileprivate func requiresNewStoredCopy(_ old: VMMetadata) -> Bool {

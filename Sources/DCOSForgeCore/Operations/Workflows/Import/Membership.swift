@@ -59,8 +59,10 @@ struct Membership {
     return masters.isEmpty || !Set(masters).isDisjoint(with: Self.masters(of: origin))
   }
 
-  /// Removes and returns the operator-named host that is the node with this address, or returns nil
-  /// if there is none.
+  /// Returns the host that the operator named for the node with this address, and marks it as
+  /// matched.
+  ///
+  /// Returns nil if there is none.
   mutating func claim(_ address: IPv4Address, amid listed: Set<String>) -> Candidate? {
     if let index = byHost["\(address)"], let candidate = named[index].take() { return candidate }
     guard let index = byOwnAddress[address], let host = named[index]?.login.host,

@@ -24,15 +24,13 @@ package struct Logs: Sendable {
     package var start: LogRequest.Start?
     package var isThisBootOnly = false
 
-    /// Creates a query with the default components and no limits.
     package init() {}
   }
 
-  /// Contains the log entries that were read, and any problems in reading them.
   package struct Report: Sendable {
     /// The entries of all nodes are sorted by time, and their secrets are redacted.
     package var entries: [LogEntry] = []
-    /// The errors are in the order of the nodes.
+    /// These are the errors of the nodes whose logs could not be read, in the order of the nodes.
     package var failures: [ForgeError] = []
     /// These notes tell the operator which lines were omitted, because they were unreadable or
     /// exceeded a size limit.

@@ -103,10 +103,11 @@ struct PlanRunner: Sendable {
     }
   }
 
-  /// Commits a wipe or a snapshot restore, so that a later run can finish it.
+  /// Records a wipe or a snapshot restore as started, so that a later run can finish it.
   ///
-  /// Both are first recorded in the VMs' metadata. A wipe is committed only once the state
-  /// directory has its nodes' next generations. Before that point, the next `up` cancels it.
+  /// Both are first recorded in the VMs' metadata. A wipe takes effect only once the state
+  /// directory has its nodes' incremented wipe counters. Before that point, the next `up` cancels
+  /// it.
   private func commit(_ prepared: PreparedRun) async throws(ForgeError) -> PreparedRun {
     guard let commit = prepared.plan.commit else { return prepared }
     let vms = prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
@@ -118,8 +119,8 @@ struct PlanRunner: Sendable {
       }
     }
     do throws(ForgeError) { try await write(commit.applied) } catch {
-      // No disk has changed yet, so each VM's old metadata is put back, including any earlier
-      // snapshot restore that was pending in it.
+      // A snapshot restore that could not be started has changed no disk, so each VM's old metadata
+      // is put back, including any earlier restore that was pending in it.
       if case .restore = commit { try? await write { $0 } }
       throw error
     }

@@ -22,9 +22,9 @@ extension Workflow {
     }
     var wanted = wanted
     let generations = prepared.plan.restoredGenerations
-    // The old generation numbers are restored in the state directory before the VMs' metadata is
-    // updated, because a pending replacement in that metadata has no effect unless the state
-    // directory has a later generation.
+    // The old generations (wipe counters) are restored in the state directory before the VMs'
+    // metadata is updated, because a pending replacement in that metadata has no effect unless the
+    // state directory has a later generation.
     wanted.keys = try delegate.restoreKeys(of: generations)
     for var vm in prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
     where vm.metadata.isPendingReplacement && generations[vm.metadata.node] != nil {

@@ -145,7 +145,8 @@ extension GenconfReview {
       let errors = IPDetectScript.findings(bytes).map {
         finding("ip-detect", parameter, error: true, "\(path): \($0)")
       }
-      // A placeholder is only a warning, because the text may be part of a message or pattern.
+      // Text in a detect script that looks like an unfilled placeholder is only a warning, because
+      // it may be part of a message or pattern.
       guard let word = IPDetectScript.placeholder(in: bytes) else { return errors }
       let message = "\(path): \(word) looks like a placeholder"
       return errors + [finding("ip-detect", parameter, message, "replace it with your value")]

@@ -10,7 +10,7 @@ package struct KnownFault: Sendable {
   /// A sign never matches dcosforge's own messages, because the faults that dcosforge detects
   /// itself have a ``FaultCode``.
   package struct Sign: Sendable {
-    /// Specifies where the text must appear.
+    /// Specifies where a text must appear to identify a known fault.
     package enum Place: Hashable, Sendable {
       /// The text appears in the journal of the component's units.
       case journal(HealthComponent)
@@ -23,9 +23,9 @@ package struct KnownFault: Sendable {
     }
 
     package var place: Place
-    /// The sign matches if any one of these texts appears.
+    /// The fault is recognized if any one of these texts appears in a journal or an error.
     ///
-    /// A `…` in a text matches any characters between its parts.
+    /// A `…` in a text matches any characters.
     package var texts: [String]
 
     init(_ place: Place, _ texts: String...) {
@@ -33,7 +33,8 @@ package struct KnownFault: Sendable {
       self.texts = texts
     }
 
-    /// Returns one sign with these texts for the journal of each component that has units.
+    /// Returns patterns that identify a known fault by any of these texts, one pattern for the
+    /// journal of each component that has systemd units.
     static func anyJournal(_ texts: String...) -> [Sign] {
       HealthComponent.allCases.filter { part in
         part == .otherUnits || NodeRole.allCases.contains { !part.units(for: $0).isEmpty }
@@ -55,7 +56,7 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// Describes the sign in words.
+    /// Describes in words which text is searched for and where, such as `libvirt says "…"`.
     ///
     /// Keep the wording stable, because operators' scripts parse it in the output of `explain -o
     /// json`.
@@ -71,13 +72,14 @@ package struct KnownFault: Sendable {
 
   /// The ID is the fault's stable name, which `dcosforge explain` accepts.
   package var id: String
-  /// The title is a single line.
+  /// The title summarizes the fault in a single line.
   package var title: String
   /// dcosforge reports the fault under this code.
   ///
   /// It is nil if the fault is recognized only by text in other programs' output.
   package let code: FaultCode?
-  /// A match of any one of these signs identifies the fault.
+  /// These patterns are searched for in journals and error output, and a match of any one
+  /// identifies the fault.
   package var signs: [Sign]
   package var cause: String
   /// This text tells the operator how to fix the fault.
@@ -91,11 +93,13 @@ package struct KnownFault: Sendable {
   ///
   /// The list is never empty.
   package var next: [Remedy]
-  /// Names the upstream code or documentation on which the entry is based.
+  /// Names the upstream code or documentation on which this description of the fault is based.
   package var source: String
 
-  /// If `next` is nil, the remedy is `command` when that command fixes the fault, and the `fix`
-  /// text otherwise.
+  /// Creates a known fault.
+  ///
+  /// `next` lists the remedies to suggest. It defaults to running `command` if that command fixes
+  /// the fault, and to the `fix` text otherwise.
   init(
     _ id: String, _ title: String, signs: [Sign] = [], cause: String, fix: String,
     command: String = "", next: [Remedy]? = nil, orWipe: Bool = false, source: String
@@ -206,7 +210,9 @@ package struct KnownFault: Sendable {
 
 /// Provides the catalog of known faults, and matches checks, journal lines and errors against it.
 package enum KnownFaults {
-  /// If several entries match, the first one wins, so more specific entries come first.
+  /// These are all known faults.
+  ///
+  /// If several match an error, the first one wins, so more specific ones come first.
   package static let all: [KnownFault] =
     [
       hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,

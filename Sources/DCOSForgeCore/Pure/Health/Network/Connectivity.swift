@@ -153,8 +153,8 @@ struct Connectivity {
     guard target.listener(path.number) != nil else { return false }
     // These ports are bound only after a leader election, which may have finished after the probe.
     if [.zooKeeperQuorum, .marathonDriver, .metronomeDriver].contains(path.port) { return false }
-    // A busy target reports later than it was probed, so subtract that delay from its service's
-    // age.
+    // A busy target node may report its service's uptime well after its port was probed, so that
+    // delay is subtracted from the uptime.
     let delay = max(0, (target.report.time?.ended ?? 0) - (source.report.time?.began ?? 0)) / 1000
     let age = target.report.age(of: component, on: target.spec.role).map { $0 - delay }
     let isServiceHealthy = target.health[component]?.state.isGood == true
@@ -174,9 +174,9 @@ struct Connectivity {
     return target.health.runsZooKeeper || target.report.probes[.mesosAgent]?.isGood == true
   }
 
-  /// Summarizes the blocked paths in one observation.
+  /// Summarizes the nodes and ports that `source` cannot reach as one health check result.
   ///
-  /// Paths to the same nodes share a clause, and failures precede warnings.
+  /// Ports of the same nodes share a clause, and failures precede warnings.
   private func finding(_ blocked: [BlockedPath], from source: Peer) -> Observation {
     let ordered = (ClusterPort.allCases.map(Optional.some) + [nil]).flatMap { port in
       blocked.filter { $0.port == port }

@@ -11,13 +11,13 @@ package struct QuorumGuard: Sendable {
   package enum Standing: Hashable, Sendable {
     /// DC/OS setup never finished on the master, so it has no data to lose.
     case neverInstalled
-    /// The master is or was a member, but is not verified to be serving.
+    /// The master is or was a member of the ZooKeeper ensemble, but is not verified to be serving.
     ///
     /// The associated value gives the reason.
     case unproved(String)
-    /// The master is serving as a follower of the single leader.
+    /// The master's ZooKeeper is serving as a follower, and the ensemble has exactly one leader.
     case follows
-    /// The master is the single leader.
+    /// The master's ZooKeeper is the ensemble's only leader.
     case leads
 
     package var isServing: Bool { self == .follows || self == .leads }
@@ -32,7 +32,10 @@ package struct QuorumGuard: Sendable {
   /// A master without an entry is judged only by its ZooKeeper status.
   private let replicas: [NodeName: Replicas]
 
-  /// A master that is missing from `standings` counts as not verified to be serving.
+  /// Creates a guard that decides which masters may be taken down, from each master's ZooKeeper
+  /// status in `standings`.
+  ///
+  /// A master without an entry counts as not verified to be serving.
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
     replicas: [NodeName: Replicas] = [:]
@@ -42,8 +45,9 @@ package struct QuorumGuard: Sendable {
     self.replicas = replicas
   }
 
-  /// Creates a guard for rolling changes, in which a master counts as serving only if the given
-  /// components are healthy.
+  /// Creates a guard that decides which masters may be taken down during a rolling change.
+  ///
+  /// A master counts as serving only if the given components are healthy.
   package init(
     _ masters: [NodeSpec], health: ClusterHealth,
     requiring components: [HealthComponent] = HealthComponent.quorum
@@ -145,7 +149,8 @@ package struct QuorumGuard: Sendable {
       ?? replicationRefusal(master, spec)
   }
 
-  /// Returns the refusal to stop these masters, or nil if a majority keeps serving without them.
+  /// Returns an error that refuses to stop these masters, or nil if a majority keeps serving
+  /// without them.
   package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
     // Skip a replicated store in which none of the masters to be stopped is voting, because
     // stopping them cannot affect its quorum.
@@ -360,7 +365,8 @@ package struct QuorumGuard: Sendable {
 }
 
 extension QuorumGuard.Standing {
-  /// Masters with a lower rank are taken down first.
+  /// This orders the masters for a rolling restart, in which those with a lower rank are taken down
+  /// first.
   fileprivate var rank: Int {
     switch self {
     case .neverInstalled, .unproved: 0

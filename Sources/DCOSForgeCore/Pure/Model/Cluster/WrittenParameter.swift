@@ -1,7 +1,8 @@
 /// A DC/OS configuration parameter as it is written in the YAML file.
 package struct WrittenParameter: Hashable, Sendable {
   package var name: String
-  /// The first line is the text after the colon, and the others are its continuation lines.
+  /// These are the lines of the parameter's value in the YAML file: the text after the colon,
+  /// followed by its continuation lines.
   ///
   /// Comments are omitted.
   package var lines: [String]

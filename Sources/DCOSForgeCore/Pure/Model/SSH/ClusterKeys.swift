@@ -18,7 +18,7 @@ package struct ClusterKeys: Hashable, Sendable {
     package var privateText: String
     /// The line has the form `ssh-ed25519 AAAA… comment`.
     package var publicLine: String
-    /// The raw public key has 32 bytes.
+    /// This is the raw Ed25519 public key, which has 32 bytes.
     package var publicBytes: [UInt8]
 
     package init(privateText: String, publicLine: String, publicBytes: [UInt8]) {
@@ -38,7 +38,9 @@ package struct ClusterKeys: Hashable, Sendable {
   ///
   /// Such a node's entry in `hosts` serves only to compute a plan, and not to connect.
   package var missing: [NodeName: ForgeError] = [:]
-  /// The state directory's path is used only in messages.
+  /// This is the path of the state directory that holds the keys.
+  ///
+  /// It is used only in messages.
   package var directory = ""
 
   package init(userPublicLine: String, hosts: [NodeName: Host]) {

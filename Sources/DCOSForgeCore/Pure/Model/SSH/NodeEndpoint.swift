@@ -5,13 +5,14 @@ package struct NodeEndpoint: Hashable, Sendable {
   package var address: IPv4Address
   package var port: Int
   package var user: String
-  /// The expected Ed25519 host key has 32 bytes.
+  /// This is the Ed25519 public key (32 bytes) that the node's sshd must present.
   package var hostKey: [UInt8]
   /// This local socket is forwarded to the node's sshd.
   ///
   /// If nil, the address and port are used directly.
   package var socket: String?
-  /// For an imported cluster, this login replaces the address, port, user and host key.
+  /// For a node of an imported cluster, these are the operator's own SSH settings, which replace
+  /// the endpoint's address, port, user and host key.
   package var login: OperatorLogin?
 
   package init(node: NodeName, address: IPv4Address, port: Int, user: String, hostKey: [UInt8]) {

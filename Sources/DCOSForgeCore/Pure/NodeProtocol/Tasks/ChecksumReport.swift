@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// The result of ``NodeTask/checksum(path:)``.
+/// The checksum of a file on a node, as ``NodeTask/checksum(path:)`` reports it.
 package struct ChecksumReport: Hashable, Sendable {
   /// This is the file's SHA-256 as 64 digits, or nil if the file does not exist.
   package var sum: String?
@@ -9,13 +9,15 @@ package struct ChecksumReport: Hashable, Sendable {
     sum = result.standardOutput.split(whereSeparator: \.isWhitespace).first.map(String.init)
   }
 
-  /// Returns a plain command line, which needs neither the prelude nor root.
+  /// Returns a shell command that prints a file's SHA-256.
+  ///
+  /// It needs neither root nor the helper functions of dcosforge's node scripts.
   static func command(for path: String) -> String {
     "sha256sum < \(NodeScript.quote(path)) 2>/dev/null | cut -d' ' -f1"
   }
 
-  /// Returns the output that the command would print for this checksum, where nil means that the
-  /// file does not exist.
+  /// Returns the output that the checksum command on a node would print for a file with this
+  /// checksum, where nil means that the file does not exist.
   package static func text(_ sum: SHA256Sum?) -> String {
     sum.map { $0.description + "\n" } ?? ""
   }

@@ -7,11 +7,12 @@ import ForgeModel
 /// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows the
 /// table.
 package enum StepCatalog {
-  /// Shutting down a VM also ends an agent's tasks, and detaches devices that only the running VM
-  /// has.
+  /// These are the kinds of loss that shutting down a VM causes.
+  ///
+  /// It also ends an agent's tasks, and detaches devices that only the running VM has.
   private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
 
-  /// The rows are in the order of ``StepKind``.
+  /// The catalog has one row for each kind of step, in the order of the cases of ``StepKind``.
   package static let rows: [StepRow] = [
     // The timeout covers five attempts. In each, logging in, reading a host key and writing a user
     // key take at most 90 s.
@@ -189,8 +190,9 @@ package enum StepCatalog {
     StepRow(
       .upgradeGate, .once, stage: .bootstrap, retry: .never, typicalDuration: .seconds(5),
       limit: \.preflight, changes: false,
-      // The health check before an upgrade must wait for these steps. Otherwise it could use up the
-      // concurrency limit and block the very steps that make the cluster healthy.
+      // The health check before an upgrade waits for the steps that boot, configure and reactivate
+      // the nodes. Otherwise it could use up the concurrency limit and block the very steps that
+      // make the cluster healthy.
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
         .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
@@ -209,8 +211,8 @@ package enum StepCatalog {
     StepRow(
       .generate, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true,
       retry: .node, typicalDuration: .seconds(150), limit: { $0.generate + $0.transfer },
-      // This step must follow the backup, because later runs take the generated files as evidence
-      // that the backup exists.
+      // Generating the DC/OS configuration must follow the backup, because later runs take the
+      // generated files as proof that the backup exists.
       requires: [
         .step(.reachable), .step(.prerequisites), .step(.backup), .step(.uploadInstaller),
       ],

@@ -48,8 +48,9 @@ package struct WantedCluster: Hashable, Sendable {
       genconf: GenconfFiles(config: [], parameters: [], ipDetect: ""))
   }
 
-  /// This is ``ClusterSpec/bootstrapURL`` as nodes use it, including any password that `import`
-  /// left in `genconf/`.
+  /// This is the URL from which the nodes download DC/OS.
+  ///
+  /// For an imported cluster, it includes any password that `import` left in `genconf/`.
   package var bootstrapURL: String {
     guard spec.bootstrap == nil, let url = spec.imported?.bootstrapURL else {
       return spec.bootstrapURL
@@ -74,7 +75,7 @@ package struct LocalArtifact: Hashable, Sendable {
   package var isEnterprise = false
   /// These are the image tags in a Docker archive, or nil if they are unknown.
   package var tags: [String]?
-  /// This error describes a damaged file.
+  /// This error is set if the input file is damaged.
   ///
   /// It is stored rather than thrown, because a cluster may already be running from that file.
   package var damage: ForgeError?
@@ -101,12 +102,13 @@ package struct GenconfFiles: Hashable, Sendable {
   package let parameters: [WrittenParameter]
   /// This is the content of `ip-detect`, or empty if there is no such file.
   package var ipDetect: String
-  /// DC/OS installs this script to print a node's address.
+  /// This is the script that DC/OS installs on the nodes to print their address, if it differs from
+  /// `genconf/ip-detect`.
   ///
-  /// It is nil if DC/OS installs ``ipDetect`` unchanged.
+  /// It is nil otherwise.
   package var installedDetect: String?
-  /// The remaining files are keyed by their path in `genconf/`, such as `ip-detect-public` or
-  /// `check_bins/x`.
+  /// These are the files in `genconf/` other than `config.yaml` and `ip-detect`, keyed by paths
+  /// such as `ip-detect-public` or `check_bins/x`.
   package var others: [String: [UInt8]]
 
   package init(

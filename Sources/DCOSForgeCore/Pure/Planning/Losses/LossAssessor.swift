@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Determines the losses that each step causes.
+/// Determines what each step of a plan would destroy or interrupt, such as disks and running tasks.
 struct LossAssessor {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -11,8 +11,9 @@ struct LossAssessor {
 
   var volumes: VolumeLosses { VolumeLosses(inventory: inventory, observed: observed) }
 
-  /// Returns the losses that a step causes on a node, which are always of the kinds that its
-  /// catalog row declares.
+  /// Returns what a step of this kind would destroy or interrupt on a node.
+  ///
+  /// Only the kinds of loss that ``StepCatalog`` declares for the step occur.
   func losses(of kind: StepKind, on node: NodeName) -> [Loss] {
     let vm = inventory.vm(of: node)
     func interruption(_ detail: String) -> [Loss] {
@@ -85,7 +86,8 @@ struct LossAssessor {
       + (vm.record.state.hasLiveMemoryState ? powerOff(vm) : [])
   }
 
-  /// Returns the losses from erasing kept disks, including the persistent volumes on them.
+  /// Returns what would be lost by erasing disks that removed VMs left behind, including the
+  /// persistent volumes on them.
   func erasure(of disks: [KeptDisk]) -> [Loss] {
     disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
   }
@@ -113,8 +115,8 @@ struct LossAssessor {
     ].filter { path, _ in !vm.metadata.dataDisks.contains { path.hasPrefix($0.mount + "/") } }
     let detail = (contents.map(\.1) + ["all files outside the data disks"]).joined(separator: ", ")
     var losses: [Loss] = []
-    // An interrupted reimage may already have erased the system disk, or left a blank one in its
-    // place.
+    // An interrupted replacement of the system disk may already have erased that disk, or left a
+    // blank one in its place.
     if vm.metadata.hasCompletedFirstBoot,
       inventory.presence(of: system.id) != .missing || vm.record.state.isOn
     {

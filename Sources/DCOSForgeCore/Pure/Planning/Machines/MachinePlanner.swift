@@ -30,13 +30,14 @@ struct MachinePlanner {
       steps.append(
         step(
           .machine, node.name, reason: reason,
-          // The prepared disk image is built even if the DC/OS configuration is rejected, because
-          // the image makes the next run faster.
+          // The disk image with preinstalled prerequisites is built even if the DC/OS configuration
+          // is rejected, because the image makes the next run faster.
           requires: masterListChecks(before: nodeState) + [build?.serve].compactMap(\.self),
           after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
         ).with(machineArguments(nodeState)))
-      // A master that starts from a prepared disk image may exceed the `parallel.preparations`
-      // limit, because it only has to boot and the quorum needs every master.
+      // A master whose disk image already has the prerequisites may exceed the default limit on
+      // nodes being set up at once (`parallel.preparations`), because it only has to boot and the
+      // quorum needs every master.
       steps[steps.count - 1].mayExceedPreparationLimit =
         blueprint.spec.parallel.preparations == nil && node.role == .master
         && (build != nil || !layerNote(node).isEmpty)
@@ -133,16 +134,18 @@ struct MachinePlanner {
     }
   }
 
-  /// Returns a suffix for the step's reason if the VM starts from a prepared layer, or an empty
-  /// string if it starts from the base image.
+  /// Returns a suffix for the plan's explanation of why a VM is created, saying that its disk image
+  /// already has the prerequisites installed.
+  ///
+  /// The suffix is empty if the VM starts from the base image.
   private func layerNote(_ node: NodeSpec) -> String {
     let disk = blueprint.diskVolume(
       node, among: inventory.layers[inventory.placement[node.name], default: []])
     return disk.backing == blueprint.baseVolume.name ? "" : "; starts from a prepared layer"
   }
 
-  /// Returns the node states with `layerBuild` set on each node that builds or waits for a prepared
-  /// layer.
+  /// Returns the node states with `layerBuild` set on each node that builds, or waits for, a shared
+  /// backing image with the prerequisites preinstalled.
   func withLayers(_ nodeStates: [NodeState], _ packages: LayerPlanner.Packages) -> [NodeState] {
     LayerPlanner(inventory: inventory, packages: packages).assigningLayerBuilds(to: nodeStates) {
       $0.transition.createsVM && !$0.reusesSystemDisk && $0.node.canUsePreparedLayer

@@ -57,8 +57,8 @@ struct FileReview {
     let kinds = Set(steps.map(\.id.kind))
     let new = planned.filter { $0.transition.createsVM && !$0.reusesSystemDisk }
     let hasNewBootstrap = new.contains { $0.node.role == .bootstrap }
-    // The steps of a stopped bootstrap node do not count, because they may find their work already
-    // done.
+    // If the bootstrap node is stopped, its planned steps do not count as using the input files,
+    // because they may find their work already done.
     let bootstrap = planned.first { $0.node.role == .bootstrap }?.facts
     let runsGenerator = hasNewBootstrap || kinds.contains(.generate) && bootstrap != nil
     let loadsNginxImage =

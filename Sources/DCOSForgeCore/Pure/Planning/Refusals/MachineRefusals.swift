@@ -9,7 +9,8 @@ struct MachineRefusals {
   private var request: Request { inventory.request }
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
 
-  /// Returns the refusals for the nodes' VMs, their hypervisors and their seed images.
+  /// Returns the reasons to refuse a plan that lie in the nodes' VMs, their hypervisors or their
+  /// cloud-init seed images.
   func machineRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let own =
       inventory.owned.compactMap { $0.metadata.restoreRefusal }
@@ -19,7 +20,7 @@ struct MachineRefusals {
       + majorityRefusals(nodeStates) + seedRefusals(nodeStates)
   }
 
-  /// Returns a refusal if the workstation cannot build seed images.
+  /// Returns a refusal if the workstation cannot build cloud-init seed images.
   ///
   /// Without this check, the run would fail only at the first VM, after uploading the base image.
   private func seedRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
@@ -36,10 +37,10 @@ struct MachineRefusals {
     ]
   }
 
-  /// Returns a refusal for each hypervisor on which a new master would give it a majority of the
-  /// masters.
+  /// Returns a refusal for each hypervisor that would host a majority of the masters once the new
+  /// masters are created.
   ///
-  /// This applies only if at least three hypervisors are not `closed`.
+  /// This applies only if at least three hypervisors accept new VMs (are not `closed`).
   func majorityRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
@@ -249,8 +250,10 @@ struct MachineRefusals {
       }
   }
 
-  /// Returns true if the changes can wait, because the request wipes or reimages nodes and a later
-  /// restart or reimage can apply them all.
+  /// Returns true if these changes to a VM can be left for a later run.
+  ///
+  /// That is the case if this run wipes nodes or replaces their system disks, and every change
+  /// needs only a restart or a new system disk.
   private func canDefer(_ changes: [MachineChange]) -> Bool {
     !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
@@ -258,7 +261,8 @@ struct MachineRefusals {
 }
 
 extension ChangeRequirement {
-  /// This noun phrase completes a message of the form "the change needs …".
+  /// This describes what a change to a VM requires, as a noun phrase that completes the message
+  /// "the change needs …".
   fileprivate var text: String {
     switch self {
     case .live: "no restart"

@@ -8,11 +8,13 @@ package import ForgeNodeProtocol
 /// report what changed.
 package struct GenerationInputs: Hashable, Sendable {
   struct Input: Hashable, Sendable {
-    /// The name is `version`, `installer`, a DC/OS parameter's name, or the path of a file in
-    /// `genconf/`.
+    /// This names one input to DC/OS's configuration generator: `version`, `installer`, a DC/OS
+    /// parameter, or the path of a file in `genconf/`.
     var name: String
-    /// For secrets, mappings, files and long values, this contains only the first 16 hex digits of
-    /// a SHA-256 digest.
+    /// This is the value of one input to DC/OS's configuration generator.
+    ///
+    /// For secrets, mappings, files and long values, it is only the first 16 hex digits of a
+    /// SHA-256 digest.
     var value: String
 
     var line: String { "\(name) \(value)" }
@@ -22,17 +24,18 @@ package struct GenerationInputs: Hashable, Sendable {
   /// files.
   package static let version = "version"
   static let installer = "installer"
-  /// `upgrade.sh` adds an input of this name to a node's record while it replaces DC/OS on that
-  /// node.
+  /// `upgrade.sh` adds an entry of this name to the configuration inputs stored on a node while it
+  /// replaces DC/OS there.
   static let unfinished = "unfinished"
 
-  /// The order is the version, the installer, the files, and then the parameters.
+  /// These are the inputs of DC/OS's configuration generator, in this order: the version, the
+  /// installer, the files and the parameters.
   let inputs: [Input]
 
   /// A value with more characters than this is recorded as a digest.
   static let maximumClearTextLength = 200
 
-  /// This value stands in for the installer's checksum if the cluster was installed by hand.
+  /// This value stands in for the installer's checksum if DC/OS was installed without dcosforge.
   static let unknownInstaller = "unknown"
 
   /// This prefix marks the checksum of an installer that was recovered from a running node.
@@ -94,10 +97,11 @@ package struct GenerationInputs: Hashable, Sendable {
       .sorted { $0.name < $1.name }
   }
 
-  /// Returns the input for a parameter, or nil if the parameter has no parsed value.
+  /// Returns the entry that records a DC/OS parameter for detecting later changes, or nil if the
+  /// parameter has no parsed value.
   ///
-  /// A value is recorded in clear text only if YAML parses that text as the same value. It then
-  /// cannot be mistaken for the source text of another value.
+  /// The entry has a digest instead of the value if the value is long or secret, or if YAML would
+  /// parse its text as a different value.
   static func input(of parameter: WrittenParameter) -> Input? {
     guard let value = parameter.value else { return nil }
     let name = parameter.name.filter { !$0.isWhitespace }
@@ -112,12 +116,13 @@ package struct GenerationInputs: Hashable, Sendable {
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
-  /// Returns the `recorded` generator inputs with their installer checksum replaced by this list's,
-  /// if the DC/OS versions are equal and either installer is unknown.
+  /// Returns the `recorded` inputs of DC/OS's configuration generator, adjusted so that an
+  /// installer that cannot be compared does not count as a change.
   ///
-  /// If `installed` is true, the checksum is also replaced if either installer was recovered from a
-  /// node. `installed` is false for the bootstrap node's generated files, because generating them
-  /// again is what verifies a recovered installer.
+  /// If the DC/OS versions are equal and either installer checksum is unknown, the recorded
+  /// checksum is replaced by the current one. With `installed`, this also applies if either
+  /// installer was recovered from a node. Pass false for the bootstrap node's generated files,
+  /// because generating them again is what verifies a recovered installer.
   func matchingInstaller(in recorded: String, installed: Bool) -> String {
     let old = GenerationInputs(text: recorded)
     guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],
@@ -129,20 +134,23 @@ package struct GenerationInputs: Hashable, Sendable {
       "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
   }
 
-  /// Returns true if dcosforge generated the installation that `record` describes, and false if it
-  /// only found the installation on the node.
+  /// Returns true if `record`, the list of configuration inputs stored on a node, shows that
+  /// dcosforge generated the node's DC/OS configuration rather than finding it already installed.
   package static func isGenerated(_ record: String) -> Bool {
     !record.utf8.split(separator: 0x0A, maxSplits: 2).contains {
       $0.elementsEqual("\(installer) \(unknownInstaller)".utf8)
     }
   }
 
-  /// Returns true if `record` comes from a node whose upgrade is unfinished.
+  /// Returns true if `record`, the list of configuration inputs stored on a node, notes an
+  /// unfinished upgrade.
   package static func isUnfinished(_ record: String) -> Bool {
     GenerationInputs(text: record).unfinishedChange != nil
   }
 
-  /// Parses the format of ``text``, and skips lines that have no value.
+  /// Parses one input per line, with a space between its name and its value.
+  ///
+  /// Lines without a value are skipped.
   init(text: String) {
     inputs = ReportText.lines(text).compactMap { line in
       // A file's line is split at the last space, because the file name may contain spaces but the
@@ -161,7 +169,7 @@ package struct GenerationInputs: Hashable, Sendable {
   /// This describes one input that was added, removed or changed.
   package struct Change: Hashable, Sendable, CustomStringConvertible {
     package var name: String
-    /// `old` is nil if the input was added, and `new` is nil if it was removed.
+    /// This is the input's previous value, or nil if the input was added.
     package var old: String?
     var new: String?
 
@@ -186,7 +194,8 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   var version: DCOSVersion? { self[Self.version].flatMap { DCOSVersion($0) } }
-  /// This identifies the target of the node's unfinished upgrade (``Upgrade/note(for:)``).
+  /// This is a short digest of the configuration inputs that the node's unfinished upgrade was
+  /// moving to.
   ///
   /// It is nil if no upgrade is unfinished.
   var unfinishedChange: String? { self[Self.unfinished] }
@@ -202,8 +211,10 @@ package struct GenerationInputs: Hashable, Sendable {
     }
   }
 
-  /// Returns a parameter's value as formats 1 to 3 of a node's installation record stored it: its
-  /// source text from the YAML file, or a digest for a secret, compound or long value.
+  /// Returns a parameter's value as older dcosforge releases (formats 1 to 3) stored it on a node,
+  /// for comparison with such nodes.
+  ///
+  /// That is its source text from the YAML file, or a digest for a secret, compound or long value.
   static func spelling(of parameter: WrittenParameter) -> String {
     let lines = parameter.lines
     let isSecret =

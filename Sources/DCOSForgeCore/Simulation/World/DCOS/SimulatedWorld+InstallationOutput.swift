@@ -162,7 +162,8 @@ extension SimulatedNode {
     }
   }
 
-  /// This is the explanation that the node scripts print with the installation state.
+  /// This is the explanation that a simulated node reports with the state of its DC/OS
+  /// installation, such as why it is broken.
   var scriptDetail: String {
     if case .broken(let detail) = dcos { detail } else { "simulated" }
   }

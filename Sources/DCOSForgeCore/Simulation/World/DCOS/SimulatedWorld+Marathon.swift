@@ -3,8 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// This simulates the parts of Marathon that the `trial` step uses to run a test task on each
-/// agent.
+/// This simulates the parts of Marathon that dcosforge uses to run a test task on each agent.
 struct SimulatedMarathon: Sendable {
   struct App: Sendable {
     /// This is the value of the label that marks an app as one of dcosforge's test apps.
@@ -23,8 +22,8 @@ struct SimulatedMarathon: Sendable {
   var fullAgents: Set<IPv4Address> = []
   /// Mesos silently withholds the offers of these agents, as it does to enforce a quota.
   var unoffered: Set<IPv4Address> = []
-  /// This is true if the agents have persistent volumes of apps that are unknown to the masters
-  /// since the masters were rebuilt.
+  /// This is true if agents have persistent volumes of apps that the masters no longer know,
+  /// because the masters were reinstalled without their data.
   var hasOrphanedVolumes = false
 
   /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list,
@@ -47,7 +46,7 @@ extension SimulatedWorld {
     marathon.apps.filter { entry in entry.value.expires.map { now < $0 } ?? true }
   }
 
-  /// Applies one request of the `trial` step, which runs test tasks, to Marathon.
+  /// Applies one of dcosforge's requests about its test tasks to the simulated Marathon.
   ///
   /// Returns what the script that sends the request on the master would print.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {

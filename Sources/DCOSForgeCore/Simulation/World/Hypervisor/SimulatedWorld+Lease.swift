@@ -14,7 +14,7 @@ extension SimulatedWorld {
     /// If this is nil, the lease is not renewed automatically, as when its holder has died.
     var interval: Duration?
 
-    /// Returns the lease with the automatic renewals up to `moment` applied.
+    /// Returns the lease (the cluster's lock) as it is at `moment`, after any automatic renewals.
     func read(at moment: Moment) -> Lease {
       guard let interval else { return lease }
       let passed = moment.since(since)

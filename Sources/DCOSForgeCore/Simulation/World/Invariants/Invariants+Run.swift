@@ -52,8 +52,8 @@ extension InvariantState {
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
     let preparing = Set(
       running.keys.filter { id in
-        // Waiting for an installed node to boot does not count against the `parallel.preparations`
-        // limit.
+        // Waiting for an installed node to boot does not count against the limit on nodes being set
+        // up at once (`parallel.preparations`).
         let metadata = id.node.flatMap { domain($0, world)?.record.metadata }
         return id.kind.row.usesPreparationSlot
           && (id.kind != .reachable || metadata?.pending.contains(.installation) != false)
@@ -146,7 +146,7 @@ extension StepOutcome {
     }
   }
 
-  /// These are the texts of the outcome that are shown to the operator.
+  /// These are the texts that the operator is shown for this step outcome.
   fileprivate var texts: [String] {
     switch self {
     case .changed(let text), .unchanged(let text), .skipped(_, let text): [text]

@@ -91,7 +91,7 @@ package struct AgentStateReport: Hashable, Sendable {
   ///
   /// A resource with no dynamic reservations has no entry.
   package var unreserved: [MachinePart: Double] = [:]
-  /// The attributes keep the spelling that the agent was started with.
+  /// These are the agent's Mesos attributes, spelled as they were when the agent was started.
   package var attributes = AgentAttributes("")
   /// This is true if the agent's `reconfiguration_policy` is `additive`, as DC/OS configures it, so
   /// that it may restart with additional attributes.
@@ -138,7 +138,10 @@ package struct AgentStateReport: Hashable, Sendable {
   /// the node.
   package var note: String { ([id] + running.sorted()).joined(separator: "\n") }
 
-  /// Parses a ``note`` that was stored on a node, and returns nil if it is empty.
+  /// Parses an agent's ID and the IDs of its running tasks, one per line, as they were stored on
+  /// the node.
+  ///
+  /// Returns nil if the text is empty.
   package init?(note: String) {
     let lines = ReportText.lines(note).map(String.init)
     guard let id = lines.first else { return nil }

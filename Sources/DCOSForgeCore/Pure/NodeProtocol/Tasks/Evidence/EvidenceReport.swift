@@ -12,23 +12,28 @@ package struct EvidenceReport: Sendable {
   }
 
   package struct Part: Hashable, Sendable {
-    /// The name consists of lowercase letters, digits and hyphens.
+    /// This names the output of one diagnostic command, using only lowercase letters, digits and
+    /// hyphens.
     package var name: String
-    /// This is the command's output, which is empty if the command could not be run.
+    /// This is the output of one diagnostic command on the node, and is empty if that command could
+    /// not be run.
     package var text: String
-    /// This explains why the part is incomplete, and is nil if it is complete.
+    /// This explains why the diagnostic command's output is incomplete, and is nil if it is
+    /// complete.
     package var fault: String?
   }
 
-  /// At most this many parts are accepted from a node, whose script prints about 35.
+  /// At most this many diagnostic command results are accepted from a node, which normally sends
+  /// about 35.
   private static let partLimit = 100
 
-  /// The parts are in the order in which they were collected.
+  /// These are the results of the diagnostic commands, in the order in which they ran on the node.
   package let parts: [Part]
-  /// This is true if the script ran to completion.
+  /// This is true if the script that collects a node's diagnostic data ran to completion.
   package let isComplete: Bool
 
-  /// Parses the output, even if it is truncated.
+  /// Parses the output of the script that collects a node's diagnostic data, even if it is
+  /// truncated.
   package init(_ output: String) {
     let report = NodeReport(reading: output)
     parts = report.records(Record.kind, as: Record.self)
@@ -36,7 +41,8 @@ package struct EvidenceReport: Sendable {
     isComplete = output.hasSuffix(NodeReport.end)
   }
 
-  /// Returns the output that the node script would print for these parts.
+  /// Returns the output that the script that collects a node's diagnostic data would print for
+  /// these command results.
   package static func text(_ parts: [(name: String, text: String, status: Int)]) -> String {
     parts.map { part in
       NodeReport.line(
@@ -51,8 +57,8 @@ package struct EvidenceReport: Sendable {
       }
   }
 
-  /// Splits a record's text into the command's output and its exit status, which follows the last
-  /// ASCII record separator.
+  /// Splits the text collected for one diagnostic command into its output and its exit status,
+  /// which follows the last ASCII record separator.
   private static func part(_ record: Record) -> Part {
     guard record.fault == nil else {
       return Part(name: record.name, text: record.text, fault: record.fault)

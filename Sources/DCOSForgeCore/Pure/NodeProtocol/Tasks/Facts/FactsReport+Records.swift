@@ -39,9 +39,9 @@ extension FactsReport {
   package struct MasterRecord: Codable, Hashable, Sendable {
     static let kind = "master"
 
-    /// This is the active DC/OS version.
+    /// This is the DC/OS version that is active on the master.
     package var release: String
-    /// This is when that DC/OS version became active, in seconds since 1970.
+    /// The master's current DC/OS version became active at this time, in seconds since 1970.
     @InRange<NodeNumbers.EpochSeconds> package var activated: Int64
     /// All services that elect a leader have been running since this time, in seconds since 1970.
     ///
@@ -62,14 +62,14 @@ extension FactsReport {
 
     /// This is the content of `/etc/machine-id`.
     package var id: String
-    /// This names the cluster and node that `adopt` assigned the machine to, and is empty before
+    /// This names the cluster and node to which `adopt` assigned this machine, and is empty before
     /// adoption.
     package var claim: String
     /// This lists the names of the running containers, one per line.
     package var containers = ""
     /// This is the output of `ss -lntup`.
     package var sockets = ""
-    /// `isEnterprise` and `provider` mean the same as in ``NodeDescription/Record``.
+    /// This is true if the machine has DC/OS Enterprise.
     package var isEnterprise: Bool?
     package var provider: String?
 
@@ -79,7 +79,8 @@ extension FactsReport {
     }
   }
 
-  /// The script prints the ``InstallationRecord`` under this record kind.
+  /// This label marks the line about the DC/OS installation in the output of the script that
+  /// collects a node's facts.
   private static let installation = "dcos"
 
   /// Parses the output of ``NodeTask/facts(_:)``.
@@ -114,7 +115,7 @@ extension FactsReport {
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
-  /// Returns the output that the node script would print for these facts.
+  /// Returns the output that the script that collects a node's facts would print for these facts.
   package static func text(_ facts: Self) -> String {
     var installation: InstallationRecord =
       switch facts.dcos {
@@ -151,8 +152,9 @@ extension FactsReport {
 }
 
 extension InstallationRecord {
-  /// Converts the record to a state, treating a finished installation without exactly one role as
-  /// broken.
+  /// Returns the state of the node's DC/OS installation.
+  ///
+  /// A finished installation without exactly one role counts as broken.
   func state(on node: String) throws(ForgeError) -> DCOSState {
     switch state {
     case "absent": return .absent

@@ -7,7 +7,8 @@ import FoundationEssentials
 /// Lines that were truncated by a size limit or a lost connection are skipped. Those that no size
 /// limit explains are counted in ``unreadable``.
 package struct LogReport: Sendable {
-  /// The `source` record, which has the exit status of reading the journal or the container's log.
+  /// The `source` line of the log-reading script's output, which has the exit status of reading the
+  /// journal or the container's log.
   private struct SourceRecord: Codable, Hashable {
     static let kind = "source"
 
@@ -15,7 +16,8 @@ package struct LogReport: Sendable {
     @InRange<NodeNumbers.ExitStatus> var status: Int
   }
 
-  /// The `journal` record, which has the node's time at the start of the script.
+  /// The `journal` line of the log-reading script's output, which has the node's time at the start
+  /// of that script.
   private struct HeadRecord: Codable, Hashable {
     static let kind = "journal"
 
@@ -37,11 +39,12 @@ package struct LogReport: Sendable {
   /// This is the start of the last line that was not a log entry.
   private var lastNonEntryLine: [UInt8] = []
   private var hasErrorOutput = false
-  /// This is the node's time when the script started, in seconds since 1970-01-01 00:00 UTC.
+  /// This is the node's time when it started reading its logs, in seconds since 1970-01-01 00:00
+  /// UTC.
   ///
   /// It is nil until the node has reported it.
   package private(set) var now: Int64?
-  /// Each message describes a log source that could not be read.
+  /// Each message describes a journal or container log that could not be read.
   package private(set) var faults: [String] = []
   /// This counts the journal lines that could not be parsed.
   package private(set) var unreadable = 0
@@ -49,7 +52,7 @@ package struct LogReport: Sendable {
   private var isLastLineUnreadable = false
   /// This is true if the log exceeded the byte limit, so that the oldest lines are missing.
   package private(set) var isTruncated = false
-  /// This is true if the script ran to completion.
+  /// This is true if the script that reads the node's logs ran to completion.
   package private(set) var isComplete = false
 
   /// Lines longer than this many bytes are skipped.
@@ -84,8 +87,8 @@ package struct LogReport: Sendable {
     return LogEntry.merged([Array(journal), found.filter { $0.unit == container }])
   }
 
-  /// Returns the output that the node script would print for these journal entries and an empty
-  /// container log.
+  /// Returns the output that the log-reading script would print on a node with these journal
+  /// entries and an empty container log.
   ///
   /// Pass nil for `journal` or `containerStatus` if that source was not requested.
   package static func text(now: Int64, journal: [LogEntry]?, containerStatus: Int?) -> String {
@@ -105,7 +108,8 @@ package struct LogReport: Sendable {
     return text + NodeReport.end
   }
 
-  /// Consumes the next bytes, and returns the entries that they complete, in order of arrival.
+  /// Parses the next chunk of a node's log output, and returns the log entries that it completes,
+  /// in order of arrival.
   package mutating func feed(_ bytes: [UInt8]) -> [LogEntry] {
     var entries: [LogEntry] = []
     var from = bytes.startIndex
