@@ -33,7 +33,8 @@ struct Session {
   var unreachable: [String: ForgeError] = [:]
   /// This is true if the command creates a plan.
   ///
-  /// Its shell does not fall back to the host key of the old VM of an unfinished wipe.
+  /// Its SSH connections then do not fall back to the host key of a node's old VM, which may still
+  /// be running after an unfinished wipe.
   var isPlanning = false
   /// A command sets this to false if its own output already reports unfinished wipes.
   var warnsOfWipes = true
@@ -91,15 +92,15 @@ struct Session {
     do throws(ForgeError) {
       try await recordHypervisors()
       let session = try current
-      // Save no new key for a machine that already exists, because only `adopt` installs a key on
-      // such a machine.
+      // Save no new SSH key for a machine that already exists, because only `adopt` installs a key
+      // on such a machine.
       let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
         .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
       _ = try session.stateDirectory.keys(
         for: spec, sparing: spared, oldHostKeys: wipes.oldHostKeys)
     } catch {
-      // Commands that free disk space give no key to any node, so they can continue if the disk is
-      // too full to save keys.
+      // Commands that free disk space install no SSH key on any node, so they can continue if the
+      // workstation's disk is too full to save keys.
       guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
     }
     var session = try current.withMissingKeys(ownership)
@@ -207,7 +208,6 @@ struct Session {
   }
 }
 
-/// Reports several errors that were found together.
 struct MultipleErrors: Error {
   /// The first error determines the exit code.
   var errors: [ForgeError]

@@ -46,10 +46,8 @@ struct Console {
     return await answers.first { _ in true }
   }
 
-  /// Prints a human-readable result to standard output.
   func printResult(_ text: String) { printResult(TerminalText(text)) }
 
-  /// Prints a human-readable result to standard output.
   func printResult(_ text: TerminalText) { write(text.content, to: STDOUT_FILENO) }
 
   /// Prints machine-readable output unchanged to standard output.

@@ -80,7 +80,7 @@ import Testing
 
   /// Checking a sample of the commands is enough, because dumping the help already makes
   /// ArgumentParser validate every command declaration.
-  @Test func helpOptionSucceedsForSampledCommands() async throws {
+  @Test func helpOptionSucceedsForASampleOfTheCommands() async throws {
     let commands = try await HelpDump.commands()
     try await Executable.inDirectory { tool in
       for (words, _) in TestSize.every(8, of: commands) {
@@ -120,7 +120,8 @@ import Testing
 
   // MARK: Exit codes
 
-  /// Scripts rely on these numbers, and `packaging/man` copies the table.
+  /// Operators' scripts rely on the exit codes, and `packaging/man` copies the README's table of
+  /// them.
   @Test func readmeListsEveryExitCode() throws {
     let text = try String(contentsOfFile: ProjectTree.root + "/README.md", encoding: .utf8)
     let table = try #require(text.components(separatedBy: "## Exit codes\n").last)

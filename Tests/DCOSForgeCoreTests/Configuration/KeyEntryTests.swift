@@ -51,7 +51,7 @@ import Testing
     #expect("\(found.message) \(found.hint)".contains(cause))
   }
 
-  @Test func supportedKeyTypesAndOptionsDependOnTheImage() {
+  @Test func warningsAboutUnsupportedSSHKeyTypesAndOptionsDependOnTheNodeImage() {
     let token = key("sk-ssh-ed25519@openssh.com", lengths: [32, 4])
     let others = [
       key("ssh-rsa", lengths: [3, 64]), key("ssh-ed25519", lengths: [31]),

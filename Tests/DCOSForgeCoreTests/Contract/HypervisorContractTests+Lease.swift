@@ -83,7 +83,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func leaseIsNotListedAmongDomains(_ backEnd: HypervisorBackEnd) async throws {
+  func domainThatStoresALeaseIsNotListedAmongDomains(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.addForeign()
       // The filter is needed because other tests create domains on the same real hypervisor.
@@ -163,7 +163,7 @@ extension HypervisorContractTests {
 }
 
 extension HypervisorWorld {
-  /// Returns a lease for the cluster whose name is `tag`.
+  /// Returns a lease that the named run holds on this test's cluster.
   func lease(_ run: String) -> Lease {
     Lease(
       cluster: tag, uuid: uuid(run),

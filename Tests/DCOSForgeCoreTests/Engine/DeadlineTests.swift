@@ -25,12 +25,12 @@ import Testing
     }
   }
 
-  @Test func expiredDeadlineRethrowsATimeoutErrorThatTheCanceledWorkThrows() async {
+  @Test func expiredDeadlineRethrowsATimeoutErrorThatTheCanceledOperationThrows() async {
     let own = ForgeError(.timeout, "lxzk02 was never reached")
     #expect(await outcome(ofWorkEndingWith: own) == own)
   }
 
-  @Test func expiredDeadlineReportsTimeoutInsteadOfTheWorksCancellationError() async {
+  @Test func expiredDeadlineThrowsTimeoutInsteadOfTheCanceledOperationsError() async {
     #expect(await outcome(ofWorkEndingWith: .stopped) == Self.expired)
     #expect(await outcome(ofWorkEndingWith: ForgeError(.unreachable, "x")) == Self.expired)
   }

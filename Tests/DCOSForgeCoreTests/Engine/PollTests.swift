@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(arguments: [1, 8, 40])
-  func pollWithBackoffIsLateByAtMostTenPercentOfTheWaitAndRecordsItsLag(seconds: Int) throws {
+  func pollWithBackoffNoticesSuccessAtMostTenPercentLateAndRecordsThatDelay(seconds: Int) throws {
     let lag = Locked(Duration.zero)
     let late = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster -> Duration in
       let context = cluster.context()
@@ -64,7 +64,7 @@ import Testing
     #expect(lag.withLock(\.self) > late)
   }
 
-  @Test func pollThrowsThePreviousChecksErrorWhenTheDeadlineCutsOffACheck() throws {
+  @Test func pollThatTimesOutDuringACheckThrowsTheErrorOfThePreviousCheck() throws {
     #expect(try wait(every: .fixed(.seconds(1)), secondCheckHangs: true).error == Self.cause)
   }
 }

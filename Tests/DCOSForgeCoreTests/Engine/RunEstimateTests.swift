@@ -12,7 +12,9 @@ import Testing
 
 /// Tests the estimate of a run's duration from earlier runs.
 @Suite(.limited(.cpu)) struct RunEstimateTests {
-  /// Set `DCOSFORGE_SEEDS` to test more runs.
+  /// This many simulated runs are tested, each with its own random seed.
+  ///
+  /// Set `DCOSFORGE_SEEDS` to test more.
   private static let count = UInt64(TestSize.seeds(default: 10))
 
   private func up(_ seed: UInt64) throws -> RunReport {
@@ -26,7 +28,7 @@ import Testing
     let times = try (101...(100 + Self.count)).map { try up($0).elapsed }
     let hits = times.count { estimate.range.contains($0) }
     #expect(hits * 100 >= times.count * 80, "\(hits) of \(times.count) in \(estimate)")
-    // The range must also be narrow enough to be useful.
+    // The estimated range of durations must also be narrow enough to be useful.
     #expect(estimate.range.upperBound < estimate.range.lowerBound * 8 / 5)
     #expect(estimate.range.contains(estimate.likely))
     #expect(estimate.last == past.last?.records.map(\.ended).max())
@@ -41,7 +43,7 @@ import Testing
     #expect((1 / 1.5...1.5).contains(ratio), "\(ratio)")
   }
 
-  @Test func estimateOmitsLastRunTimeWhenThatRunHadDifferentSteps() throws {
+  @Test func estimateOmitsThePreviousRunsDurationIfThatRunHadDifferentSteps() throws {
     let report = try up(1)
     let agents = report.records.filter { $0.step.id.kind == .installAgent }
     let estimate = try #require(RunEstimate(report.plan, Samples.spec.parallel, from: [agents]))
@@ -50,8 +52,8 @@ import Testing
     #expect(RunEstimate(Plan(steps: []), Samples.spec.parallel, from: [report.records]) == nil)
   }
 
-  /// The step times come from the journal, which may contain any value.
-  @Test func extremeStepTimesDoNotCrashTheEstimate() throws {
+  /// The step times come from the journal file of earlier runs, which may contain any value.
+  @Test func extremeStepDurationsFromEarlierRunsDoNotCrashTheEstimate() throws {
     let report = try up(1)
     let times: [Duration] = [.milliseconds(Int64.max), .milliseconds(Int64.min), .zero]
     for (started, ended) in times.flatMap({ one in times.map { (one, $0) } }) {

@@ -35,7 +35,7 @@ import Testing
       ["11 warning unused-parameter cluster_docker_credentials"]
     ),
   ])
-  func publishedConfigProducesTheExpectedVerdictAndFindings(
+  func realWorldConfigIsAcceptedOrRejectedWithTheExpectedErrorsAndWarnings(
     _ name: String, _ verdict: String, _ wanted: [String]
   ) throws {
     let evaluated = try published(name)
@@ -98,7 +98,7 @@ import Testing
   }
 
   /// Parameters that are filled in from the cluster file must not shift the reported line numbers.
-  @Test func findingPositionsReferToTheOriginalFileNotTheFilledInOne() {
+  @Test func configErrorsGiveLinesOfTheOperatorsFileNotOfTheCopyWithAddedParameters() {
     let text = "use_proxy: 'true'\nresolvers: [10.1.1.1]\nresolvers:\n- 10.1.1.1\n- 172.17.0.2\n"
     let evaluated = EvaluatedGenconf(
       config: Array(text.utf8), file: "config.yaml", contents: Genconf.contents(),
@@ -122,7 +122,7 @@ import Testing
     evaluate(changes, version).findings.first { $0.id == id }?.fix ?? "no \(id)"
   }
 
-  @Test func findingsSuggestASpecificFix() {
+  @Test func configWarningsAndErrorsSuggestASpecificFix() {
     #expect(
       fix([("http_proxy", "http://p:1")], "unused-parameter")
         == "remove it, or set use_proxy: 'true'")
@@ -154,7 +154,7 @@ import Testing
     #expect(fix([("calico_network_cidr", "x")], "invalid-value", "2.2.1").contains("IPv4 network"))
   }
 
-  @Test func findingForMissingIPDetectAtTheDefaultPathSuggestsOnlyAddingTheFile() {
+  @Test func missingIPDetectAtTheDefaultPathYieldsOnlyTheAdviceToAddTheFile() {
     let evaluated = Genconf.evaluate(
       Genconf.file([]), contents: Genconf.contents(hasIPDetect: false))
     #expect(evaluated.findings.map(\.fix) == ["add the file"])

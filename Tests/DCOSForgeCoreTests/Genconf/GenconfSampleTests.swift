@@ -35,7 +35,8 @@ import Testing
     return try JSONDecoder().decode(Sample.self, from: data).cases
   }
 
-  /// Returns one line for each case in which the evaluator differs from the recorded verdict.
+  /// Returns one line for each DC/OS configuration that dcosforge judges differently from the
+  /// recorded verdict of a real DC/OS release.
   ///
   /// With `edges`, only the first and last release of each group with the same verdict are
   /// evaluated.
@@ -67,24 +68,25 @@ import Testing
     }
   }
 
-  @Test func evaluatorMatchesRecordedDCOSVerdictsForSampleConfigs() throws {
+  @Test func sampleConfigsAreAcceptedOrRejectedAsByRealDCOSReleases() throws {
     let cases = try Self.cases("config_verdicts.json")
     #expect(cases.count == 122)
     #expect(cases.allSatisfy { $0.verdicts.flatMap(\.versions).count == 7 })
     #expect(Self.differences(TestSize.every(8, of: cases)) == [])
   }
 
-  /// `own_verdicts.json` contains the verdicts of all 41 releases, grouped by verdict.
+  /// `own_verdicts.json` records whether each of 41 DC/OS releases accepts a configuration, with
+  /// the releases grouped by verdict.
   ///
   /// Only the first and last release of each group are evaluated, because the rules change there.
-  @Test func evaluatorMatchesRecordedDCOSVerdictsForHandwrittenConfigs() throws {
+  @Test func handwrittenConfigsAreAcceptedOrRejectedAsByRealDCOSReleases() throws {
     let cases = try Self.cases("own_verdicts.json")
     #expect(cases.count > 200)
     #expect(cases.allSatisfy { $0.verdicts.flatMap(\.versions).count == 41 })
     #expect(Self.differences(TestSize.every(8, of: cases), edges: true) == [])
   }
 
-  @Test func comparisonWithRecordedVerdictsDetectsAnAlteredOne() throws {
+  @Test func comparisonWithRealDCOSVerdictsFailsIfARecordedVerdictIsAltered() throws {
     var cases = Array(try Self.cases("config_verdicts.json").prefix(1))
     cases[0].verdicts[0].verdict = "reject"
     #expect(Self.differences(cases).count == cases[0].verdicts[0].versions.count)

@@ -5,7 +5,8 @@
 @testable import ForgeSimulation
 @testable import ForgeTestSamples
 
-/// Provides the known faults that upgrades cause, with the messages that the affected programs log.
+/// Lists the known faults of DC/OS upgrades, each with a way to simulate it, such as the message
+/// that the affected program logs.
 extension KnownFaultTests {
   static let upgradeInjections: [(id: String, plant: FaultInjection)] = [
     (
@@ -75,7 +76,8 @@ extension KnownFaultTests {
     ("installation-not-served", setUp("Unable to fetch package mesos--1: HTTP Error 404")),
   ]
 
-  /// Returns the installation error of a node whose setup journal ends with `line`.
+  /// Returns, as a fault to inject, the error of a failed DC/OS installation whose setup journal
+  /// ends with `line`.
   private static func setUp(_ line: String) -> FaultInjection {
     let text = InstallReport.text(
       .init(state: "failed", status: 1, dcos: "installing", roles: "slave", journal: line))

@@ -52,11 +52,11 @@ import Testing
     #expect(refusal([4], of: [.leads, .follows, dead, dead, .follows]) != nil)
   }
 
-  /// The guard refuses even if a majority would remain.
+  /// The wipe is refused even if a majority of the masters would remain.
   ///
   /// Wiping a master that is not serving is still allowed, because it costs the quorum nothing.
   @Test(arguments: [Standing.neverInstalled, .unproved("no answer")])
-  private func guardRefusesToWipeASecondMasterUntilTheFirstHasRejoined(_ first: Standing) {
+  private func wipingASecondMasterIsRefusedUntilTheFirstHasRejoined(_ first: Standing) {
     let five: [Standing] = [first, .leads, .follows, .follows, .follows]
     #expect(refusal([4], of: five)?.summary.contains("while another has not rejoined") == true)
     #expect(refusal([4], of: five)?.observed.contains("m1") == true)
@@ -101,7 +101,7 @@ import Testing
 
   /// If any master sees a serving ZooKeeper server, an ensemble exists regardless of the VMs'
   /// metadata.
-  @Test func guardAssumesEnsembleMayBeServingIfAnyMasterSeesAServingZooKeeper() {
+  @Test func ensembleIsAssumedToExistIfAnyMasterSeesAServingZooKeeper() {
     let masters = Samples.spec.nodes(.master)
     func round(_ answer: ZooKeeperResponse) -> QuorumRound {
       QuorumRound([
@@ -118,7 +118,7 @@ import Testing
     #expect(!QuorumGuard.mayBeServing(QuorumRound([:])))
   }
 
-  @Test func reportOfTheMasterBeingWipedIsIgnoredWhenDeterminingWhichMastersServe() {
+  @Test func masterBeingWipedHasNoSayInWhichZooKeeperServersCountAsServing() {
     let masters = Samples.spec.nodes(.master)
     func reading(_ index: Int, _ modes: [ZooKeeperResponse]) -> QuorumReport {
       QuorumReport(

@@ -21,7 +21,7 @@ import Testing
 
     """
 
-  @Test func onlyACompleteSrvrResponseYieldsAServerMode() {
+  @Test func zooKeeperModeIsParsedOnlyFromACompleteSrvrResponse() {
     func answer(_ text: String, status: Int = 0, error: String = "") -> ZooKeeperResponse {
       ZooKeeperResponse(.init(server: "10.1.1.49", status: status, text: text, error: error))
     }
@@ -30,7 +30,8 @@ import Testing
       answer(Self.srvr.replacing("follower", with: "leader"))
         == .serving(.leader, zxid: "0x100000003"))
     #expect(answer("This ZooKeeper instance is not currently serving requests\n") == .notServing)
-    // `imok`, an unknown mode and a response that timed out say nothing about the quorum.
+    // The reply `imok`, an unknown mode and a timeout say nothing about a ZooKeeper server's role
+    // in the quorum.
     #expect(answer("imok").mode == nil)
     #expect(answer("Zxid: 0x1\nMode: observer\n").mode == nil)
     #expect(answer(Self.srvr, status: 124).mode == nil)
@@ -65,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func quorumReportParsesServersAndRejectsTruncatedOutput() throws {
+  @Test func mastersZooKeeperProbeOutputIsParsedAndRejectedIfTruncated() throws {
     var lines = NodeReport.line("observer", QuorumReport.ObserverRecord(address: "10.1.1.49"))
     lines += NodeReport.line(
       "zookeeper", ZooKeeperResponse.Record(server: "10.1.1.49", text: Self.srvr))
@@ -140,8 +141,8 @@ struct QuorumSample {
     }
   }
 
-  /// This is true if every master has a report and a nonempty Exhibitor list, so that any change
-  /// can be applied.
+  /// This is true if every master has a report with a nonempty Exhibitor server list, which a test
+  /// needs before it can alter the reports at random.
   var isComplete: Bool {
     masters.allSatisfy { master in
       guard case .success(let reading)? = round.readings[master.name],
@@ -184,12 +185,12 @@ struct QuorumSample {
         + "as seen from lxzk01, lxzk02")
   }
 
-  /// The other two masters have not formed a quorum yet, and every master sees both of them
-  /// waiting.
+  /// One master is unreachable, and the other two have not formed a quorum yet, as every master
+  /// reports.
   @Test(arguments: [
     (ZooKeeperResponse.notServing, "running without"), (.refused, "unreachable on port 2181 (conn"),
   ])
-  func blockedMasterIsListedBeforeMastersThatWaitForAQuorum(
+  func unreachableMasterIsReportedBeforeMastersThatMerelyWaitForAQuorum(
     _ answer: ZooKeeperResponse, _ seen: String
   ) {
     var sample = QuorumSample()
@@ -199,7 +200,7 @@ struct QuorumSample {
     #expect(sample.reasons[1].hasPrefix("lxzk01: ZooKeeper on 10.1.1.49 \(seen)"))
   }
 
-  @Test func anySingleInconsistencyPreventsQuorumVerification() {
+  @Test func quorumIsNotVerifiedIfAnyMastersReportIsMissingOrInconsistent() {
     var flaws: [(String, (inout QuorumSample) -> Void)] = []
     flaws.append(("unread", { $0.round.readings[$0.masters[2].name] = nil }))
     flaws.append(
@@ -267,14 +268,14 @@ struct QuorumSample {
     #expect(!sample.reasons.isEmpty)
   }
 
-  @Test func ruleTextDescribesWhatMesosMasterWaitsForInEachVersion() {
+  @Test func quorumExplanationSaysWhatTheMesosMasterWaitsForInEachDCOSVersion() {
     #expect(
       QuorumEvaluation.rule(for: DCOSVersion(1, 11, 2)).contains("until all masters are serving"))
     #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 0, 6)).contains("majority"))
     #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 2, 0)).contains("its local ZooKeeper"))
   }
 
-  @Test func evaluationAgreesWithIndependentImplementationOnRandomMasterReports() {
+  @Test func quorumVerdictMatchesAnIndependentImplementationOnRandomMasterReports() {
     var random = SeededNumbers(seed: 20_260_101)
     var proved = 0
     for _ in 0..<3_000 {
@@ -285,7 +286,8 @@ struct QuorumSample {
       #expect(isProved == satisfiesQuorumDefinition(sample))
       if isProved { proved += 1 }
     }
-    // The random sets of reports must often verify the quorum and often fail to verify it.
+    // Between 10% and 90% of the 3,000 random samples must show a quorum, so that both outcomes are
+    // well tested.
     #expect((300...2_700).contains(proved))
   }
 
@@ -301,8 +303,8 @@ struct QuorumSample {
     case 0, 1:
       sample.set(answers[random.below(answers.count)], of: server, seenBy: [observer])
     case 2:
-      // This change keeps the masters' reports consistent, because all masters see the same new
-      // leader.
+      // This alteration keeps the masters' reports consistent, because all masters see the same new
+      // ZooKeeper leader.
       for index in 0..<count where count > 1 {
         sample.set(
           .serving(index == server ? .leader : .follower, zxid: ""), of: index,
@@ -372,7 +374,7 @@ struct QuorumSample {
     return if case .open = state { true } else { false }
   }
 
-  @Test func rapidPollsConfirmTheQuorumOnlyAfterTenSeconds() {
+  @Test func healthyPollsInQuickSuccessionConfirmTheQuorumOnlyAfterTenSeconds() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)
     let opened = (0...10).map { _ in opens(&gate, good, after: 1) }
@@ -380,14 +382,16 @@ struct QuorumSample {
   }
 
   @Test(arguments: [(3, true), (2, false)])
-  func threeRapidPollsConfirmTheQuorumOnlyIfEveryServerJoinedLongAgo(settled: Int, isOpen: Bool) {
+  func threeQuickPollsConfirmTheQuorumOnlyIfEveryZooKeeperServerJoinedLongAgo(
+    settled: Int, isOpen: Bool
+  ) {
     var sample = QuorumSample()
     for observer in 0..<settled { sample.change(observer) { $0.isSettled = true } }
     var gate = QuorumGate(masters: sample.masters)
     #expect((1...3).map { _ in opens(&gate, sample, after: 1) } == [false, false, isOpen])
   }
 
-  @Test func pollsWhereOnlyExhibitorLagsCountTowardTheMinimumTimeButNotAsGoodPolls() {
+  @Test func pollsWithStaleExhibitorStatusCountTowardMinimumWaitButDoNotConfirmTheQuorum() {
     let good = QuorumSample()
     var lagging = good
     lagging.exhibitor(of: 0) { $0[0].code = 1 }
@@ -398,7 +402,7 @@ struct QuorumSample {
     #expect(opened == [false, false, false, false, true])
   }
 
-  @Test func threeConsecutiveGoodPollsConfirmTheQuorum() {
+  @Test func threeConsecutiveHealthyPollsConfirmTheQuorum() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)
     #expect(gate.feed(good.round, readDuring: nextRound()) == .awaiting(good: 1, seen: []))
@@ -411,7 +415,7 @@ struct QuorumSample {
     #expect(leader.description == "lxzk02" && evidence.count == 3)
   }
 
-  @Test func badPollResetsTheCountOfGoodPolls() {
+  @Test func unhealthyPollResetsTheCountOfHealthyPollsNeededToConfirmTheQuorum() {
     let good = QuorumSample()
     var bad = good
     bad.set(.notServing, of: 0, seenBy: [0, 1, 2])
@@ -427,7 +431,7 @@ struct QuorumSample {
     }
   }
 
-  @Test func leaderChangeResetsTheCountOfGoodPolls() {
+  @Test func leaderChangeResetsTheCountOfHealthyPollsNeededToConfirmTheQuorum() {
     let one = QuorumSample(leader: 1)
     let other = QuorumSample(leader: 2)
     var gate = QuorumGate(masters: one.masters)

@@ -12,7 +12,8 @@ import Testing
 @Suite struct LastCopyTests {
   private static let stop = Request.Action.power(.stop, [Samples.name("lxb001")])
 
-  /// Returns a cluster in which the disk of lxb001 has a backing file with the given name.
+  /// Returns a cluster in which the disk of the agent lxb001 has a backing file with the given
+  /// name.
   private func observed(backing: String) throws -> ObservedCluster {
     var observed = Samples.complete()
     let directory = try #require(observed.only.poolContents?.path)
@@ -36,7 +37,7 @@ import Testing
     #expect(forced.losses.contains { $0.detail.contains("last copy of its backing file") })
   }
 
-  @Test func stopRefusesWhenThePoolIsUndefined() throws {
+  @Test func stopRefusesWhenTheStoragePoolOfTheVMsDiskIsUndefined() throws {
     var observed = try observed(backing: base)
     observed.only.pools = []
     observed.only.poolContents = nil

@@ -21,8 +21,8 @@ import Testing
 
 /// These tests read the health of a large simulated cluster.
 @Suite(.limited(.cpu)) struct StatusTests {
-  /// The test creates only the VMs, because that is faster and a node without DC/OS returns as much
-  /// data.
+  /// The test creates the VMs but does not install DC/OS, because that is faster and a node without
+  /// DC/OS returns as much health data.
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"),
     arguments: [1000, 5000])

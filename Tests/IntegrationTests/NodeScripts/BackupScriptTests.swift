@@ -47,12 +47,14 @@ import Testing
 
   @Test(arguments: [
     ("true", "log.200000001 log.200000014 snapshot.200000012"),
-    // ZooKeeper is still writing the newest snapshot, or has just created a log.
+    // In this case, ZooKeeper is still writing the newest snapshot and has just created an empty
+    // transaction log.
     (
       "truncate -s 999 $s/snapshot.200000012; : >$l/log.200000020",
       "log.100000013 log.200000001 log.200000014 snapshot.10000001a"
     ),
-    // A second leader election may follow the first before anything is written.
+    // In this case, there is no snapshot, and the first log starts in epoch 2, as when a second
+    // leader election follows the first before anything is written.
     ("rm $s/snapshot.* $l/log.1*", "log.200000001 log.200000014"),
     ("rm $s/snapshot.*", "log.100000001 log.100000013 log.200000001 log.200000014"),
   ])
@@ -67,7 +69,8 @@ import Testing
     #expect(names.joined(separator: " ") == files)
   }
 
-  /// If a write overtakes the copy, the copied log has a run of zeros followed by more data.
+  /// If ZooKeeper's writes overtake the backup's copying of a transaction log, the copy has a run
+  /// of zeros followed by more data.
   @Test func backupIsValidWhenTransactionLogGrowsDuringCopy() async throws {
     try node.program(
       "usr/local/sbin/dd",
@@ -204,7 +207,7 @@ import Testing
     #expect(try box.names(in: "var/lib/dcosforge") == ["backup.tar.gz"])
   }
 
-  @Test func zooKeeperTransactionIsValidOnlyIfFieldsMatchItsType() {
+  @Test func zooKeeperTransactionIsValidOnlyIfItsFieldsMatchItsType() {
     func loads(_ words: UInt8...) -> Bool {
       let fields: [UInt8] = words.flatMap { [0, 0, 0, $0] }
       return JuteReader.isTransaction(ArraySlice(repeating: 0, count: 28) + fields)

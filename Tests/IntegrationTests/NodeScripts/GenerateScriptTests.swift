@@ -57,7 +57,9 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  @Test func installerMustReproduceExpectedConfigurationIDBeforeItMayGenerateFiles() async throws {
+  @Test func rebuiltInstallerMayGenerateFilesOnlyIfItReproducesTheExpectedConfigurationID()
+    async throws
+  {
     _ = try await run()
     try sandbox.setStubBehavior(
       Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
@@ -77,7 +79,8 @@ import Testing
     #expect(try await prove(one, giving: one).verificationFailure == nil)
     #expect(recorded == one + "\n" && sandbox.runs.count == 4)
     #expect(sandbox.node.read("root/dcos/proof/\(one)/genconf/config.yaml") == nil)
-    // An installer that has been verified once is not verified again.
+    // A rebuilt installer that has reproduced the cluster's configuration ID once is not verified
+    // again.
     #expect(try await prove(two, giving: one).verificationFailure == nil && sandbox.runs.count == 5)
   }
 
@@ -128,7 +131,8 @@ import Testing
     #expect(sandbox.runs.dropFirst().count == 2)
   }
 
-  /// The record of an earlier `--genconf` run is trusted only if the generated files still exist.
+  /// An earlier `--genconf` run counts as up to date only if the files that it generated still
+  /// exist.
   @Test func installerRunsAgainWhenGeneratedFileIsMissing() async throws {
     _ = try await run()
     try sandbox.node.remove("root/dcos/genconf/serve/dcos_install.sh")
@@ -190,7 +194,7 @@ import Testing
     #expect(recorded == nil)
   }
 
-  @Test func scriptFailsWhenInstallerDirectoryIsMissing() async throws {
+  @Test func genconfScriptFailsWhenInstallerDirectoryIsMissing() async throws {
     try sandbox.node.remove("root/dcos")
     let result = try await sandbox.node.run(script())
     #expect(result.status == .exited(1))

@@ -49,7 +49,7 @@ import Testing
       ])
   }
 
-  @Test func shellMetacharactersInUnitAndCursorAreNotInterpreted() async throws {
+  @Test func shellMetacharactersInUnitNameAndJournalCursorAreNotInterpreted() async throws {
     try journal("")
     let evil = "a'$(touch /evil)`touch /evil`\";touch /evil;\n& \u{7}é.service"
     var request = LogRequest(units: [evil])
@@ -203,7 +203,7 @@ import Testing
     #expect((EvidenceRequest.byteLimit - 20...EvidenceRequest.byteLimit).contains(text.utf8.count))
   }
 
-  /// The scripts must not need a temporary file.
+  /// The log and diagnostic bundle scripts must not need a temporary file.
   @Test func logsAndDiagnosticBundleDataAreCompleteWhenTmpIsFull() async throws {
     try journal("cat <<<'\(SampleOutput.entry(1, #""one""#).dropLast())'\n")
     let before = "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/full 2>/dev/null"

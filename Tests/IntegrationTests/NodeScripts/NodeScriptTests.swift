@@ -18,7 +18,7 @@ import Testing
   ]
 
   @Test(.needs(.namespaces), arguments: hostile)
-  func anyValueSurvivesShellQuotingAndJSONEncoding(_ text: String) async throws {
+  func anyStringSurvivesShellQuotingAndJSONEncoding(_ text: String) async throws {
     let script = NodeScript(
       [("value", .text(text)), ("all", .list(["a b", text, ""]))],
       files: [
@@ -30,7 +30,9 @@ import Testing
     #expect(report.records("l") == ["a b", text, ""].map(Value.init))
   }
 
-  @Test(.needs(.namespaces)) func invalidUTF8BytesBecomeReplacementCharacters() async throws {
+  @Test(.needs(.namespaces)) func invalidUTF8InScriptOutputBecomesReplacementCharacters()
+    async throws
+  {
     let hostile = #"$'a\xff\xc3z\xed\xa0\x80\xe2\x82\xac\xf5\xc0\xaf'"#
     let script = NodeScript(files: [Array("json v value \(hostile); finish".utf8)])
     let report = try NodeReport(await LocalScript.run(script.text), of: "echo")

@@ -42,7 +42,8 @@ struct InstallSandbox {
 
     """
 
-  /// Returns shell code for `before` that simulates a lost connection.
+  /// Returns shell code that simulates a lost SSH connection, to pass as `before` when running a
+  /// script in the sandbox.
   ///
   /// The code starts `script` and kills it once the stub DC/OS script is running in `unit`. It
   /// releases ``waitUntilLogIsFollowed`` as soon as the next script runs `tail` on the unit's log.
@@ -64,7 +65,8 @@ struct InstallSandbox {
       """
   }
 
-  /// Returns shell code for `before` that serves a directory over HTTP.
+  /// Returns shell code that serves a directory over HTTP, to pass as `before` when running a
+  /// script in the sandbox.
   ///
   /// The default port is that of ``url``.
   static func serve(_ directory: String, port: Int = 8000) -> String {

@@ -42,7 +42,7 @@ struct ConsoleCommand: AsyncParsableCommand {
     let isTerminal = isatty(STDIN_FILENO) == 1
     Console.standard.printNote(
       "\(node.name): connected" + (isTerminal ? "; press Ctrl-] to disconnect" : ""))
-    // Flush queued output before the terminal enters raw mode.
+    // Flush dcosforge's queued output before the terminal enters raw mode.
     _ = OutputQueue.standard.finish()
     if isTerminal { ct_raw() }
     defer { ct_cook() }

@@ -30,8 +30,8 @@ extension LibvirtHypervisor {
     do throws(LibvirtError) {
       return try pool.volume(name)?.xml()
     } catch {
-      // Ignore the error: an unrelated pool's listing may be out of date, and its files may be
-      // unreadable.
+      // Ignore the error unless the connection broke, because an unrelated storage pool may have an
+      // outdated listing or unreadable files.
       guard connection.isAlive else { throw error }
       return nil
     }

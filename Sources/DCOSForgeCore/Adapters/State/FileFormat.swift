@@ -7,7 +7,7 @@ package enum Artifact: Sendable {
   case installer
   case nginxArchive
 
-  /// Error messages refer to the artifact by this name.
+  /// Error messages refer to the input file by this name.
   var name: String {
     switch self {
     case .image: "the node image"
@@ -16,7 +16,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// This key of the cluster file specifies the artifact's location.
+  /// This key of the cluster file specifies the input file's location.
   var key: String {
     switch self {
     case .image: "image.source"
@@ -25,13 +25,13 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// This key of the cluster file specifies the artifact's checksum.
+  /// This key of the cluster file specifies the input file's checksum.
   var checksumKey: String {
     self == .nginxArchive ? key + "_sha256" : key.replacing(".source", with: ".sha256")
   }
 
-  /// This text is appended to the advice if the artifact is unavailable, and says where else to get
-  /// a copy.
+  /// This text says where else to get a copy of the input file, and is appended to the advice if
+  /// the file is unavailable.
   var recovery: String {
     switch self {
     case .image: "; the pool directory of an existing cluster has a copy, base-*.qcow2"
@@ -50,7 +50,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// Returns true if the artifact may have this format.
+  /// Returns true if this input file may have the given format.
   ///
   /// The nginx archive may be compressed, because `docker load` handles gzip, bzip2 and xz itself.
   func accepts(_ form: FileFormat) -> Bool {
@@ -162,7 +162,8 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// Returns the advice for an artifact that has this format but should have a different one.
+  /// Returns the advice for an input file, such as the node image, that has this format but should
+  /// have a different one.
   func advice(for artifact: Artifact, from source: ArtifactSource) -> String {
     let download = source.isRemote ? "download it, " : ""
     let isPackage = source.location.lowercased().contains(/\.(box|ova|tgz|tar\.\w+)($|\?)/)

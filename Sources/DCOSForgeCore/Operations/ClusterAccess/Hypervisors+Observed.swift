@@ -78,7 +78,8 @@ extension Hypervisor {
     let named = identity.dataPools(among: found.domains, volumes: found.contents?.all ?? [])
     for (index, pool) in found.pools.enumerated() where named.contains(pool.name) {
       guard let contents = try await poolContents(uuid: pool.uuid) else {
-        // The scan itself may have stopped the pool, so the earlier listing can be out of date.
+        // libvirt stops a pool whose scan fails, so the pool may be inactive although it was listed
+        // as active before the scan.
         found.pools[index].isActive = false
         continue
       }
@@ -159,7 +160,8 @@ extension Hypervisor {
   }
 }
 
-/// Contains the parts of an `ObservedHypervisor` that show which domain uses which file.
+/// Contains one hypervisor's storage pools, domains and files, which show which domain uses which
+/// file.
 struct HypervisorStorage {
   var contents: PoolContents?
   var pools: [PoolRecord]

@@ -37,15 +37,18 @@ package final class LossGate: Sendable {
       grouping: losses.filter { $0.erasesDiskData && $0.erasedDisk == nil }, by: \.key.node)
   }
 
-  /// Returns the losses that the plan declares and that have occurred so far in the run.
+  /// Returns what the run has destroyed or interrupted so far, out of the losses that its plan
+  /// announced.
   package var incurred: [Loss] {
     let incurredKeys = incurredKeys.withLock(\.self)
     return declared.filter { incurredKeys.contains($0.key) }
   }
 
-  /// Runs `body`, which causes `losses`, and records those losses as incurred.
+  /// Runs `body`, which destroys or interrupts what `losses` names, and records that this has
+  /// happened.
   ///
-  /// Throws without running `body` if the plan does not declare one of the losses.
+  /// Throws without running `body` if the plan that was shown to the operator does not declare one
+  /// of the losses.
   package func incur<Value>(
     _ losses: [Loss.Key], _ body: () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
@@ -66,7 +69,8 @@ package final class LossGate: Sendable {
 
   // MARK: VMs
 
-  /// Returns the losses that stopping the VM would cause.
+  /// Returns what stopping the VM would interrupt or discard: its running guest, and any devices
+  /// that are missing from its persistent definition.
   private func lossesOfStopping(_ vm: DomainRecord) -> [Loss.Key] {
     guard vm.state.hasLiveMemoryState, !vm.isBlank else { return [] }
     return [Loss.Key(.powerOff, .vm, of: vm.metadata?.node)]
@@ -118,7 +122,7 @@ package final class LossGate: Sendable {
       throw Self.undeclared("erase its system disk", on: vm.metadata?.node)
     }
     let disk = identity.volumes(of: (vm, metadata)).disk
-    // A VM that builds a prepared disk image (a layer) boots from that image, so the system disk
+    // A VM that builds a template disk for other VMs boots from that template, so the system disk
     // that has the node's name does not belong to that VM.
     guard vm.diskName == disk else { return }
     try await delete(VolumeID(disk, in: identity.poolName, on: vm.hypervisor), besides: [vm.uuid])
@@ -195,8 +199,8 @@ package final class LossGate: Sendable {
 }
 
 extension DomainRecord {
-  /// This is true for a dcosforge VM that has no data worth keeping, because the VM has never been
-  /// reachable or exists only to build a prepared disk image.
+  /// This is true for a dcosforge VM that has no data worth keeping, because it has never been
+  /// reachable or exists only to build a template disk for other VMs.
   fileprivate var isBlank: Bool {
     metadata.map { !$0.hasCompletedFirstBoot || $0.isLayerBuilder } ?? false
   }

@@ -29,8 +29,8 @@ extension Observer {
     case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
     case .repair(.insideNodes): break
     case .restore(let restoration):
-      // Find the masters' VMs only if the run skips a hypervisor. Otherwise, it holds the lease on
-      // every hypervisor, and so on those of the masters.
+      // A restore needs the lease (the run's lock) on the masters' hypervisors. The masters' VMs
+      // are therefore located if the run skips a hypervisor. Otherwise it holds every lease anyway.
       if !context.hypervisors.excluded.isEmpty {
         observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
       }

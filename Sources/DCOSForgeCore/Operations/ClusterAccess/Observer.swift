@@ -35,7 +35,8 @@ package struct Observer: Sendable {
     let request = blueprint.request
     let uninspected = request.extent.uninspected(of: blueprint.wanted.spec)
     let forRemoval = request.command == .wipe || !blueprint.replacement.nodes.isEmpty
-    // If the base image is missing on the workstation, its virtual size is read from the pool.
+    // If the base image file is missing on the workstation, its virtual size is read from its copy
+    // in the hypervisor's storage pool.
     let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
     var observed = try await observeHypervisors(
       awaitingShutdowns: awaitingShutdowns, forRemoval: readsFiles)
@@ -140,8 +141,8 @@ package struct Observer: Sendable {
         // SSH checks the host key before the login, so a login error shows that the node has the
         // expected host key.
         let hasKey = error.code == .loginRefused || error.code == .loginSlow
-        // If the cluster has no VMs, the stored keys may not be the cluster's, so a node with
-        // another host key counts too.
+        // If no hypervisor lists a VM of the cluster, the stored SSH keys may not be the cluster's,
+        // so a node that presents another host key also counts as responding.
         let mayHaveOtherKey = vmMetadata.isEmpty && error.code == .hostKeyChanged
         guard hasKey || mayHaveOtherKey else { throw error }
       }
@@ -216,8 +217,8 @@ package struct Observer: Sendable {
     }
   }
 
-  /// Returns the check of whether the masters keep their quorum without those in `stopping`, and
-  /// the order in which all masters should be shut down.
+  /// Queries the masters, and returns whether they keep their quorum without those in `stopping`,
+  /// and the order in which all masters should be shut down.
   ///
   /// Even if `stopping` is empty, `checksPaths` makes this read which ports are blocked between the
   /// masters.

@@ -47,7 +47,7 @@ extension ClusterFile {
     .sections("nodes", \.nodes, of: Nodes(), nodeKeys, "The cluster's nodes"),
   ]
 
-  /// Describes every key with its default value.
+  /// Describes every key of the cluster file with its default value.
   static let description = keys.map { $0.describe(ClusterFile()) }
 
   /// Returns the sections under `path` that accept a key called `name`, such as `hypervisor` and
@@ -344,7 +344,8 @@ extension ClusterFile {
     let list = Key<[DataDisk]>.sections(
       "data_disks", \.self, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
       minor: true, example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
-    // An empty list differs from a missing key, because it overrides the role's data disks.
+    // An empty list of data disks differs from a missing key, because it overrides the data disks
+    // of the node's role.
     return Key(name: list.name, isRequired: false) { node, path, decoder, root in
       var disks: [DataDisk] = []
       list.decode(node, path, &decoder, &disks)

@@ -5,7 +5,7 @@ extension ClusterFile {
 }
 
 extension ClusterFile.Existing {
-  /// Returns the machine at `address` that the operator provides for the node, or nil if dcosforge
+  /// Returns the operator-provided machine at `address` that this node runs on, or nil if dcosforge
   /// creates a VM for the node.
   func machine(at address: IPv4Address, in file: ClusterFile) -> ExistingMachine? {
     guard !file.isImported else {

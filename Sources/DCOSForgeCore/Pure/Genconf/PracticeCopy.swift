@@ -6,20 +6,20 @@ package import ForgeModel
 ///
 /// The copy must never join or contact the original cluster.
 package struct PracticeCopy: Sendable {
-  /// Represents a range of addresses that the copy's network must not overlap.
+  /// Represents a range of addresses that the practice cluster's network must not overlap.
   private struct ReservedRange {
     var name: String
     var span: ClosedRange<UInt32>
   }
 
-  /// Lists the names of the parameters that the copy omits, sorted.
+  /// Lists, sorted, the real cluster's config.yaml parameters that its practice copy omits.
   package let omitted: [String]
   private let kept: [FilledGenconf.Entry]
   private let given: [String: String]
   private let reservedRanges: [ReservedRange]
   private let file: String
 
-  /// Parses the original cluster's configuration.
+  /// Parses the config.yaml of the real cluster that is to be copied for practice.
   ///
   /// Throws an error of category `configuration` if it cannot be parsed.
   package init(of source: ClusterSpec, config: [UInt8], file: String) throws(ForgeError) {
@@ -74,8 +74,8 @@ package struct PracticeCopy: Sendable {
       own.insert(source.network.gateway)
     }
     var found: Set<String> = []
-    // `no_proxy` and `exhibitor_admin_password` are never omitted from the copy, because neither
-    // makes a node connect to another machine.
+    // `no_proxy` and `exhibitor_admin_password` are always carried over to the practice cluster,
+    // because neither makes a node connect to another machine.
     for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
       let named = addresses(in: given[name] ?? "")
       let isClusterSpecific =
@@ -99,14 +99,14 @@ package struct PracticeCopy: Sendable {
     text.split { !$0.isNumber && $0 != "." }.compactMap { IPv4Address($0) }
   }
 
-  /// Returns the copy's config.yaml, without the parameters that ``FilledGenconf`` derives from the
-  /// copy's nodes.
+  /// Returns the practice cluster's config.yaml, without the parameters that dcosforge fills in
+  /// from that cluster's nodes.
   package func config(for copy: ClusterSpec) throws(ForgeError) -> [UInt8] {
     var entries = kept
     if !entries.contains(where: { $0.name == "resolvers" }) {
       entries.append(list("resolvers", [copy.network.gateway.description]))
     }
-    // Add the copy's nodes to no_proxy, because the proxy cannot reach the copy's network.
+    // Add the practice cluster's nodes to no_proxy, because the proxy cannot reach their network.
     if given["use_proxy"] == "true", !omitted.contains("use_proxy") {
       let exceptions: [String] = (try? GenconfRule.texts(given["no_proxy"] ?? "[]")) ?? []
       entries.removeAll { $0.name == "no_proxy" }
@@ -137,7 +137,8 @@ package struct PracticeCopy: Sendable {
       ReservedRange(name: "\(address) (\(what))", span: address.rawValue...address.rawValue)
     }
     var found = source.nodes.map { single($0.address, "node \($0.name)") }
-    // An original cluster without hypervisors has no libvirt network that the copy must avoid.
+    // If the real cluster has no hypervisors, it has no libvirt network that its practice copy must
+    // avoid.
     if !source.hypervisors.isEmpty {
       let cidr = source.network.cidr
       found.append(ReservedRange(name: "the original's network \(cidr)", span: span(of: cidr)))
@@ -145,8 +146,8 @@ package struct PracticeCopy: Sendable {
     for name in given.keys.sorted() where name != "no_proxy" {
       found += addresses(in: given[name] ?? "").map { single($0, name) }
     }
-    // Also avoid the default ranges of later DC/OS versions, because the copy exists to practice
-    // upgrades.
+    // The practice cluster's network must also avoid the default address ranges of later DC/OS
+    // versions, because that cluster exists to rehearse upgrades.
     var values = given
     for parameter in GenconfParameters.all where values[parameter.name] == nil {
       values[parameter.name] = parameter.defaultValue(in: source.dcos.version)
@@ -166,12 +167,12 @@ package struct PracticeCopy: Sendable {
     return reservedRanges.first { $0.span.overlaps(wanted) }
   }
 
-  /// Returns a private /24 that the original cluster does not use.
+  /// Returns a private /24 for the practice cluster that the real cluster does not use.
   ///
   /// Throws an error of category `configuration` if none is free.
   package func freeNetwork() throws(ForgeError) -> IPv4Network {
-    // Try high subnet numbers, because the original site may use more subnets than its nodes
-    // reveal, and sites usually allocate from the bottom.
+    // Try high subnet numbers for the practice cluster, because the real cluster's site may use
+    // more subnets than its nodes reveal, and sites usually allocate from the bottom.
     for (head, tail) in [("10.", ".1.0/24"), ("192.168.", ".0/24"), ("172.16.", ".0/24")] {
       for number in 201...254 {
         guard let network = IPv4Network("\(head)\(number)\(tail)") else { continue }
@@ -182,8 +183,8 @@ package struct PracticeCopy: Sendable {
       .configuration, "no free subnet found for the copy", advice: "choose one with --cidr")
   }
 
-  /// Throws an error of category `configuration` if the network overlaps addresses that the
-  /// original cluster or its configuration uses.
+  /// Throws an error of category `configuration` if the network proposed for the practice cluster
+  /// overlaps addresses that the real cluster or its configuration uses.
   package func check(_ network: IPv4Network) throws(ForgeError) {
     guard let found = reservedRange(in: network) else { return }
     throw ForgeError(

@@ -7,9 +7,10 @@ package struct NodeScript {
     case list([String])
   }
 
-  /// The variables are assigned in this order.
+  /// These shell variables are assigned in this order, before the script's own code runs.
   var variables: [(name: String, value: Value)]
-  /// These files from `Scripts` are evaluated in this order, after the prelude.
+  /// These files from `Scripts` are evaluated in this order, after the helper code that all node
+  /// scripts share (the prelude).
   var files: [[UInt8]]
   private var command: String?
 
@@ -18,14 +19,15 @@ package struct NodeScript {
     self.files = files
   }
 
-  /// Creates a script from a command line that is sent unchanged, without the prelude.
+  /// Creates a script from a command line that is sent unchanged, without the shell helper code
+  /// (the prelude) that other node scripts start with.
   init(command: String) {
     self.init(files: [])
     self.command = command
   }
 
-  /// This is the raw command line if the script was created from one, and otherwise the values of
-  /// the script's variables.
+  /// This contains the raw command line if the script was created from one, and otherwise the
+  /// values of the script's shell variables.
   var arguments: [String] {
     command.map { [$0] }
       ?? variables.flatMap { _, value in

@@ -12,11 +12,12 @@ package enum NodeTask: Hashable, Sendable {
   case shell(String)
   /// Waits until cloud-init has finished, and prints its result.
   case awaitCloudInit
-  /// Prints a ``FactsReport`` without changing the node.
+  /// Inspects the node without changing it, and prints the state that planning needs as a
+  /// ``FactsReport``.
   case facts(FactsRequest)
   /// Configures the node's chrony or ntp with the time servers, and starts it.
   case configureTime(TimeSettings)
-  /// Prints the ``ClockRecord``.
+  /// Prints the synchronization state of the node's clock as a ``ClockRecord``.
   case clock
   /// Checks, installs and verifies each prerequisite of DC/OS, printing one record per
   /// prerequisite.
@@ -74,12 +75,15 @@ package enum NodeTask: Hashable, Sendable {
   case repairMesos(MesosRepair)
   /// Changes an agent's attributes, and prints a ``MaintenanceReport``.
   case setAttributes(AttributeRequest)
-  /// Prints a ``NodeDescription`` without changing the node.
+  /// Prints what the node knows about its cluster as a ``NodeDescription``, without changing the
+  /// node.
   case describe
   /// Lists or archives DC/OS's packages without changing the node.
   case readPackages(PackageRequest)
-  /// Marks a node of an imported cluster as managed, records its DC/OS configuration inputs, and
-  /// prints an ``AuthorizeReport``.
+  /// Marks a node of an imported cluster as managed by dcosforge, and records the inputs of its
+  /// DC/OS configuration.
+  ///
+  /// The output is parsed as an ``AuthorizeReport``.
   case claim(Adoption)
   /// Reads or changes the lease that a master of an imported cluster stores to keep concurrent
   /// dcosforge runs out, and prints that lease.
@@ -107,8 +111,8 @@ package enum NodeTask: Hashable, Sendable {
   case trial(TrialRequest)
   /// Queries the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
-  /// Removes the machine-specific identity from the node's disk so that the disk can back other
-  /// VMs, and powers the VM off.
+  /// Turns the node's disk into a template for other VMs by removing its machine-specific identity,
+  /// and powers the VM off.
   ///
   /// It refuses to run on a node that has DC/OS.
   case seal
@@ -164,8 +168,8 @@ extension NodeTask {
   /// idempotent and print JSON lines (``NodeReport``).
   package var script: String { nodeScript.text }
 
-  /// These are the values that ``script`` is built from at run time, as opposed to the script files
-  /// that are compiled into dcosforge.
+  /// These are the run-time values that go into the task's shell script, without the fixed script
+  /// text that is compiled into dcosforge.
   package var arguments: [String] { nodeScript.arguments }
 
   private var nodeScript: NodeScript {

@@ -47,7 +47,7 @@ package final class ClusterIdentity: Sendable {
   package func poolDirectories(
     on hypervisor: HypervisorSpec, pools: [PoolRecord], domains: [DomainRecord]
   ) -> [String] {
-    // The second path was the default of dcosforge commits 96dbb5d and 52b4c04.
+    // Clusters from early dcosforge builds have their pool at the second path by default.
     let defaults = [PoolDefinition.root + spec.name, "/var/lib/libvirt/images/\(poolName)"]
     let path = pool(on: hypervisor, pools: pools, domains: domains).path
     guard hypervisor.poolPath == nil, owned(among: domains).isEmpty else { return [path] }
@@ -74,8 +74,8 @@ package final class ClusterIdentity: Sendable {
 
   /// Returns the UUID of a node's domain.
   ///
-  /// It differs for each generation, because systemd 219 and later derive the guest's machine ID
-  /// from it (`machine-id-setup`).
+  /// It changes with `generation`, the node's wipe counter, because systemd 219 and later derive
+  /// the guest's machine ID from it (`machine-id-setup`).
   package func domainUUID(_ node: NodeName, generation: Int) -> String {
     Self.uuid("domain", spec.name, node.description, String(generation))
   }
@@ -93,7 +93,7 @@ package final class ClusterIdentity: Sendable {
     }
   }
 
-  /// Returns a node's domain of any generation, even if the node has left the cluster file.
+  /// Returns a node's domain, even if the node has since been wiped or has left the cluster file.
   ///
   /// If a migration left a second definition behind, the running one is preferred.
   package func domain(
@@ -154,9 +154,10 @@ package final class ClusterIdentity: Sendable {
   package enum Place: Hashable, Sendable {
     /// The node has no domain, and no other domain has its name.
     case empty
-    /// The domain has the cluster's metadata, and the UUID derived from it.
+    /// The domain belongs to the node: it has the cluster's metadata, and the UUID derived from
+    /// that metadata.
     case ours(DomainRecord, VMMetadata)
-    /// A domain that is not the node's own has the name that the node needs.
+    /// The node's domain name is taken by a domain that does not belong to the node.
     case foreign(DomainRecord)
   }
 

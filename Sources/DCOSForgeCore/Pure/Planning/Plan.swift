@@ -11,7 +11,8 @@ package struct PlannedStep: Hashable, Sendable {
   package var after: [StepID]
   /// This timeout covers all attempts of the step together.
   package var limit: Duration
-  /// This is true if the step counts against the `parallel.preparations` limit.
+  /// This is true if the step counts against the cluster file's `parallel.preparations` concurrency
+  /// limit.
   package var usesPreparationSlot: Bool
   /// This is true if the step may start even when the `parallel.preparations` limit is reached,
   /// because the whole run waits for it.
@@ -49,7 +50,8 @@ package struct Plan: Hashable, Sendable {
   package var warnings: [String]
   /// These nodes can be repaired only by replacing their VMs.
   ///
-  /// The list is empty unless that resolves every refusal.
+  /// The list is empty unless replacing them would remove every reason for which the plan is
+  /// refused.
   package var nodesNeedingNewVM: [NodeName]
   /// This maps each running node that did not respond to the text of its connection failure.
   ///
@@ -67,8 +69,9 @@ package struct Plan: Hashable, Sendable {
   package var placement: Placement?
   /// This is true if the VMs are emulated, which is many times slower than KVM.
   package var isEmulated = false
-  /// These are the concurrency limits for the cluster's hypervisors, or nil if the plan installs
-  /// nothing.
+  /// These limit how many steps run concurrently, given the cluster's hypervisors.
+  ///
+  /// They are nil if the plan installs nothing.
   package var parallel: ParallelSpec?
   /// This is true if the hypervisors have no VM and no disk of the cluster yet.
   package var createsCluster = false
@@ -76,19 +79,21 @@ package struct Plan: Hashable, Sendable {
   /// prompt can be shown.
   package var needsConfirmation = false
   /// This is true if the plan replaces a lost majority of the masters, in which case there is no
-  /// quorum left to guard.
+  /// quorum left to protect.
   package var rebuildsMasters = false
   /// These disks are attached to no VM, and the plan neither uses nor erases them.
   package var keptDisks: [KeptDisk] = []
   package var commit: Commit?
-  /// `wipe --undo` returns each node to the generation given here, once the steps have succeeded.
+  /// Once the steps have succeeded, `wipe --undo` sets each node's wipe counter (its generation)
+  /// back to the value given here.
   package var restoredGenerations: [NodeName: Int] = [:]
   /// This error says that the plan skips some of the selected nodes, and is nil if it skips none.
   ///
   /// The run ends with this error even if all its steps succeed.
   package var skipped: ForgeError?
 
-  /// This lists the losses of all steps without duplicates, the most severe first.
+  /// This lists what the plan's steps destroy or interrupt, without duplicates and with the most
+  /// severe loss first.
   package var losses: [Loss] {
     var seen: Set<Loss.Key> = []
     let all = steps.flatMap(\.losses).filter { seen.insert($0.key).inserted }

@@ -45,8 +45,10 @@ import Testing
     #expect(snapshot.integrity == .intact)
   }
 
-  /// In order, the pages are a bucket's root, an inner branch, a leaf, and a leaf below a branch
-  /// that overflows.
+  /// Each argument is a page to zero in a real etcd snapshot.
+  ///
+  /// In order, they are a bucket's root, an inner branch, a leaf, and a leaf below a branch that
+  /// overflows.
   @Test(arguments: [167, 161, 132, 169]) func zeroedPageInEtcdSnapshotIsReportedAsInvalid(page: Int)
     throws
   {

@@ -79,7 +79,9 @@ import Testing
   }
 
   @Test(arguments: [(0.0, true), (3, true), (10, false)])
-  func registrationOlderThanTheAgentProcessIsStale(startsLater: Double, isCurrent: Bool) throws {
+  func agentRegistrationThatPredatesTheRunningAgentProcessIsNotCountedAsCurrent(
+    startsLater: Double, isCurrent: Bool
+  ) throws {
     let output = ClusterQuery.text([(.agent, try answer("1.9.0", "agent-state"))])
     var state = try AgentStateReport(result(output), on: node)
     state.startTime? += startsLater

@@ -15,7 +15,7 @@ import Testing
         role: role, version: try #require(DCOSVersion(version)), packages: PackageSpec()))
   }
 
-  @Test func prerequisitesDependOnTheDCOSVersion() throws {
+  @Test func requiredPackagesAndGroupsDependOnTheDCOSVersion() throws {
     #expect(try items(.master, "1.11.2").contains("group:nogroup"))
     #expect(try !items(.master, "1.11.12").contains("group:nogroup"))
     #expect(try items(.agent, "1.13.5").contains("group:nogroup"))
@@ -65,7 +65,7 @@ import Testing
         """)
   }
 
-  @Test func failedPrerequisitesAreCombinedIntoOneError() throws {
+  @Test func severalFailedPrerequisitesAreReportedInOneError() throws {
     let reports = [
       PrerequisiteRecord(item: "package:tar", state: .satisfied),
       PrerequisiteRecord(item: "ipv6", state: .noted, detail: "not in the kernel"),
@@ -81,7 +81,7 @@ import Testing
     #expect(error.summary.contains("port:53, xfs") && error.observed.contains("in use by named"))
   }
 
-  @Test func prerequisiteRecordsRoundTripThroughScriptOutput() throws {
+  @Test func prerequisiteStatesAreUnchangedAfterBeingPrintedAndParsed() throws {
     let reports = [
       PrerequisiteRecord(item: "docker", state: .fixed, detail: "docker-ce \"18\"\n\tü"),
       PrerequisiteRecord(item: "ipv6", state: .noted),

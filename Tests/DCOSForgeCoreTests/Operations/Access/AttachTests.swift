@@ -39,7 +39,7 @@ import Testing
     #expect(try attach("lxb001", typing: ["ls\r", "\u{1D}rm"]).end == .left)
   }
 
-  @Test func sessionOutlastsEndOfInputAndEndsWhenTheVMStops() throws {
+  @Test func consoleSessionContinuesAfterEndOfInputAndEndsWhenTheVMStops() throws {
     let (end, text) = try attach("lxb001", typing: ["ls\r"]) { cluster in
       try await cluster.clock.sleep(for: .seconds(5))
       cluster.powerOff(Samples.name("lxb001"))

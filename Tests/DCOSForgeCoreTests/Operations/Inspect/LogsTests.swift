@@ -52,7 +52,7 @@ import Testing
     #expect(!report.entries.contains { $0.unit == "docker.service" })
   }
 
-  @Test func queryFiltersByComponentLineCountAndStartTime() throws {
+  @Test func logsFiltersByComponentLineCountAndStartTime() throws {
     let cluster = try Self.cluster(32)
     let version = Self.spec.dcos.version
     let all = try read(cluster) { $0.sources = [try LogSource("exhibitor", version)] }
@@ -112,7 +112,7 @@ import Testing
     var words: [String] { said.withLock { $0 } }
   }
 
-  /// Follows the journals while `body` runs, then cancels as Ctrl-C does.
+  /// Runs `logs --follow` on the nodes while `body` runs, and then cancels it as Ctrl-C does.
   private func follow(
     _ cluster: SimulatedCluster, _ nodes: [NodeSpec] = members,
     _ body: @escaping @Sendable (SimulatedCluster) async throws -> Void
@@ -146,7 +146,7 @@ import Testing
     }
   }
 
-  @Test func followShowsEachNewLineOnceAndInOrder() throws {
+  @Test func logsFollowShowsEachNewLineOnceAndInOrder() throws {
     let cluster = try Self.cluster(36)
     let screen = try follow(cluster) { cluster in
       try await cluster.clock.sleep(for: .seconds(5))
@@ -160,7 +160,7 @@ import Testing
     #expect(screen.words.isEmpty)
   }
 
-  @Test func followResumesFromTheLastLineAfterALostConnection() throws {
+  @Test func logsFollowResumesFromTheLastLineAfterALostConnection() throws {
     let cluster = try Self.cluster(37)
     let lost = Samples.name("lxb002")
     let count = cluster.state.node(lost)?.commandCount ?? 0
@@ -178,7 +178,7 @@ import Testing
     #expect(said.count { $0 == "lxb002: reachable again" } == 2)
   }
 
-  @Test func followReportsAPoweredOffNodeOnceAndContinuesWithTheOthers() throws {
+  @Test func logsFollowReportsAPoweredOffNodeOnceAndContinuesWithTheOthers() throws {
     let cluster = try Self.cluster(38)
     let dead = Samples.name("lxzk03")
     cluster.powerOff(dead)
@@ -194,7 +194,7 @@ import Testing
     }
   }
 
-  @Test func followReadsANodeFromTheBeginningOnceItBecomesReachable() throws {
+  @Test func logsFollowReadsANodesJournalFromTheBeginningOnceTheNodeBecomesReachable() throws {
     let cluster = try Self.cluster(39)
     let node = Samples.name("lxb003")
     cluster.powerOff(node)
@@ -212,7 +212,7 @@ import Testing
     #expect(screen.entries.contains { $0.node == node && $0.unit == "dcos-setup.service" })
   }
 
-  @Test func followDoesNotRetryANodeWithTheWrongHostKey() throws {
+  @Test func logsFollowDoesNotRetryANodeWithTheWrongHostKey() throws {
     let cluster = try Self.cluster(40)
     cluster.plant(.wrongHostKey(Samples.name("lxb001")))
     let screen = try follow(cluster, [Self.spec.nodes(.agent)[0]]) { cluster in

@@ -37,7 +37,7 @@ import Testing
     try bench.up().status == .success && !bench.plan().hasChanges
   }
 
-  /// Removes the record of applied attributes from every node.
+  /// Removes every node's record of the Mesos attributes that dcosforge last applied.
   ///
   /// Nodes created by dcosforge 0.1.0 have no such record.
   private func removeRecords(_ bench: Bench) {
@@ -103,7 +103,7 @@ import Testing
     #expect(try bench.node("lxb001").taskNumber == 0)
   }
 
-  @Test func equivalentSpellingsOfAnAttributeValueAreNotDrift() {
+  @Test func equivalentSpellingsOfAnAttributeValueAreNotReportedAsAChange() {
     var record = AttributeRecord()
     var node = Samples.spec.nodes[4]
     record.configured = "host:a;rack:01;row:2;vlan:[1-2,5-6]"
@@ -111,7 +111,7 @@ import Testing
     #expect(AttributeUpdate(record, of: node, vm: nil, in: Samples.spec).drift == ["row: 2 → 3"])
   }
 
-  @Test func unmanagedMachineIsUpdatedOnlyIfItHasARecordOfAppliedAttributes() throws {
+  @Test func operatorProvidedAgentIsUpdatedOnlyIfDcosforgeRecordedItsEarlierAttributes() throws {
     var spec = Samples.spec
     spec.network.mode = .bridge
     let key = try #require(Samples.wanted().keys.hosts[first]).key.publicBytes
@@ -185,7 +185,7 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
   }
 
-  @Test func repeatedUpsEachStopAtTheAgentThatFailsToReregister() throws {
+  @Test func upStopsAtAnAgentThatFailsToReregisterAndARerunRestartsNoOtherAgent() throws {
     var bench = try bench()
     bench.cluster.change { $0.faults.append(.neverRegisters(Samples.name("lxb002"))) }
     for changed in [5...6, 4...6] {
@@ -197,7 +197,7 @@ import Testing
   }
 
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxb001"]])
-  func attributesStayUnchangedWithoutAQuorumOrOnAFailedAgent(failing: [String]) throws {
+  func upChangesNoAttributesIfMesosLacksAQuorumOrTheAgentHasFailed(failing: [String]) throws {
     var bench = try bench("1.11.13")
     // Let time pass, because a run would wait for masters that have only just started.
     try bench.idle(seconds: 300)
@@ -223,7 +223,7 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
   }
 
-  @Test func agentWithAnIncompatibleCheckpointNeverRegisters() throws {
+  @Test func agentWhoseAttributesConflictWithItsCheckpointDoesNotRegisterAndUpFails() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
     bench.cluster.change { $0.setAttributes(.init(.extend, "rack:r2", role: .agent), on: disk) }

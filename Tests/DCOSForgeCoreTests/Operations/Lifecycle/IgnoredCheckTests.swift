@@ -43,7 +43,7 @@ import Testing
     }.value
   }
 
-  @Test func upThatFailsAHealthCheckAdvisesHealthIgnoreAndSucceedsOnceItIsSet() throws {
+  @Test func upFailingAHealthCheckAdvisesAddingItToHealthIgnoreAndThenSucceeds() throws {
     var bench = bench(ignoring: [], [.componentFails(Self.master, .jobs)])
     let advice = try bench.up().records.compactMap(\.failure?.advice)
     #expect(
@@ -91,7 +91,7 @@ import Testing
     #expect(try bench.node("lxb001").dcos == .absent)
   }
 
-  @Test func quorumGuardRefusesEvenWhenAllChecksAreIgnored() throws {
+  @Test func wipeThatWouldBreakTheQuorumIsRefusedEvenWhenAllHealthChecksAreIgnored() throws {
     let bench = try installed(ignoring: HealthComponent.allCases)
     bench.cluster.plant(.portsBlocked(Self.master))
     let refusal = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
@@ -111,7 +111,7 @@ import Testing
     #expect(health.ignoreAdvice().isEmpty)
   }
 
-  @Test func verdictIsUnknownWhenTwoMesosMastersTimeOutEvenIfIgnored() {
+  @Test func healthIsUnknownWhenTwoMesosMastersTimeOutEvenIfThatCheckIsIgnored() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxzk03"] { sample.answer(name, .mesosMaster) { $0.status = 28 } }
     let health = ClusterHealth(

@@ -43,7 +43,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func wipeReimagesAnAgentFromThePoolsImageAndTheRecordedInstaller() throws {
+  @Test func wipeReinstallsAnAgentEvenIfTheLocalImageAndInstallerFilesAreMissing() throws {
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     var inputs: [String] = []
     for case .taskStarted(_, .install(let installation)) in bench.cluster.state.trace.map(\.kind) {
@@ -60,14 +60,14 @@ import Testing
     #expect(try refusal(wiping: "\(bootstrap)", rejoins: rejoins, bench).next.count == 1)
   }
 
-  @Test func wipeAdvisesStartingAStoppedBootstrapNodeFirst() throws {
+  @Test func wipeWithoutTheInstallerFileRefusesAndAdvisesStartingTheStoppedBootstrapNode() throws {
     let bootstrap = try #require(bench.spec.bootstrap).name
     bench.cluster.powerOff(bootstrap)
     let error = try refusal(wiping: "lxb001", rejoins: true, bench)
     #expect(error.next.first?.action == .run("start \(bootstrap)"))
   }
 
-  @Test func changedImageChecksumIsRefusedWhileTheImageIsMissing() throws {
+  @Test func planRefusesANewImageChecksumInTheClusterFileWhileTheImageFileIsMissing() throws {
     var bench = bench
     bench.missing[.image]?.sum = SHA256Sum(hashing: [9])
     #expect(try bench.plan().refusals.first?.advice.contains("\(Samples.sum)") == true)
@@ -90,7 +90,7 @@ import Testing
     #expect(report.status == .success)
   }
 
-  @Test func repairStartsVMsWithoutGenconf() throws {
+  @Test func repairStartsVMsEvenIfTheGenconfDirectoryIsMissing() throws {
     var wanted = bench.wanted
     wanted.genconf = GenconfFiles(config: [], ipDetect: "")
     wanted.setMissing(.genconf, Self.gone)

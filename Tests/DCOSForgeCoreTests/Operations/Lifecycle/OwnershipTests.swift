@@ -70,7 +70,9 @@ import Testing
     arguments: [
       ("a", "a", true), ("a", "b", false), ("a", nil, false), (nil, "b", false), (nil, nil, true),
     ] as [(String?, String?, Bool)])
-  func clusterIDDecidesOwnershipWhenTheKeysDoNotMatch(ofVMs: String?, inFile: String?, isOwn: Bool)
+  func vmsWithUnknownSSHKeysAreAcceptedOrRefusedAccordingToTheClusterID(
+    ofVMs: String?, inFile: String?, isOwn: Bool
+  )
     throws
   {
     var spec = Samples.spec
@@ -111,7 +113,7 @@ import Testing
     #expect(lines.count < 9 && !lines.joined().contains("host key"), "\(lines)")
   }
 
-  @Test func oneVMOfAnotherClusterIsRefusedEvenIfAllOtherVMsMatch() throws {
+  @Test func vmsAreRefusedAsAnotherClustersIfEvenOneHasOtherKeysAndAnotherAddress() throws {
     let bench = try bench()
     bench.changeDomain("lxcm02") { domain in
       domain.metadata?.parts.merge([.userKey: "other", .hostKey: "other"]) { $1 }
@@ -120,7 +122,7 @@ import Testing
     #expect(try ownership(bench.wanted, on: bench).refusal?.code == .otherCluster)
   }
 
-  @Test func oneWrongHostKeyOnlyDegradesTheCluster() throws {
+  @Test func oneNodeWithTheWrongHostKeyMakesTheClusterDegradedNotDown() throws {
     let bench = try bench(until: .health)
     var wanted = bench.wanted
     wanted.keys.hosts[Samples.name("lxb001")]?.key.publicBytes = Array(repeating: 251, count: 32)
@@ -137,7 +139,9 @@ import Testing
   }
 
   @Test(arguments: [(0, "is being created"), (60_000, "installation is unfinished")])
-  func statusDistinguishesARunningUpFromAKilledOneByLeaseAge(age: Int, text: String) throws {
+  func statusTellsARunningUpFromAKilledOneByTheAgeOfItsLockOnTheHypervisor(age: Int, text: String)
+    throws
+  {
     let bench = try bench()
     let name = bench.spec.name
     _ = try Simulation.run(on: bench.cluster) {
@@ -154,7 +158,7 @@ import Testing
     #expect(lines.joined().contains(text) && (lines.count == 3) == (age == 0), "\(lines)")
   }
 
-  @Test func verdictIsUnknownRatherThanDownWhenTheClusterFileIsNotGiven() throws {
+  @Test func healthIsUnknownRatherThanDownIfTheOperatorOmitsTheClusterFile() throws {
     var bench = Bench(seed: 74)
     let builtIn = bench.wanted
     bench.spec.nodes.removeSubrange(2...3)
@@ -164,7 +168,7 @@ import Testing
     #expect(diagnosis.health.verdict == .unknown && diagnosis.next.text.contains("-c"))
   }
 
-  @Test func upRecreatesAStoppedVMThatNeverAcceptedALogin() throws {
+  @Test func upAdvisesStoppingAVMThatNeverAcceptedALoginAndThenRecreatesIt() throws {
     let bench = try bench()
     let disk = try bench.node("lxzk01").disk
     bench.changeDomain("lxzk01") { $0.metadata?.hasCompletedFirstBoot = false }
@@ -205,7 +209,7 @@ import Testing
     #expect(try text().contains("warning: lxb002: dcos-net") && !text().contains("not running"))
   }
 
-  @Test func wipeDeletesASeedImageLeftByAKilledRun() throws {
+  @Test func wipeDeletesACloudInitSeedImageLeftByAKilledRun() throws {
     var bench = Bench(seed: 74)
     let wanted = bench.wanted
     let seed = Blueprint(bench.wanted).volumes(bench.spec.nodes[4]).seed

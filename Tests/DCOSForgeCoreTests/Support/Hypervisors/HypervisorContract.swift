@@ -8,13 +8,14 @@ import Testing
 
 /// A back end is an implementation of ``Hypervisor`` that the contract tests run against.
 struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
-  /// If a back end lacks one of these features, the contract tests expect an error instead.
+  /// Lists features that a `Hypervisor` implementation may lack, in which case the contract tests
+  /// expect an error.
   enum MissingFeature: Sendable {
-    /// The back end cannot upload data to a volume.
+    /// This `Hypervisor` implementation cannot upload data to a volume.
     case uploads
-    /// The back end cannot read a volume's size from the image in the volume.
+    /// This `Hypervisor` implementation cannot read a volume's size from the image in the volume.
     case imageSizes
-    /// The back end has no serial consoles.
+    /// This `Hypervisor` implementation has no serial consoles.
     case consoles
   }
 
@@ -24,7 +25,8 @@ struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
   var inWorld:
     @Sendable (@escaping @Sendable (HypervisorWorld) async throws -> Void) async throws -> Void
 
-  /// The list includes a real libvirtd only if `DCOSFORGE_TEST_LIBVIRT_URI` is set.
+  /// These are the `Hypervisor` implementations to test: libvirt's test driver, the simulation, and
+  /// a real libvirtd if `DCOSFORGE_TEST_LIBVIRT_URI` is set.
   static let all: [HypervisorBackEnd] =
     [.testDriver, .simulated]
     + (ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LIBVIRT_URI"].map { [.real($0)] } ?? [])
@@ -33,19 +35,21 @@ struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
 /// This fixture gives one test a hypervisor, with names and addresses that no other test uses.
 struct HypervisorWorld: Sendable {
   var hypervisor: any Hypervisor
-  /// The names of the test's networks, pools and domains start with this tag.
+  /// The names of the test's networks, pools and domains start with this prefix, which no other
+  /// test uses.
   var tag: String
   /// The test's network is `10.213.OCTET.0/24`.
   var octet: Int
   /// Pools are created in this directory.
   var directory = "/var/lib/libvirt/images"
-  /// This closure creates a network, a pool and a domain named `TAG-foreign` that have no dcosforge
-  /// metadata.
+  /// This closure creates a network, a pool and a domain that have no dcosforge metadata.
+  ///
+  /// Each is named with the test's `tag` followed by `-foreign`.
   var addForeign: @Sendable () async throws -> Void
 
   // MARK: definitions
 
-  /// Returns a UUID that is derived from the tag and `name`.
+  /// Returns a deterministic UUID for the libvirt object `name`, which no other test uses.
   func uuid(_ name: String) -> String { ClusterIdentity.uuid("contract", tag, name) }
 
   var gateway: IPv4Address { Samples.address("10.213.\(octet).1") }
@@ -103,7 +107,8 @@ struct HypervisorWorld: Sendable {
     try await hypervisor.domains().first { $0.uuid == uuid }
   }
 
-  /// Describes the unmanaged `TAG-foreign` objects, so that a test can detect changes to them.
+  /// Describes the test's network, pool and domain that dcosforge does not manage (`TAG-foreign`),
+  /// so that the test can detect changes to them.
   ///
   /// The domain is listed only if it has no dcosforge metadata.
   func foreign() async throws -> [String] {
@@ -117,7 +122,8 @@ struct HypervisorWorld: Sendable {
       + pools.map { "\($0.name) \($0.uuid) \($0.isActive)" }
   }
 
-  /// Removes the lease and every domain, pool and network whose name starts with the tag.
+  /// Removes the test's lease, and every domain, pool and network whose name starts with the test's
+  /// unique prefix.
   func removeAll() async throws {
     if let lease = try await hypervisor.lease(of: tag) {
       try await hypervisor.removeLease(uuid: lease.uuid)

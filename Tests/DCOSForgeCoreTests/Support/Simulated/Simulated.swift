@@ -18,15 +18,15 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These helpers run common operations on a simulated cluster.
 enum Simulated {
   static let rehearsal = Rehearsal(Samples.spec)
 
-  /// All tests share this cache of node output and its parsed form, because most tests see the same
-  /// lines.
+  /// All tests share this cache of simulated nodes' script output and its parsed form, because most
+  /// tests see the same lines.
   static let outputs = OutputCache()
 
-  /// Tests that iterate over random seeds or kill points try this many of them.
+  /// Tests that iterate over random seeds, or over the moments at which to kill a run, try this
+  /// many of them.
   static let seeds = TestSize.seeds(default: 2)
 
   /// Runs `up` without a terminal, and returns its report with all events.

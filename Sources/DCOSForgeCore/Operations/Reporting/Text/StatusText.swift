@@ -224,7 +224,7 @@ package struct StatusText: Sendable {
 }
 
 extension ComponentHealth {
-  /// Returns the check's observation, formatted for display.
+  /// Returns what the health check observed, formatted for display.
   ///
   /// Only a Mesos master's warnings are formatted as advice, because no other observation suggests
   /// a command, and because those warnings never quote a node's output.

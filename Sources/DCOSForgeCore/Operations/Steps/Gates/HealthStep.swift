@@ -12,7 +12,8 @@ struct HealthStep: Step {
   /// These nodes are not checked, because they are agents that `--node` did not select or because
   /// they stay powered off.
   let excluded: Set<NodeName>
-  /// These agents run a trial task after this step.
+  /// The VMs of these agents are marked as still needing a test task, which verifies after this
+  /// step that they can run tasks.
   var untested: Set<NodeName> = []
 
   /// The polling interval is kept short, so that the run finishes soon after the last component
@@ -36,16 +37,16 @@ struct HealthStep: Step {
       // An agent that becomes healthy later may have a new ID, so the IDs must then be recorded
       // again.
       defer { hasAgentIDs = false }
-      // Every installation has succeeded at this point. The metadata is updated here, so that one
-      // listing of the domains serves all nodes.
+      // Every DC/OS installation of this run has succeeded at this point. That is recorded in the
+      // VMs' metadata here, so that one listing of the domains serves all nodes.
       var failure: ForgeError?
       do throws(ForgeError) {
         try await context.machines.updateMetadata(of: unrecorded) { metadata in
           metadata.pending.remove(.installation)
           if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
-          // A wipe is committed by incrementing the node's generation. If that has not happened,
-          // any wipe of this VM was killed before its commit, so the VM's pending replacement is
-          // canceled.
+          // A wipe is committed by incrementing the node's wipe counter (its generation). If the
+          // counter is not ahead of this VM's, any wipe was killed before its commit, so the VM is
+          // no longer marked for replacement.
           if let node = context.spec.node(metadata.node),
             metadata.generation >= context.blueprint.generation(node)
           {
@@ -62,8 +63,8 @@ struct HealthStep: Step {
       let reused = healthy.keys
       var health = await reader.read(reusing: &healthy)
       if health.verdict == .healthy, !reused.isEmpty {
-        // The nodes whose earlier healthy readings were reused are queried again, because they may
-        // have become unhealthy since.
+        // A healthy verdict that reused earlier readings is confirmed by querying those nodes
+        // again, because they may have become unhealthy since.
         for node in reused { healthy[node] = nil }
         health = await reader.read(reusing: &healthy)
       }

@@ -43,7 +43,6 @@ package struct Copy: Sendable {
   let connections: NodeConnections
 
   package struct Copied: Hashable, Sendable {
-    /// This is the destination path.
     package var path: String
     /// This is the file's size.
     ///

@@ -34,8 +34,8 @@ package struct Execute: Sendable {
     clock = context.clock
     self.atOnce = atOnce
     self.input = input
-    // The allowance grows by one connection timeout per six nodes, because at least six SSH logins
-    // run concurrently.
+    // The extra time for SSH logins grows by one connection timeout per six nodes, because at least
+    // six logins run concurrently.
     let rounds = spec.imported == nil ? 0 : 2 + min(atOnce, spec.nodes.count) / 6
     loginAllowance = connections.connectTimeout * rounds
   }

@@ -44,7 +44,8 @@ extension Repair {
     return await healthProblems(planner.plan(), besides: problems)
   }
 
-  /// Returns `problems` together with the problems inside running nodes.
+  /// Returns `problems` together with those inside running nodes, such as wrong clocks or corrupt
+  /// data.
   ///
   /// If there are none of either kind but the cluster is unhealthy, returns the root cause that
   /// `status` reports.
@@ -54,18 +55,19 @@ extension Repair {
     ).runOnFailingNodes(limit: Self.diagnosedNodes)
     let health = diagnoses[0].health
     guard !health.isHealthy else { return problems.isEmpty ? clockProblems(health) : problems }
-    // Nothing is repaired inside nodes if the plan is refused for a reason unrelated to the
-    // problems found, because that may mean that the cluster file does not describe these nodes.
+    // Clocks and data inside nodes are not repaired if the plan is refused for a reason unrelated
+    // to the problems found, because the cluster file may then not describe these nodes.
     let refusal = plan.refusals.first { refusal in
       refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
     }
     var inside = refusal == nil ? await nodeProblems(diagnoses) : []
     if problems.contains(where: { $0.resolution == .rebuild }) {
-      // Rebuilding the masters after the loss of their majority replaces the data of the survivors
-      // too, so repairing that data separately is unnecessary.
+      // Recovering from the loss of most masters also replaces the surviving masters' data, so
+      // repairing that data separately is unnecessary.
       inside.removeAll { !$0.hasQuorum || [.copyLog, .byHand].contains($0.resolution) }
     }
-    // Changes in the cluster file are postponed, because applying them requires a quorum.
+    // Resizing or otherwise changing VMs to match the cluster file is postponed while nodes have
+    // internal problems, because it requires a quorum.
     guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
     guard problems.isEmpty else { return problems }
     let node = health.firstCause?.node
@@ -168,7 +170,8 @@ extension Repair {
     }
   }
 
-  /// Returns the problems of masters whose ZooKeeper cannot load its data.
+  /// Returns a problem, with its repair, for each master in `torn`, whose ZooKeeper cannot load its
+  /// data.
   ///
   /// `first` contains any remedies that other masters need before these can be repaired.
   private func zooKeeperProblems(on torn: [NodeName], _ health: ClusterHealth, first: [Remedy]?)
@@ -183,14 +186,14 @@ extension Repair {
     {
       return torn.map { Problem(.zooKeeperData, on: $0, seen: seen, .resync) }
     }
-    // ZooKeeper's data is reset on only as many masters as a quorum needs, so that the quorum
-    // includes every intact master. A running ZooKeeper is not proof of intact data, because a
-    // master that was just replaced runs it without any.
+    // Of the masters with corrupt ZooKeeper data, only as many are emptied as a quorum needs, so
+    // that the quorum must include every intact master. A running ZooKeeper is not proof of intact
+    // data, because a master that was just replaced runs it without any.
     let isKnown =
       intact.contains { $0.hasEmptyReplica == false } && intact.count + torn.count == masters.count
     let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
-    // Restoring a backup is advised only if every master could be queried, because one that could
-    // not may have all the data.
+    // Restoring a backup is advised only if every master could be queried, because an unreachable
+    // master may still have all the data.
     let lastResort: Remedy =
       masters.contains { $0[.exhibitor]?.state == .unknown }
       ? .external(.fixNode, "fix the masters whose ZooKeeper `dcosforge status` cannot query")

@@ -92,7 +92,6 @@ struct HealthEvaluator {
   }
 }
 
-/// This extension interprets each component's response to its probe.
 extension HealthEvaluator {
   private var zooKeeper: Observation {
     if let failure = reading.zooKeeperFailure {

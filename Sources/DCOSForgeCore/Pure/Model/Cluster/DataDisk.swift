@@ -37,7 +37,10 @@ package struct DataDisk: Hashable, Sendable {
     return entries.isEmpty ? nil : entries.joined(separator: ", ")
   }
 
-  /// Parses the output of ``text(_:)``, skipping malformed entries.
+  /// Parses a list of data disks as stored in a VM's metadata, with entries such as `/data 9GiB xfs
+  /// fast`.
+  ///
+  /// Malformed entries are skipped.
   static func list(in text: String) -> [DataDisk] {
     text.split(separator: ",").compactMap { entry in
       let words = entry.split(separator: " ").map(String.init)
@@ -49,7 +52,8 @@ package struct DataDisk: Hashable, Sendable {
     }
   }
 
-  /// Describes, disk by disk, the differences between two outputs of ``text(_:)``.
+  /// Describes, disk by disk, the differences between two lists of data disks in the text form that
+  /// a VM's metadata stores.
   static func changes(from old: String, to new: String) -> String {
     let old = list(in: old)
     let new = list(in: new)

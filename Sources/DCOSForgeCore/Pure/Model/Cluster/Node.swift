@@ -83,11 +83,13 @@ package struct MachineSize: Hashable, Sendable {
 /// dcosforge prepares it and installs DC/OS on it, but never creates, starts, reimages or removes
 /// it.
 package struct ExistingMachine: Hashable, Sendable {
-  /// The public Ed25519 host key has 32 bytes, or is empty if ``login`` is set.
+  /// This is the machine's public Ed25519 host key, which has 32 bytes.
+  ///
+  /// It is empty if the operator's own OpenSSH client logs in (``login``).
   package var hostKey: [UInt8]
-  /// If nil, the cluster's SSH user is used.
+  /// This is the machine's SSH user, or nil to use the cluster's.
   package var user: String?
-  /// If nil, the cluster's SSH port is used.
+  /// This is the machine's SSH port, or nil to use the cluster's.
   package var port: Int?
 
   /// These are the settings for logging in with the operator's OpenSSH client.
@@ -95,7 +97,8 @@ package struct ExistingMachine: Hashable, Sendable {
   /// They are nil unless the node belongs to an imported cluster.
   package var login: OperatorLogin?
 
-  /// This advice tells the operator how to reimage an existing machine by hand.
+  /// This advice tells the operator how to reinstall the operating system of a machine that
+  /// dcosforge did not create.
   package static let reimaging =
     "reinstall this existing machine's operating system and put its new host key in the cluster "
     + "file; then run `dcosforge adopt --identity FILE` and `dcosforge up`"

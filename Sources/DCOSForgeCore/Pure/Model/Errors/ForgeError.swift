@@ -61,7 +61,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   package var code: FaultCode?
   /// This lists the individual failures if a check found several at once.
   ///
-  /// `observed` mentions them too.
+  /// The `observed` text mentions them too.
   package var findings: [Finding] = []
 
   package struct Finding: Hashable, Sendable {
@@ -103,7 +103,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The description is one line with the subject, the summary and the observation.
+  /// The description is one line of the form `SUBJECT: SUMMARY: OBSERVED`, without any empty parts.
   package var description: String {
     let head = subject.isEmpty ? summary : "\(subject): \(summary)"
     return observed.isEmpty ? head : "\(head): \(observed)"

@@ -1,7 +1,8 @@
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Converts a public Ed25519 key between its formats.
+/// Converts a public Ed25519 SSH host key between raw bytes, a `.pub` line, a `known_hosts` line
+/// and a fingerprint.
 package enum HostKey {
   package static let algorithm = "ssh-ed25519"
   /// cloud-init writes the node's private host key to this path, where sshd reads it.

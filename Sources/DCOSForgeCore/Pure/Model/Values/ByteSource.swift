@@ -15,7 +15,8 @@ package enum ByteSource: Hashable, Sendable {
     }
   }
 
-  /// Throws if the hash of the bytes that were sent differs from the file's earlier checksum.
+  /// Throws if `hash`, which covers the uploaded bytes, differs from the checksum that was computed
+  /// for the file before the upload.
   package func check(
     _ hash: borrowing SHA256, _ category: ForgeError.Category
   ) throws(ForgeError) {

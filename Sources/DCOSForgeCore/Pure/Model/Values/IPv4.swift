@@ -90,7 +90,7 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
 }
 
 package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
-  /// The value has 48 bits, and the first octet is the most significant.
+  /// The MAC address has 48 bits, and its first octet is the most significant.
   package let rawValue: UInt64
 
   /// Parses six hexadecimal octets separated by colons, and returns nil for anything else.

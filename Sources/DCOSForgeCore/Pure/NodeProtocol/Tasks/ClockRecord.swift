@@ -65,7 +65,7 @@ extension ClockRecord {
     self = try report.record(Self.kind, of: action, on: node.description)
   }
 
-  /// Returns the output that the node script would print for this record.
+  /// Returns the output that the clock-reading script would print on a node with this clock state.
   package static func text(_ record: Self) -> String {
     NodeReport.line(kind, record) + NodeReport.end
   }

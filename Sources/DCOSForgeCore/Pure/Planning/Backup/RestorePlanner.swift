@@ -121,8 +121,8 @@ struct RestorePlanner {
       }
   }
 
-  /// Returns the tasks that the restored schedulers will kill, and the possible losses on agents
-  /// whose state is unknown.
+  /// Returns what restoring the backup would destroy on agents: the tasks that the restored
+  /// schedulers will kill, and any newer tasks and volumes on agents that do not respond.
   private func agentLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
     spec.members.filter(\.role.isAgent).flatMap { agent -> [Loss] in
       let volumes = Loss(

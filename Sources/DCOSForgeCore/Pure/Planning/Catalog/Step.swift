@@ -28,8 +28,8 @@ package enum Stage: String, CaseIterable, Sendable, Comparable {
 
 /// Every kind of step that a run can contain, in execution order.
 package enum StepKind: String, CaseIterable, Sendable {
-  /// Stores a node's host key and generation in the state directory, and authorizes the cluster's
-  /// user key on the node.
+  /// Stores a node's host key and wipe counter (its generation) in the state directory, and
+  /// authorizes the cluster's user key on the node.
   ///
   /// Only `adopt` runs this step.
   case adopt
@@ -37,7 +37,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case network
   /// Creates the storage pool.
   case pool
-  /// Uploads the base image to the pool, in a volume named after its SHA-256.
+  /// Uploads the base image to the storage pool, in a volume named after the image's SHA-256.
   case baseImage = "base-image"
   /// Stops the tasks of an agent whose VM is about to be removed.
   ///
@@ -45,16 +45,17 @@ package enum StepKind: String, CaseIterable, Sendable {
   case drain
   /// Verifies that the remaining masters keep their quorum without this master.
   case quorumGuard = "quorum-guard"
-  /// Stops the masters that survived the loss of a majority, and downloads the newest data among
-  /// them.
+  /// Stops the masters that survived the loss of a majority, and downloads the data of the most
+  /// up-to-date one.
   case saveSurvivor = "save-survivor"
   /// Removes the VM that a node had before it was wiped.
   ///
   /// The VM's disks are kept unless the pool is too full.
   case remove
-  /// Saves an agent's checkpoint and erases its system disk, keeping its data disks.
+  /// Saves an agent's Mesos checkpoint and erases its system disk, keeping its data disks.
   case reimage
-  /// Restarts an agent on the system disk that an interrupted `reimage` step did not get to erase.
+  /// Restarts an agent on its old system disk, after a run that was going to replace that disk was
+  /// interrupted before erasing it.
   case resumeAgent = "resume-agent"
   /// Installs the prerequisites on the temporary VM that builds the prepared disk image for new
   /// VMs, before the bootstrap node serves the DC/OS packages.
@@ -64,7 +65,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case preparedLayer = "prepared-layer"
   /// Shuts down a VM.
   case stop
-  /// Creates the cluster snapshot on every VM.
+  /// Creates a libvirt snapshot on every VM, which together form a snapshot of the cluster.
   case createSnapshot = "create-snapshot"
   /// Reverts every VM's disks and definition to a snapshot.
   case revertSnapshot = "revert-snapshot"
@@ -88,13 +89,15 @@ package enum StepKind: String, CaseIterable, Sendable {
   case disks
   /// Sets whether the VMs start with their hypervisor, as the cluster file specifies.
   case autostart
-  /// Marks the disks that a migration left behind as superseded, so that no VM boots from them.
+  /// Marks the disks that a VM's migration left on its old hypervisor as superseded, so that no VM
+  /// boots from them.
   case recordMigration = "record-migration"
-  /// Steps a clock that has fallen behind or jumped.
+  /// Sets a node's clock to the right time at once, after it has fallen behind or jumped.
   case stepClock = "step-clock"
   /// Reactivates an agent that an interrupted restart left drained.
   case reactivate
-  /// Runs the operator's scripts that precede the prerequisites.
+  /// Runs the operator's custom scripts that are due before the prerequisites of DC/OS are
+  /// installed.
   case preScripts = "pre-scripts"
   /// Configures the node's time service, and waits until the clock is synchronized.
   case time
@@ -117,7 +120,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   /// Verifies that an imported cluster's original bootstrap node serves the configuration that the
   /// masters run.
   case verifyServed = "verify-served"
-  /// Verifies that the node can download the served files.
+  /// Verifies that the node can download the DC/OS installation files from the bootstrap node.
   case fetch
   /// Runs DC/OS's own preflight and dcosforge's additional checks.
   case preflight
@@ -131,14 +134,20 @@ package enum StepKind: String, CaseIterable, Sendable {
   case installMaster = "install-master"
   /// Upgrades DC/OS on the masters, one at a time.
   case upgradeMasters = "upgrade-masters"
-  /// Unpacks a backup on a master, as part of a restore or of rebuilding the masters from a
-  /// survivor.
+  /// Unpacks a backup on a master.
+  ///
+  /// This is part of `restore`, and of recovering from the loss of most masters with a surviving
+  /// master's data.
   case stageBackup = "stage-backup"
-  /// Stops a master's services and replaces their data with the backup's, as part of a restore or
-  /// of rebuilding the masters from a survivor.
+  /// Stops a master's services and replaces their data with a backup's.
+  ///
+  /// This is part of `restore`, and of recovering from the loss of most masters with a surviving
+  /// master's data.
   case replaceData = "replace-data"
-  /// Starts a master's services again, as part of a restore or of rebuilding the masters from a
-  /// survivor.
+  /// Starts a master's services again after their data was replaced.
+  ///
+  /// This is part of `restore`, and of recovering from the loss of most masters with a surviving
+  /// master's data.
   case resumeServices = "resume-services"
   /// Repairs a corrupt epoch file so that ZooKeeper can load its data.
   ///
@@ -161,8 +170,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case restoreMesos = "restore-mesos"
   /// Restarts the node's services that cache data which the restore replaced.
   case restartClients = "restart-clients"
-  /// Clears the marker on a master that says that rebuilding the masters from a survivor is
-  /// unfinished.
+  /// Records on a master that the recovery from the loss of most masters has finished, by clearing
+  /// the marker that shows it as unfinished.
   case finishRebuild = "finish-rebuild"
   /// Registers an agent under a new ID, if it cannot use its old ID and runs no tasks.
   case resetAgent = "reset-agent"
@@ -173,11 +182,12 @@ package enum StepKind: String, CaseIterable, Sendable {
   case markGone = "mark-gone"
   /// Runs `dcos_install.sh` on an agent.
   case installAgent = "install-agent"
-  /// Brings a reimaged agent back into service with its persistent volumes.
+  /// Brings an agent back into service with its persistent volumes, after its system disk was
+  /// replaced.
   case recoverAgent = "recover-agent"
   /// Waits until the Mesos leader lists the agent.
   case join
-  /// Runs the operator's scripts that follow the installation.
+  /// Runs the operator's custom scripts that are due after DC/OS is installed.
   case postScripts = "post-scripts"
   /// Makes an agent register with the attributes in the cluster file.
   case attributes
@@ -210,7 +220,8 @@ package struct StepID: Hashable, Sendable, CustomStringConvertible {
     self.hypervisor = hypervisor.isEmpty ? nil : hypervisor
   }
 
-  /// Parses a ``description``, and returns nil for any other text.
+  /// Parses a step ID such as `install-agent lxb001` or `pool on hv1`, and returns nil for any
+  /// other text.
   package init?(_ text: String) {
     let words = text.split(separator: " ").map(String.init)
     guard (1...4).contains(words.count), let kind = StepKind(rawValue: words[0]) else { return nil }

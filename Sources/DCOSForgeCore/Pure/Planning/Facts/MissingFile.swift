@@ -21,9 +21,9 @@ package enum InputFile: CaseIterable, Sendable {
 /// It is assumed to be unchanged, and causes an error only if a planned step needs it.
 package struct MissingFile: Hashable, Sendable {
   package var error: ForgeError
-  /// The cluster file requires this checksum.
+  /// The cluster file requires the missing file to have this checksum.
   ///
-  /// If nil, whatever the cluster already has is accepted.
+  /// If nil, whichever version the cluster already has is accepted.
   package var sum: SHA256Sum?
   /// This is true if the file has a download URL that has not been tried yet.
   package var isDownloadable = false
@@ -69,8 +69,8 @@ extension WantedCluster {
       .compactMap { file in missing[file].map { (file, $0) } }.first
   }
 
-  /// Returns a copy in which the checksums of missing files are filled in from what the cluster has
-  /// recorded.
+  /// Returns a copy of the wanted cluster in which the checksums of missing local input files are
+  /// filled in from what the running cluster has recorded.
   func completed(from observed: ObservedCluster) -> WantedCluster {
     var wanted = self
     if let reason = missing[.image], let sum = reason.sum ?? imageInPool(observed) {
@@ -103,8 +103,10 @@ extension WantedCluster {
 }
 
 extension [String: ObservedHypervisor] {
-  /// Returns the checksum of the base image in the pools that starts with `prefix`, or nil unless
-  /// exactly one matches.
+  /// Returns the checksum of the one base image in the storage pools whose checksum starts with
+  /// `prefix`.
+  ///
+  /// Returns nil if none or several match.
   func baseImage(prefix: String?) -> SHA256Sum? {
     let volumes = values.flatMap { $0.poolContents?.volumes ?? [] }
     let sums = Set(volumes.compactMap(Blueprint.baseImageChecksum)).filter {

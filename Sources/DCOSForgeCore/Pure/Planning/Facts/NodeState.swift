@@ -12,21 +12,25 @@ struct NodeState {
   /// This is true if the node could not be inspected, and its VM's metadata is trusted to show that
   /// DC/OS is installed.
   var isAssumedInstalled = false
-  /// If true, changes to the VM are applied during the rolling restart, rather than before the node
-  /// is prepared.
+  /// If true, changes to the VM wait for the rolling restart of the nodes.
+  ///
+  /// Otherwise they are applied before DC/OS's prerequisites are installed.
   var needsRollingRestart = false
   /// This is true if the node gets a new domain over its existing system disk.
   var reusesSystemDisk: Bool { restoredMetadata != nil }
-  /// This is the metadata for the new domain if the node reuses its system disk, and nil otherwise.
+  /// This is the ownership metadata for the node's new libvirt domain if that domain boots from the
+  /// node's existing system disk, and nil otherwise.
   var restoredMetadata: VMMetadata?
   let storage: NodeStorage
-  /// This says how the plan handles the node's missing disks.
+  /// This says how the plan handles any disks of the node that are missing from their storage
+  /// pools.
   ///
-  /// It stays `intact`, even if disks are missing, when the action planned for the VM takes
+  /// It stays `intact`, even if disks are missing, when another action planned for the VM takes
   /// precedence.
   private(set) var outcome = NodeStorage.Outcome.intact
   private var replacementError: ForgeError?
-  /// This is true if a reimage that keeps the node's data disks is planned or unfinished.
+  /// This is true if replacing the node's system disk while keeping its data disks is planned or
+  /// unfinished.
   var keepsDataDisks = false
   /// This is true if the node responds although no hypervisor runs its VM.
   let respondsWithoutVM: Bool
@@ -56,8 +60,8 @@ struct NodeState {
     guard let vm, !keepsDataDisks else { return }
     let isSelected = request.reimaging.contains(name)
     keepsDataDisks = isSelected || vm.metadata.isReimaging
-    // A reimage that left a broken installation is started again, because replacing the VM instead
-    // would mark the agent gone in Mesos.
+    // If replacing a node's system disk (a reimage) left a broken DC/OS installation, the disk is
+    // replaced again, because replacing the whole VM would mark the agent gone in Mesos.
     if isSelected
       || vm.metadata.isReimaging && brokenNodeRefusal != nil
         && storage.missing.allSatisfy({ $0.data == nil })
@@ -107,8 +111,8 @@ struct NodeState {
   /// This is true if the node's VM predates the node's latest wipe, and is about to be removed.
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
-  /// This is true if blank disks replace the node's missing disks, while the node keeps its
-  /// generation number and its other disks.
+  /// This is true if blank disks replace the node's missing disks, while the node keeps its other
+  /// disks and its wipe counter (generation) stays the same.
   var replacesDisks: Bool {
     let replacesSystemDisk = outcome == .newSystemDisk && !storage.hasCheckpoint
     return outcome == .newDataDisks || replacesSystemDisk
@@ -182,8 +186,10 @@ struct NodeState {
     } ?? []
   }
 
-  /// This is the refusal and the kind of problem if only a reimage can repair the node, and nil
-  /// otherwise.
+  /// This is the error to report, with the kind of problem, if the node is too broken to repair
+  /// without a new system disk.
+  ///
+  /// It is nil for any other node.
   var brokenNodeRefusal: (ForgeError, Problem.Kind)? {
     func refused(
       _ summary: String, _ observed: String
@@ -216,8 +222,8 @@ struct NodeState {
 extension [NodeState] {
   var masters: [NodeState] { filter { $0.node.role == .master } }
 
-  /// These are the same states, with `isAssumedInstalled` set for the uninspected nodes whose
-  /// metadata shows a finished installation.
+  /// These are copies of the node states in which each uninspected node is assumed to have DC/OS if
+  /// its VM's metadata shows a finished installation.
   var assumingInstalled: [NodeState] {
     func assuming(_ nodeState: NodeState) -> NodeState {
       var nodeState = nodeState
@@ -237,13 +243,13 @@ extension [NodeState] {
     }
     let members = map { $0.node.role == .bootstrap ? $0 : assuming($0) }
     // If any node needs to be installed, the bootstrap node is not assumed to be set up, because
-    // the installation must know what the bootstrap node serves.
+    // the installation must know which files that node serves.
     return members.contains { $0.installReason != nil } ? members : map(assuming)
   }
 
-  /// These are the `reachable` steps of the masters that this run starts.
+  /// These steps wait for SSH on the masters that this run starts.
   ///
-  /// A step that queries the masters must wait for them, or it would deadlock when only one step
+  /// A step that queries the masters must run after them, or it would deadlock when only one step
   /// may run at a time.
   var startingMasterSteps: [StepID] {
     filter { nodeState in

@@ -1,7 +1,7 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// Plans the trial task, which verifies that newly installed agents can run a task.
+/// Plans the test task (the trial), which verifies that newly installed agents can run a task.
 struct TrialPlanner {
   let request: Request
   let spec: ClusterSpec
@@ -55,6 +55,7 @@ extension Plan {
 extension LimitSpec {
   /// At most this many agents are tested at once, because Marathon allows only 100 deployments.
   package static let trialBatch = 40
-  /// Testing one batch of agents takes at most this long, even if every timeout expires.
+  /// Running test tasks on one batch of agents takes at most this long, even if every timeout
+  /// expires.
   package static let trialLimit = Duration.seconds(600)
 }

@@ -19,7 +19,8 @@ struct HypervisorPlanner {
     }
   }
 
-  /// Returns the steps that the named hypervisor's network and pool need.
+  /// Returns the steps that create, start or change the cluster's network and storage pool on the
+  /// named hypervisor, if any are needed.
   func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {
@@ -82,8 +83,8 @@ struct HypervisorPlanner {
     }
     if !found.isActive { return "the network is not active" }
     if inventory.owned.contains(where: \.record.lacksBridge) { return "its bridge is gone" }
-    // An agent that was removed from the cluster file keeps its static host entry until it is
-    // retired.
+    // An agent that was removed from the cluster file keeps its static host entry in the libvirt
+    // network until its VM is undefined.
     let departed = Set(inventory.departed.map(\.metadata.node))
     let hosts = found.hosts.filter {
       inventory.request.command.canRunStep(.retire) || !departed.contains($0.name)

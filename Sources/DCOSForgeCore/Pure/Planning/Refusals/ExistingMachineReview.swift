@@ -9,8 +9,8 @@ struct ExistingMachineReview {
   let spec: ClusterSpec
   let nodeStates: [NodeState]
 
-  /// These refusals name the existing machines that are not adopted, are clones of another node, or
-  /// run other workloads.
+  /// These refusals name each operator-provided machine that `adopt` has not claimed as its node,
+  /// that is a clone of another node, or that runs other workloads.
   var inspectionRefusals: [ForgeError] {
     let owners = machinesByID
     return nodeStates.flatMap { nodeState -> [ForgeError] in

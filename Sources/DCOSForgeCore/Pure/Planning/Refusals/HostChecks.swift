@@ -13,9 +13,10 @@ package struct HostCheck: Hashable, Sendable {
   }
 
   package let kind: Kind
-  /// This describes the values that were compared, such as the needed and the free memory.
+  /// This describes the values that the check compared, such as the needed and the free memory.
   package var seen: String
-  /// This is false if the values could not be read, as with an inactive pool.
+  /// This is false if the values that the check compares could not be read, as with an inactive
+  /// storage pool.
   package var isKnown = true
   package var refusals: [ForgeError] = []
   package var warnings: [String] = []
@@ -32,7 +33,7 @@ struct HostChecks {
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
 
-  /// Returns the refusals of every hypervisor that hosts one of these nodes.
+  /// Returns the reasons why the hypervisors cannot run these nodes' VMs.
   func refusals(starting nodeStates: [NodeState]) -> [ForgeError] {
     Set(nodeStates.map { inventory.placement[$0.node.name] }).sorted().flatMap {
       checks(nodeStates, on: $0).flatMap(\.refusals)
@@ -50,8 +51,8 @@ struct HostChecks {
     let own = nodeStates.filter {
       $0.node.existing == nil && inventory.placement[$0.node.name] == name
     }
-    // The memory of each node in this list is the amount that it needs in addition to its current
-    // use.
+    // These nodes need more memory on the hypervisor than they use now. Each one's `size.memory` is
+    // only the additional amount.
     let starting = own.compactMap { nodeState -> NodeSpec? in
       var node = nodeState.node
       switch nodeState.transition {
@@ -303,8 +304,8 @@ struct HostChecks {
     let relocate = Remedy.edit(
       "for a new cluster, set hypervisor.pool_path to a dedicated directory, such as "
         + "\(path)/\(identity.poolName)")
-    // Undefining the other pool is not the first advice if it is libvirt's default pool or belongs
-    // to another cluster.
+    // Undefining the pool that already uses the directory is not the first advice if it is
+    // libvirt's default pool or belongs to another cluster.
     let belongsToCluster =
       other.uuid == ClusterIdentity.uuid("pool", String(other.name.trimmingPrefix("dcosforge-")))
     let isInUse = ["default", "dcosforge-"].contains { other.name.hasPrefix($0) }

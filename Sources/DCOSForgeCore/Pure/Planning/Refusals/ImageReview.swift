@@ -1,11 +1,11 @@
 import ForgeModel
 import ForgeSupport
 
-/// This review refuses a changed base image until its rollout has begun, because the change may be
-/// an accident.
+/// Refuses a plan if the cluster file names another base image than the VMs use, because the change
+/// may be an accident.
 ///
-/// After that, a VM on another image only gets a warning, because the only master of a cluster can
-/// never be reimaged.
+/// Once the operator has begun to move nodes to the new image, a VM on another image only gets a
+/// warning, because the only master of a cluster can never get a new system disk.
 struct ImageReview {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]
@@ -30,15 +30,16 @@ struct ImageReview {
     return inventory.request.command == .repair || isUpgrading
       || inventory.owned.contains { $0.metadata.parts[.image] == image }
       || nodeStates.contains { nodeState in
-        // Only replacing a node begins the rollout of the image; adding a node does not.
+        // A new base image counts as being rolled out only if a node is replaced with it, not if a
+        // node is added.
         nodeState.transition.createsVM && !nodeState.reusesSystemDisk
           && (nodeState.vm != nil || blueprint.generation(nodeState.node) > 1
             || nodeState.keepsDataDisks)
       }
   }
 
-  /// Returns the command that reimages the node, or nil for a cluster's only master, which cannot
-  /// be reimaged.
+  /// Returns the command that gives the node a new system disk from the wanted base image, or nil
+  /// for a cluster's only master, which cannot get one.
   private func reimageRemedy(_ metadata: VMMetadata, naming name: String) -> Remedy? {
     if metadata.role == .master, inventory.spec.nodes(.master).count == 1 { return nil }
     return metadata.role.isAgent && !metadata.dataDisks.isEmpty ? .reimage(name) : .wipe(name)

@@ -39,7 +39,8 @@ struct ReimageRefusals {
     if let refusal = divergenceRefusal(vm) { return refusal }
     if nodeState.storage.missing.contains(where: { $0.data != nil }) {
       var refusal = MissingDiskReview(nodeState, inventory).error
-      // `repair` is not offered as a remedy, because it would only resume this reimage.
+      // `repair` is not offered as a remedy, because it would only resume the unfinished
+      // replacement of the system disk that is being refused here.
       if vm.metadata.pending.contains(.reimage) { refusal?.next = [.restoreVolume, .wipe(name)] }
       return refusal
     }
@@ -73,8 +74,10 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns the pending change of SSH user or port if listing the persistent volumes on the old
-  /// system disk failed, because the system on that disk may not accept the new login.
+  /// Returns the pending change of SSH user or port that may explain why the persistent volumes on
+  /// an agent's old system disk could not be listed.
+  ///
+  /// Returns nil unless that listing failed.
   private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
     guard case .failure? = nodeState.systemVolumes else { return nil }
     return nodeState.reimageChanges(to: blueprint).first {
@@ -82,8 +85,8 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns `remedies`, with a reimage that keeps the data disks added if such a reimage can apply
-  /// the changes.
+  /// Returns `remedies`, plus the advice to replace only the node's system disk and keep its data
+  /// disks, if that can apply the pending VM changes.
   func offeringReimage(in remedies: [Remedy], _ nodeState: NodeState) -> [Remedy] {
     let wanted = blueprint.metadata(nodeState.node)
     // Saving the agent's checkpoint needs an SSH login.

@@ -14,7 +14,7 @@ package struct AttributeUpdate: Sendable {
   package let names: Set<String>
   /// This is the agent's new zone if its VM has moved to another hypervisor, and otherwise nil.
   package let zone: String?
-  /// This is true if an interrupted change has already written attributes to the node.
+  /// This is true if an interrupted run has already written changed Mesos attributes to the node.
   package let isPartlyApplied: Bool
 
   /// Computes the update for one agent.
@@ -31,8 +31,8 @@ package struct AttributeUpdate: Sendable {
     // An imported agent that dcosforge did not install does not get the automatic `host` attribute.
     let hasHost = spec.imported == nil || applied?.values["host"] == [host]
     if wanted.values["host"] == nil, hasHost, !host.isEmpty { wanted.values["host"] = [host] }
-    // Releases up to 0.1.0 recorded the applied attributes only in the VM's metadata, without the
-    // automatic `host`.
+    // dcosforge 0.1.0 and earlier recorded an agent's applied Mesos attributes only in the VM's
+    // metadata, and without the `host` attribute that dcosforge adds.
     if applied == nil, let metadata = vm?.metadata {
       applied = AgentAttributes(metadata.parts[.attributes] ?? "")
       if applied?.values["host"] == nil, !host.isEmpty {
@@ -40,8 +40,8 @@ package struct AttributeUpdate: Sendable {
           configuredHosts?.allSatisfy(isHost) == true ? configuredHosts : [host]
       }
     }
-    // The names from an unfinished attribute change are included, so that such a change is undone
-    // if the cluster file has been reverted since.
+    // The attribute names that an interrupted run was changing are included, so that its change is
+    // undone if the cluster file has been reverted since.
     let pending = (record.pending ?? "").split(separator: ";").map(String.init)
     let names = wanted.names(differingFrom: applied ?? wanted).union(pending)
     isPartlyApplied = !AgentAttributes(record.configured).names(differingFrom: applied ?? wanted)

@@ -40,8 +40,8 @@ struct DriftReview {
     agentList?.unlisted(in: spec, leaving: leaving) ?? []
   }
 
-  /// This refusal is set if the upgrade would undo changes that were made outside dcosforge, unless
-  /// the operator passes `--accept-risk`.
+  /// This refusal is set if an upgrade would undo DC/OS configuration changes that were made
+  /// outside dcosforge, unless the operator passes `--accept-risk`.
   var refusal: ForgeError? {
     let drift = drift(of: upgrade.nodes)
     guard !drift.isEmpty, !blueprint.request.acceptsRisk else { return nil }

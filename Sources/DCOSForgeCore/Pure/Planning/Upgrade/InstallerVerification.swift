@@ -24,7 +24,8 @@ package struct InstallerVerification: Equatable, Sendable {
     for (path, script) in genconf.originalScripts {
       if let path = Self.genconfPath(path) { files[path] = script }
     }
-    // The directory of check programs must exist for the generator, even if it is empty.
+    // `dcos_generate_config.sh` needs the directory of custom check programs to exist, even if it
+    // is empty.
     let directory =
       node.about.packages.contains("/custom-check-bins--")
       ? Self.genconfPath(genconf.values["custom_check_bins_dir"] ?? "genconf/check_bins") : nil
@@ -45,8 +46,10 @@ package struct InstallerVerification: Equatable, Sendable {
 }
 
 extension Blueprint {
-  /// Returns a refusal if the wipe would erase the last nodes that the installer can be recovered
-  /// from, while the recovered installer has never run.
+  /// Returns a refusal if the DC/OS installer was rebuilt from a node's packages and has never run,
+  /// and the wipe would erase the last nodes that have DC/OS.
+  ///
+  /// No node would then be left to verify the installer against, or to rebuild it from.
   func unverifiedInstallerRefusal(wiping nodes: Set<NodeName>, _ observed: ObservedCluster)
     -> ForgeError?
   {

@@ -87,7 +87,8 @@ struct SimulatedHealth: Hashable {
   /// Returns true if a fault replaces or removes the node's health records of this kind.
   func hides(_ kind: String) -> Bool { overrides.contains { $0.kind == kind } }
 
-  /// This is the output of the health script, without the final timestamp line and end marker.
+  /// This is the simulated output of the node's health check script, without the final timestamp
+  /// line and end marker.
   var text: String {
     var text = overrides.filter { !$0.json.isEmpty }.map { $0.json + "\n" }.joined()
     var records = request.role == .bootstrap ? host : host + member
@@ -102,7 +103,8 @@ struct SimulatedHealth: Hashable {
 
   // MARK: records
 
-  /// These records describe the node's operating system rather than DC/OS's services.
+  /// These lines of the simulated health report describe the node's operating system rather than
+  /// DC/OS's services.
   private var host: [HealthReport.Record] {
     [
       .installation(installation), .clock(clock),
@@ -118,7 +120,7 @@ struct SimulatedHealth: Hashable {
     ]
   }
 
-  /// These records describe DC/OS's services on a master or an agent.
+  /// These lines of the simulated health report describe DC/OS's services on a master or an agent.
   private var member: [HealthReport.Record] {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }

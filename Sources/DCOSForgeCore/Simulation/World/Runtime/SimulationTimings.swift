@@ -15,7 +15,7 @@ package struct SimulationTimings: Hashable, Sendable {
   package var clockSync = Duration.seconds(3)...(.seconds(40))
   /// Installing one prerequisite takes this long.
   package var prerequisite = Duration.milliseconds(200)...(.seconds(12))
-  /// Removing a VM's identity from its disk, so that the disk can serve as the base of new VMs,
+  /// Turning a VM's disk into a template for new VMs, by removing its machine-specific identity,
   /// takes this long.
   package var seal = Duration.milliseconds(500)...(.seconds(5))
   /// This is the time from the start of a guest's shutdown until the VM is off.

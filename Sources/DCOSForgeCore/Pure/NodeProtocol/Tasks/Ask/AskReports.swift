@@ -39,7 +39,7 @@ struct MesosSummary {
     var hostname: String?
     var active: Bool?
     var used: MesosResources
-    /// This counts the tasks that have not finished, and is nil if Mesos reports an invalid count.
+    /// This counts the framework's unfinished tasks, and is nil if Mesos reports an invalid count.
     var tasks: Int?
 
     init(from decoder: any Decoder) throws {
@@ -80,7 +80,9 @@ struct MesosSummary {
   var slaves: [Slave]
   var frameworks: [Framework]
 
-  /// Throws a `step` error if the report contains no valid summary from the Mesos leader.
+  /// Extracts the Mesos leader's `state-summary` from the output of a node's script.
+  ///
+  /// Throws a `step` error if the output contains no valid one.
   init(_ report: NodeReport, of action: String, on node: NodeSpec) throws(ForgeError) {
     let reading = try report.answer(to: .summary, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
@@ -138,7 +140,9 @@ package struct NodesReport: Hashable, Sendable {
     /// The host name is the one that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// Mesos assigned this ID, which is nil if Mesos reports none.
+    /// Mesos assigned this ID to the master or agent.
+    ///
+    /// It is nil if Mesos reports none.
     package var id: String?
     package var kind: Kind
     /// This tells whether Mesos considers the agent active, and is nil for masters.
@@ -274,7 +278,6 @@ package struct ServicesReport: Hashable, Sendable {
   }
 
   package var leader: String
-  /// The services are sorted by name.
   package var services: [Service]
 
   /// Parses the response to ``ClusterQuery/services``.

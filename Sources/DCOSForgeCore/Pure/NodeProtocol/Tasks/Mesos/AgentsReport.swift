@@ -25,7 +25,8 @@ package struct AgentsReport: Hashable, Sendable {
     package var isActive: Bool
     /// A deactivated agent gets no new tasks until an operator reactivates it.
     package var isDeactivated = false
-    /// This is nil unless the agent is draining or drained.
+    /// This is the state of the agent's Mesos drain, or nil unless the agent is draining or
+    /// drained.
     package var drain: DrainState?
     /// This is true if the agent has the `AGENT_DRAINING` capability, which Mesos 1.9 (DC/OS 2.0)
     /// introduced.
@@ -75,9 +76,13 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// Describes whether an agent has joined the cluster.
   package enum Standing: Hashable, Sendable {
-    /// The leader lists the agent as active and with resources, as the text describes.
+    /// The Mesos leader lists the agent as active and with resources.
+    ///
+    /// The string describes that listing for the operator.
     case joined(String)
-    /// The agent has not joined yet, and the text describes what was observed.
+    /// The agent has not joined the cluster yet.
+    ///
+    /// The string tells the operator what was observed instead.
     case notYet(String)
   }
 
@@ -124,7 +129,10 @@ package struct AgentsReport: Hashable, Sendable {
       var capabilities: [String]?
       var reserved: [String: [ReservedResource]]?
 
-      /// The address is taken from the PID, because an operator may have changed the host name with
+      /// This is the agent's IP address, taken from its libprocess PID, or its host name if the PID
+      /// has none.
+      ///
+      /// The PID is preferred because an operator may have changed the host name with
       /// `MESOS_HOSTNAME`.
       var address: String {
         let host = pid?.split(separator: "@").last?.prefix { $0 != ":" }
@@ -144,11 +152,14 @@ package struct AgentsReport: Hashable, Sendable {
     }
     var entries: [Entry]
     var slaves: [Slave] { entries.compactMap(\.slave) }
-    /// Only Mesos 1.2 and later report these agents.
+    /// These agents are in the master's registry but have not reregistered since a failover.
+    ///
+    /// Only Mesos 1.2 and later report them.
     var awaited: [Awaited]?
   }
 
-  /// These two record kinds carry the leader's response to `GET_MASTER` and its list of agents.
+  /// These two names label the lines of script output that carry the Mesos leader's response to
+  /// `GET_MASTER` and its list of agents.
   private static let master = "master"
   private static let slaves = "slaves"
 
@@ -215,7 +226,8 @@ package struct AgentsReport: Hashable, Sendable {
     awaited = answer.awaited?.compactMap(\.hostname) ?? []
   }
 
-  /// Returns the output that the node script would print for these responses.
+  /// Returns the output that the agent-listing script would print for these responses of the Mesos
+  /// leader.
   package static func text(master proof: HTTPResult, slaves list: HTTPResult) -> String {
     NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }

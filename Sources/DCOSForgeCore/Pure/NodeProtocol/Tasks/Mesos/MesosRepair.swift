@@ -4,18 +4,22 @@ package import ForgeModel
 /// An operation that ``NodeTask/repairMesos(_:)`` performs, which prints a ``MaintenanceReport``
 /// unless noted otherwise.
 package enum MesosRepair: Hashable, Sendable {
-  /// Prints the words `tasks` and `reservations` if the agent has any, without changing anything.
+  /// Prints the word `tasks` if the agent has tasks, and `reservations` if it has reserved
+  /// resources, without changing anything.
   case inspectAgent
   /// Lets an agent without tasks register with a new ID.
   case resetAgent(NodeRole)
-  /// Archives a master's replica of the replicated log at ``archivePath``, while its Mesos master
-  /// is stopped.
+  /// Archives a master's replica of Mesos's replicated log at ``archivePath``, while its Mesos
+  /// master is stopped.
   case packLog
-  /// Replaces an empty replica of the replicated log with the archive at ``archivePath``.
+  /// Replaces a master's empty replica of Mesos's replicated log with the archived copy at
+  /// ``archivePath``.
   case installLog
-  /// Deletes the archive at ``archivePath``.
+  /// Deletes the archive of Mesos's replicated log from the node.
   case discardLog
-  /// Prints ``SystemVolumes``, given the data disks' mount points, without changing anything.
+  /// Lists the persistent volumes on an agent's system disk, without changing anything.
+  ///
+  /// `mounts` contains the data disks' mount points. The output is parsed as ``SystemVolumes``.
   case listVolumes(mounts: [String])
   /// Stops an agent, keeps it stopped across reboots, and archives its checkpoint at
   /// ``checkpointPath``.

@@ -50,7 +50,8 @@ package struct MesosSettings: Hashable, Sendable {
     self = settings
   }
 
-  /// Returns the changes that restore these settings on a cluster that currently has `live`.
+  /// Returns the changes that restore these backed-up Mesos settings on a cluster whose current
+  /// settings are `live`.
   ///
   /// Roles that only `live` has are left unchanged, as are machines that it already schedules for
   /// maintenance.

@@ -25,7 +25,8 @@ package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   /// This is the observed value, or the end of the failed command's output.
   package var detail: String
 
-  /// The cause is `yum` if a yum transaction failed, which a mirror may have caused.
+  /// The cause is `yum` if a yum transaction failed, in which case a package mirror may be at
+  /// fault.
   package var cause: String?
 
   /// This is true if the prerequisite still has to be fixed.

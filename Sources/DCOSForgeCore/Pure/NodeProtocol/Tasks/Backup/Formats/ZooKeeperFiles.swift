@@ -45,8 +45,8 @@ struct ZooKeeperSnapshot {
   }
 
   var hasMagic: Bool { head.elementsEqual("ZKSN".utf8) }
-  /// This is true if the file ends with the `/` marker, without which a server does not try to load
-  /// it.
+  /// This is true if the snapshot ends with the `/` marker, without which ZooKeeper does not try to
+  /// load it.
   var isSealed: Bool { Self.isSeal(trailer.bytes) }
   var isIntact: Bool { hasValidChecksum && tree.isComplete }
   /// This is true if the checksum matches but not even the root znode could be parsed, which
