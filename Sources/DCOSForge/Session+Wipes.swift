@@ -46,7 +46,8 @@ extension Session {
     guard keys.hosts[node.name]?.generation ?? 1 > 1, let endpoint = keys.endpoint(node, spec.ssh),
       let shell = try? context(identity: user).shell
     else { return }
-    // Query libvirt only if the node cannot be reached with its current host key.
+    // Look in libvirt for an unfinished wipe only if the node cannot be reached with its current
+    // host key.
     if let connection = try? await shell.connect(to: endpoint, timeout: .seconds(3)) {
       return await connection.close()
     }

@@ -68,7 +68,7 @@ import Testing
     }
   }
 
-  @Test func verdictDependsOnTheDCOSVersionOption() async throws {
+  @Test func validateAcceptsOrRejectsTheSameConfigDependingOnTheDCOSVersionOption() async throws {
     try await Executable.withGenconf(Self.good + "enable_ipv6: 'false'\n") { tool in
       let words = ["validate", "--genconf", "g", "-o", "json", "--dcos-version"]
       for (release, verdict) in [("1.11.13", "accepted"), ("1.13.9", "rejected")] {
@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func validateDoesNotReportValidWhenTheUpgradeIsRefused() async throws {
+  @Test func validateFailsIfUpgradingFromTheVersionGivenWithFromIsNotAllowed() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       #expect(try await tool.run("validate").standardOutput.hasPrefix("dcosforge.yaml: valid, "))
@@ -131,7 +131,7 @@ import Testing
   }
 
   /// `plan` must report the error before it connects to the hypervisor, whose URI is invalid here.
-  @Test func planRejectsConfigurationThatDCOSWouldReject() async throws {
+  @Test func planRejectsAConfigYAMLThatTheDCOSInstallerWouldReject() async throws {
     try await Executable.withGenconf(Self.bad) { tool in
       try tool.writeArtifacts()
       let file = """
@@ -147,8 +147,8 @@ import Testing
     }
   }
 
-  /// Both errors must be reported before dcosforge connects to the hypervisor, which would fail
-  /// with exit code 4.
+  /// The invalid image and the empty installer must both be reported before dcosforge connects to
+  /// the hypervisor, which would fail with exit code 4.
   @Test func planReportsInvalidImageAndInstallerTogether() async throws {
     try await Executable.withGenconf(Self.good) { tool in
       try tool.write("<html>", to: "image")

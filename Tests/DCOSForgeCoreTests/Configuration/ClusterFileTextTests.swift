@@ -91,7 +91,7 @@ import Testing
 }
 
 @Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
-  @Test func readerAcceptsAndRejectsTheSchemaSampleFilesAsExpected() {
+  @Test func clusterFileReaderAcceptsTheValidSampleFilesAndRejectsTheInvalidOnes() {
     for file in SampleFiles.schemaCases {
       #expect(readClusterFile(file.text).hasErrors == !file.isGood, "\(file.text)")
     }

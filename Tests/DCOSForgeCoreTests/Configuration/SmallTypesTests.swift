@@ -41,7 +41,7 @@ import Testing
     ("a[0001-100]", "0001-0100"), ("a[01-100]", "001-100"), ("a[1-001]", "001-001"),
     ("a[7-3]", "3-7"),
   ])
-  func malformedRangeErrorSuggestsTheCorrectSpelling(_ text: String, _ right: String) {
+  func errorForAMalformedNodeRangeSuggestsTheCorrectSpelling(_ text: String, _ right: String) {
     let fault = #expect(throws: NodeSet.Fault.self) { try NodeSet(text) }
     #expect(fault?.reason.hasSuffix(": use \(right)") == true)
   }

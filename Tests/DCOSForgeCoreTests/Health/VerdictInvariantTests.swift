@@ -69,7 +69,8 @@ import Testing
     if release == "2.2" {
       faults += blocks(masters, masters, [2380, 26257]) + blocks(masters + agents, masters, [2379])
     }
-    // The stride is coprime to the lengths of the port lists, so the sample covers different ports.
+    // Sample every fifth blocked network path. Five is coprime to the lengths of the port lists, so
+    // the sample covers different ports.
     faults = TestSize.every(5, of: faults)
     #expect(
       try faults.compactMap { try statusMistake($0, on: site) } == [], "of \(faults.count) faults")

@@ -16,8 +16,10 @@ import Testing
 @Suite(.limited(.cpu)) struct NodeNumberTests {
   private static let node = Samples.spec.nodes(.master)[1]
 
-  /// Replaces `printed` with `wild` in the second master's output, and returns the health of
-  /// `component` on that master, or nil if it is OK.
+  /// Replaces the text `printed` with the invalid text `wild` in the second master's health script
+  /// output.
+  ///
+  /// Returns the resulting health of `component` on that master, or nil if it is OK.
   private func part(
     _ component: HealthComponent, _ printed: String, instead wild: String
   ) throws -> ComponentHealth? {
@@ -44,14 +46,14 @@ import Testing
   }
 
   @Test(arguments: ["1e300", "-1", "1e400", "9223372036854775808", #""NaN""#])
-  func invalidClockErrorMakesClockCheckUnknown(_ wild: String) throws {
+  func invalidClockErrorEstimateFromANodeMakesItsClockCheckUnknown(_ wild: String) throws {
     let clock = try part(
       .clock, #""errorMilliseconds":1,"#, instead: #""errorMilliseconds":\#(wild),"#)
     #expect(clock?.state == .unknown && clock?.evidence == "was not read")
   }
 
   @Test(arguments: ["-9223372036854775808", "9223372036854775807", "1e300", "-1"])
-  func invalidTimestampMakesClockCheckUnknown(_ wild: String) throws {
+  func invalidTimestampFromANodeMakesItsClockCheckUnknown(_ wild: String) throws {
     let clock = try part(.clock, #""began":1500"#, instead: #""began":\#(wild)"#)
     #expect(clock?.state == .unknown && clock?.evidence == "was not read")
   }
@@ -94,12 +96,13 @@ import Testing
     "9999999999-01-01T00:00:00Z x", "9223372036854775808-01-01T00:00:00Z x",
     "0001-01-01T00:00:00Z x", "2024-01-01T00:00:00.-1Z x", "2024-99-99T99:99:99Z x",
   ])
-  func containerLogNeverYieldsAnOutOfRangeTimestamp(_ line: String) {
+  func parsingAContainerLogNeverYieldsAnOutOfRangeTimestamp(_ line: String) {
     let (entries, _) = LogReport.entries(in: line + "\n", of: Self.node.name, container: "web")
     #expect(entries.allSatisfy { NodeNumbers.EpochMicroseconds.range.contains($0.microseconds) })
   }
 
-  /// The last line is not counted if the output limit truncated it, which status 141 indicates.
+  /// A broken last line does not count as unreadable if the output size limit cut it off, which
+  /// exit status 141 (SIGPIPE) indicates.
   @Test func unreadableLogLinesAreCounted() {
     func unreadable(_ text: String) -> Int {
       LogReport.entries(in: text, of: Self.node.name).reading.unreadable
@@ -116,14 +119,14 @@ import Testing
   @Test(arguments: [
     "9223372036854775807", "9223372036854775808", "-1", "-9223372036854775808", "1e300", "NaN",
   ])
-  func downloadWithInvalidAnnouncedSizeIsRejected(_ size: String) {
+  func downloadIsRejectedIfTheNodeAnnouncesAnInvalidFileSize(_ size: String) {
     var incoming = IncomingFile()
     let piece = try? incoming.take(.standardOutput(Array("\(size) 644\nx".utf8)))
     let file = incoming.file
     #expect(piece == nil && file == nil)
   }
 
-  @Test func copyProgressHandlesTheLargestAllowedFileSize() {
+  @Test func copyProgressShowsCorrectFiguresForTheLargestAllowedFileSize() {
     let size = NodeNumbers.Size.range.upperBound
     #expect(
       CopyProgress.line(nodes: 1, done: size / 2, total: size)

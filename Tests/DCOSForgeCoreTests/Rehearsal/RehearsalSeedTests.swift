@@ -17,7 +17,8 @@ import Testing
 @Suite(.limited(.cpu)) struct RehearsalSeedTests {
   /// The wipe is canceled after it is recorded as pending but before its first step.
   ///
-  /// The `up` that resumes it takes down every master, which the invariants must allow.
+  /// The `up` that resumes it takes down every master, which the simulation must not flag as an
+  /// unsafe loss of the quorum.
   @Test func upResumesAWipeOfAllNodesThatWasCanceledBeforeItsFirstStep() {
     let all = Samples.spec.nodes.map(\.name)
     let simulationRun = Simulated.rehearsal.simulate(
@@ -67,7 +68,7 @@ import Testing
 
   /// After `virsh save` suspends a master, dcosforge refuses to resize that master while the others
   /// elect a leader, because they have no quorum.
-  @Test func simulationWaitsForALeaderElectionAfterVirshSaveOfAMaster() {
+  @Test func simulatedOperatorWaitsOutALeaderElectionAfterVirshSaveOfAMaster() {
     let runs = Samples.spec.nodes(.master).map { master in
       var scenario = Scenario(seed: 5157, of: .healthy)
       scenario.accident = .virsh(.save, master.name)
@@ -78,7 +79,7 @@ import Testing
   }
 
   /// A run cannot notice a power cut after its health check, so the next `up` has a VM to start.
-  @Test func nextUpRepairsAPowerCutThatFollowsTheHealthCheck() throws {
+  @Test func nextUpStartsAVMThatLostPowerJustAfterThePreviousUpsHealthCheck() throws {
     let rehearsal = Simulated.rehearsal
     let end = try #require(rehearsal.trial(Scenario(seed: 1)).commandRuns.first).elapsed
     let scenario = Scenario(
@@ -90,22 +91,22 @@ import Testing
     }
   }
 
-  /// The first `up` must itself handle a power cut that precedes its health check.
+  /// The first `up` must itself recover from a power cut that precedes its final health check.
   ///
-  /// Only a later power cut may leave changes for the next `up`.
-  @Test func firstUpHandlesAPowerCutThatPrecedesTheHealthCheck() {
+  /// Only a later power cut may leave work for the next `up`.
+  @Test func firstUpEndsHealthyDespiteAPowerCutBeforeItsFinalHealthCheck() {
     let run = Simulated.rehearsal.trial(
       Scenario(seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: .zero)]))
     #expect(run.violation == nil && run.timeToHealthy == run.commandRuns[0].elapsed)
   }
 
   @Test(arguments: ["1.11.13", "2.2.1"])
-  func reimageRecoversWhenKilledAfterAnyOfItsMutations(version: String) {
+  func clusterRecoversFromAnAgentReimageThatIsKilledAfterAnyOfItsChanges(version: String) {
     var spec = Samples.spec
     spec.dcos.version = Samples.must(DCOSVersion(version))
     let rehearsal = Rehearsal(spec)
-    // The first 24 mutations are sampled separately, because most later ones only install
-    // prerequisites.
+    // Sample the kill points among the first 24 changes separately, because most later changes only
+    // install prerequisites.
     for change in TestSize.sample(1...24) + TestSize.sample(25...70) {
       let run = rehearsal.simulate(
         Scenario(
@@ -173,12 +174,13 @@ import Testing
     #expect(started.filter { $0 == .machine || $0 == .upgradeGate } == [.machine, .upgradeGate])
   }
 
-  /// A wipe that is killed after its last change, but before it increments the generation, must not
-  /// count as finished.
+  /// A wipe that is killed after its last change to the cluster, but before it increments the
+  /// node's wipe counter, must not count as finished.
   ///
-  /// Otherwise the next `up` would recreate a disk that has already booted, with the old host key.
+  /// Otherwise the next `up` would recreate a disk that has already booted, with the old SSH host
+  /// key.
   @Test(arguments: ["lxb002", "lxzk01"])
-  func wipeRecoversWhenKilledAfterAnyOfItsMutations(node: String) {
+  func clusterRecoversFromAWipeThatIsKilledAfterAnyOfItsChanges(node: String) {
     var kills = 0
     for change in 1...9 {
       let scenario = Scenario(

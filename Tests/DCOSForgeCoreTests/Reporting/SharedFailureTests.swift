@@ -23,7 +23,7 @@ import Testing
     "a", "lxb00[1-3],lxzk01", "n[08-11,13]", "n[1,3-4]", "n10,n9", "n,n[0-1]", "r1n[1-2],r2n1",
     "n1234567890[1-2]",
   ])
-  func nodeSetNotationRoundTrips(_ text: String) throws {
+  func nodeSetTextIsUnchangedAfterExpandingItToNamesAndFormattingItAgain(_ text: String) throws {
     #expect(try NodeSet(text).names.reversed().nodeSet == text)
   }
 

@@ -14,7 +14,7 @@ import Testing
   @Test(arguments: [
     "", "x", "two\nlines\n", "\u{1E}", "\u{1E}0123456789abcdeF 3\n", "\u{1E}\u{1E}",
   ])
-  func readerFindsFrameMarkersForAnyChunkSize(_ body: String) {
+  func commandStartAndEndMarkersAreFoundHoweverTheOutputIsSplitIntoChunks(_ body: String) {
     let bytes = frame(body, noise: "Welcome\n\u{1E}")
     for size in 1...bytes.count {
       var reader = FrameReader(nonce: nonce)
@@ -30,14 +30,14 @@ import Testing
     }
   }
 
-  @Test func markerWithoutAValidNumberIsTreatedAsOutput() {
+  @Test func endMarkerWithAnInvalidExitStatusIsTreatedAsCommandOutput() {
     var reader = FrameReader(nonce: nonce)
     let body = "\u{1E}\(nonce) 123456789012345\n"
     #expect(reader.feed(frame(body)) == Array(body.utf8))
     #expect(reader.status == 7)
   }
 
-  @Test func outputFrameDoesNotEndUntilItsClosingMarkerIsComplete() {
+  @Test func commandDoesNotCountAsFinishedUntilItsEndMarkerHasFullyArrived() {
     let bytes = frame("body")
     for count in 0..<(bytes.count - "late".utf8.count) {
       var reader = FrameReader(nonce: nonce)
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func outputBeforeTheOpeningMarkerIsCappedAt2048Bytes() {
+  @Test func textThatPrecedesACommandsStartMarkerIsKeptOnlyUpTo2048Bytes() {
     var reader = FrameReader(nonce: nonce)
     for _ in 0..<100 { _ = reader.feed([UInt8](repeating: 65, count: 1000)) }
     #expect(reader.noise.count == 2048)
@@ -87,13 +87,13 @@ import Testing
     #expect(mismatch(greeting(macs: ["hmac-sha2-256-etm@openssh.com"])) != nil)
   }
 
-  @Test func parserRecognizesNonSSHResponsesAndBareBanners() {
+  @Test func sshGreetingParserDistinguishesAnSSHBannerFromHTTPOrAnEmptyResponse() {
     #expect(ServerOffer.read(Array("HTTP/1.1 400 Bad\r\n\r\n".utf8)) == .other("HTTP/1.1 400 Bad"))
     #expect(ServerOffer.read([]) == .other(""))
     #expect(ServerOffer.read(Array("SSH-2.0-x\r\n".utf8)) == .banner("SSH-2.0-x"))
   }
 
-  @Test func truncatedOrCorruptGreetingsDoNotCrashTheParser() {
+  @Test func truncatedOrCorruptSSHServerGreetingsDoNotCrashTheParser() {
     let whole = greeting()
     var numbers = SeededNumbers(seed: 2)
     for count in 0..<whole.count {

@@ -65,7 +65,7 @@ import Testing
   }
 
   @Test(arguments: StepKind.allCases.filter { $0 != .adopt })
-  func catalogListsInputAndOutputOfEachStep(_ kind: StepKind) throws {
+  func stepCatalogNamesTheInputAndOutputThatEachStepActuallyHas(_ kind: StepKind) throws {
     let step = try Self.runner(on: SimulatedCluster(seed: 1))
       .step(for: step(StepID(kind, Samples.name("lxb001"))))
     let fields = Mirror(reflecting: step).children.map(\.value)

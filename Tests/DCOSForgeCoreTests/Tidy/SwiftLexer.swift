@@ -8,7 +8,7 @@ struct Token: Hashable {
   /// The text is a word without backticks, one ASCII symbol, or a string's content without its
   /// interpolations.
   var text: String
-  /// Line numbers start at 1.
+  /// This is the token's line number, starting at 1.
   var line: Int
   /// This is true if whitespace or a comment precedes the token.
   var followsWhitespace = false

@@ -4,13 +4,13 @@ import Testing
 /// enforce.
 @Suite struct TidyTests {
   @Test(arguments: TidyRule.all)
-  func repositoryHasNoViolationsOfRule(_ rule: TidyRule) throws {
+  func repositoryFollowsEachSourceCodeConvention(_ rule: TidyRule) throws {
     let findings = rule.findings(try Repository.here.get())
     guard !findings.isEmpty else { return }
     Issue.record("\(findings.map(\.description).joined(separator: "\n"))")
   }
 
-  @Test func repositoryScanFindsSourcesTestsAndDocs() throws {
+  @Test func scanForConventionViolationsIncludesSourcesTestsAndDocs() throws {
     let repository = try Repository.here.get()
     #expect(repository.swift(under: "Sources").count > 200)
     #expect(repository.swift(under: "Tests").contains { $0.path.hasSuffix("TidyTests.swift") })

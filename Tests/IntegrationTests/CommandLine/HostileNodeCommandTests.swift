@@ -21,7 +21,8 @@ struct HostileNodeCommandTests {
   /// Its libraries account for 30 MiB.
   private static let memoryLimit = 100 << 10
 
-  /// These are the hostile responses with which `logs` is tested.
+  /// These are the kinds of malformed or excessive node output with which the `logs` command is
+  /// tested.
   ///
   /// A silent node is excluded because `logs` would wait for its whole timeout.
   /// `HostileJournalTests` covers that case with a virtual clock.

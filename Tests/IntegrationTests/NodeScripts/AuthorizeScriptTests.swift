@@ -44,7 +44,7 @@ import Testing
     )
   }
 
-  @Test func keyIsAppendedOnceAfterExistingKeys() async throws {
+  @Test func sshKeyIsAppendedToAuthorizedKeysOnlyOnceAndExistingKeysAreKept() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "# theirs\nssh-rsa AAAA other\n")
     #expect(try await authorize(sandbox) == "added")
@@ -58,7 +58,7 @@ import Testing
     #expect(sandbox.read(Self.file) == text)
   }
 
-  @Test func scriptReportsThatMachineIsAlreadyClaimedByAnotherCluster() async throws {
+  @Test func authorizingAKeyReportsAMachineOfAnotherClusterAsAlreadyClaimed() async throws {
     let sandbox = try sandbox()
     let claim = "one metal1 10.1.1.49"
     #expect(try await authorize(sandbox, claim: claim) == "added")
@@ -73,7 +73,7 @@ import Testing
     #expect(other.read(Self.file) == nil)
   }
 
-  @Test func keyStartsNewLineWhenFileLacksFinalNewline() async throws {
+  @Test func addedKeyStartsOnANewLineIfAuthorizedKeysLacksAFinalNewline() async throws {
     let sandbox = try sandbox()
     try sandbox.write(Self.file, "ssh-rsa AAAA other")
     #expect(try await authorize(sandbox) == "added")
@@ -95,8 +95,11 @@ import Testing
     #expect(try mode(sandbox, Self.file).mode == 0o600)
   }
 
-  /// sshd's `StrictModes` checks the owner of the directory and of the file.
-  @Test(.needs(.root)) func createdDirectoryAndFileAreOwnedByTargetAccount() async throws {
+  /// Ownership matters because sshd's `StrictModes` checks the owner of `~/.ssh` and of
+  /// `authorized_keys`.
+  @Test(.needs(.root)) func newSSHDirectoryAndAuthorizedKeysFileAreOwnedByTheLoginUser()
+    async throws
+  {
     let sandbox = try sandbox()
     #expect(try await authorize(sandbox, account: "forge") == "added")
     for path in ["home/forge/.ssh", "home/forge/.ssh/authorized_keys"] {
@@ -105,7 +108,7 @@ import Testing
     #expect(sandbox.read(Self.file) == nil)
   }
 
-  @Test func scriptFailsForUnknownAccount() async throws {
+  @Test func authorizingAKeyFailsIfTheUserAccountDoesNotExist() async throws {
     let sandbox = try sandbox()
     let error = try await #require(throws: ForgeError.self) {
       _ = try await authorize(sandbox, account: "nobody-here")
@@ -126,8 +129,8 @@ import Testing
     #expect(sandbox.read(Self.file + ".dcosforge") == nil)
   }
 
-  /// Under SELinux, sshd can read only files that have the correct label.
-  @Test func scriptRestoresSELinuxLabelsOfKeyFiles() async throws {
+  /// Under SELinux, sshd can read `authorized_keys` only if it has the correct label.
+  @Test func authorizingAKeyRestoresTheSELinuxLabelsOfTheKeyFiles() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/restorecon", "echo \"restorecon $*\" >>/var/stub/calls\n")
     #expect(try await authorize(sandbox) == "added")

@@ -63,9 +63,10 @@ import Testing
     ),
   ]
 
-  /// The script only looks up a route and sends no packets, so no other host has to be up.
+  /// The `ip-detect` script only looks up a route and sends no packets, so no other host has to be
+  /// up.
   @Test(.needs(.sandbox), arguments: networks.indices)
-  func shippedScriptFindsAddressInUnusualNetworkSetups(_ index: Int) async throws {
+  func shippedIPDetectPrintsTheNodesAddressInUnusualNetworkSetups(_ index: Int) async throws {
     let (what, before) = Self.networks[index]
     // The sandbox starts with the first master's address, which an agent would not have.
     let runs = try await run(shipped(), before: "ip address del 10.1.1.49/32 dev lo\n" + before)
@@ -79,19 +80,20 @@ import Testing
       "", interface("eth0", "192.168.7.2/24"),
       interface("eth0", "10.1.1.14/24") + "ip link set eth0 down\n",
     ])
-  func shippedScriptFailsAndPrintsNothingWithoutRouteToMasters(_ before: String) async throws {
+  func shippedIPDetectFailsAndPrintsNothingWithoutARouteToTheMasters(_ before: String) async throws
+  {
     let runs = try await run(shipped(), before: "ip address del 10.1.1.49/32 dev lo\n" + before)
     #expect(runs.last?.status != 0 && runs.last?.output == [], "\(runs)")
   }
 
   @Test(.needs(.sandbox))
-  func shippedScriptPrintsNodeAddressOnEveryRun() async throws {
+  func shippedIPDetectPrintsTheNodesAddressOnEveryRun() async throws {
     let text = try shipped()
     #expect(IPDetectScript.findings(Array(text.utf8)) == [])
     let runs = try await run(text)
     #expect(DetectIPReport(runs: runs).findings(planned: planned) == [], "\(runs)")
     #expect(runs.count >= 2, "one answer does not show that it stays the same")
-    // Without a route, the script must fail instead of printing an address.
+    // Without a route to the peer address, `ip-detect` must fail instead of printing an address.
     let lost = try await run(text.replacing("peer=10.1.1.49", with: "peer=192.0.2.1"))
     #expect(lost.last?.status != 0 && lost.last?.output == [])
   }

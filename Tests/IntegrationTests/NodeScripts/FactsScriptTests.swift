@@ -48,15 +48,17 @@ import Testing
     #expect(reports["disk"]?.state == .noted)
   }
 
-  /// On a node with DC/OS, the script runs the `docker` client only if the socket's response is
-  /// incomplete.
+  /// On a node with DC/OS, the script that collects the node's facts runs the `docker` client only
+  /// if the Docker socket's response is incomplete.
   @Test(arguments: [
     (
       #"{"Driver":"vfs","LoggingDriver":"x","ServerVersion":"18.09.1","LiveRestoreEnabled":true}"#,
       "storage driver vfs, live-restore on"
     ), (#"{"Driver":"vfs"}"#, "storage driver overlay2"),
   ])
-  func dockerSettingsAreReadFromSocketWithClientAsFallback(_ answer: String, _ detail: String)
+  func dockerSettingsAreReadFromTheDockerSocketOrElseFromTheDockerClient(
+    _ answer: String, _ detail: String
+  )
     async throws
   {
     let sandbox = try PrepareFixtures.sandbox()

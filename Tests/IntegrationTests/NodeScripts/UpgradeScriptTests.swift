@@ -114,7 +114,7 @@ import Testing
     #expect(sandbox.runs.isEmpty)
   }
 
-  @Test func fetchReportsPackageDownloadFailure() async throws {
+  @Test func fetchingUpgradePackagesFailsWithAnErrorIfADownloadFails() async throws {
     try sandbox.node.write("var/stub/no-packages", "")
     let error = await #expect(throws: ForgeError.self) {
       try await run(.fetchPackages(upgrade)).get()
@@ -175,7 +175,7 @@ import Testing
     #expect(sandbox.node.read(file) == nil)
   }
 
-  @Test func failedUpgradeStaysUnfinishedAndSucceedsOnRetry() async throws {
+  @Test func failedUpgradeIsRecordedAsUnfinishedAndSucceedsOnRetry() async throws {
     try sandbox.setStubBehavior("echo 'no space left' >&2; exit 1")
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
     #expect(error?.observed.contains("no space left") == true)
@@ -187,7 +187,7 @@ import Testing
   /// The test simulates a power cut between two renames.
   ///
   /// `bin` and `environment.export` are missing, and half of the active packages are new.
-  @Test func interruptedPackageActivationIsCompleted() async throws {
+  @Test func upgradeFinishesAPackageActivationThatAPowerCutInterrupted() async throws {
     let cut = """
       cd /opt/mesosphere; mv bin bin.old; mv environment.export environment.export.old
       mv etc etc.old; mkdir packages/mesos--2; ln -sfn ../packages/mesos--2 active/mesos

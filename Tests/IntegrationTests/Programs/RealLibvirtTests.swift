@@ -158,10 +158,10 @@ struct RealLibvirtTests {
     }
   }
 
-  /// The test starts with the pool that a run leaves when it is killed while inspecting the
-  /// directory.
+  /// An earlier run was killed while inspecting an existing directory, and left behind the libvirt
+  /// pool that it had opened for that purpose.
   ///
-  /// The next run must not trust that pool.
+  /// The next run must not take that pool as proof that the directory is the cluster's.
   @Test(.timeLimit(.minutes(5)), arguments: [true, false])
   func existingPoolDirectoryIsNeverDeletedAndIsRefusedIfNotEmpty(isUsed: Bool) async throws {
     try await backEnd.inWorld { world in

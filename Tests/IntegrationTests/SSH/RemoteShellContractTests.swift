@@ -75,8 +75,10 @@ extension SSHServerTests {
       try await RemoteShellContract.connectReportsSilentAddressAsUnreachable(on: backEnd)
     }
 
-    /// The OpenSSH back end uses its own known_hosts file, so `OpenSSHTests` covers this case for
-    /// it.
+    /// This test covers only the libssh2 back end.
+    ///
+    /// The OpenSSH back end uses its own known_hosts file, so `OpenSSHTests` tests it with a wrong
+    /// host key.
     @Test func wrongHostKeyFailsWithoutRetry() async throws {
       try await RemoteShellContract.wrongHostKeyFailsWithoutRetry(on: .real)
     }

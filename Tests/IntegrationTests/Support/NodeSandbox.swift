@@ -16,7 +16,8 @@ final class NodeSandbox {
   let root: URL
   private var hasSockets = true
 
-  /// These options are passed to `unshare`.
+  /// These options for `unshare` give the sandbox its own mount, network, PID and UTS namespaces,
+  /// in which it runs as root.
   static let namespaces =
     (geteuid() == 0 ? [] : ["--map-root-user"])
     + ["--mount", "--net", "--pid", "--uts", "--fork", "--kill-child"]

@@ -112,7 +112,7 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
     var lines = ["Restored; \(spec.name) is healthy."]
     for record in records where [.replaceData, .restoreUsers].contains(record.step.id.kind) {
       guard case .changed(let detail) = record.outcome else { continue }
-      // Every master reports the same detail, so duplicates are dropped.
+      // Every master reports the same text for a restore step, so print each line only once.
       let line = "  \(record.step.id.kind.rawValue): \(detail)"
       if !lines.contains(line) { lines.append(line) }
     }

@@ -13,10 +13,10 @@ package struct AdvisedOptions: Sendable {
   /// shell.
   fileprivate let commands: [(name: String, options: [String])]
 
-  /// Returns the cluster, or nil if the cluster file has not been read yet.
+  /// This closure returns the current cluster, or nil if the cluster file has not been read yet.
   ///
-  /// If the closure itself is nil, `sudo` is never added to the `dcosforge exec` commands that
-  /// messages suggest.
+  /// It determines whether suggested `dcosforge exec` commands need `sudo`, which is never added if
+  /// the closure itself is nil.
   let cluster: (@Sendable () -> ClusterSpec?)?
 
   package init(_ commands: [String: [String]] = [:], cluster: (@Sendable () -> ClusterSpec?)? = nil)

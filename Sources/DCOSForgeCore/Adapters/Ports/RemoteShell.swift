@@ -84,7 +84,8 @@ extension NodeConnection {
     try await run(task, timeout: timeout, output: nil)
   }
 
-  /// Streams the output of a task whose standard input is empty.
+  /// Runs a task on the node with empty standard input, and passes its output to `output` as it
+  /// arrives.
   package func stream(
     _ task: NodeTask, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void

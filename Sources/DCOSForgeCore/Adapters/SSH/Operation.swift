@@ -3,7 +3,8 @@ import ForgePorts
 
 /// Describes a command to run over one SSH channel.
 struct CommandRequest: Sendable {
-  /// The command line is already wrapped by ``RemoteCommand/framed(_:nonce:)``.
+  /// This is the command line to run, already wrapped in the shell code that prints its start and
+  /// end markers.
   var line: [UInt8]
   /// This random string identifies the command's start and end markers in its output.
   var nonce: String

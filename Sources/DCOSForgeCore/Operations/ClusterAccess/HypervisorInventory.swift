@@ -30,8 +30,8 @@ package struct HypervisorInventory: Sendable {
     return domains[node, default: []]
   }
 
-  /// Returns the contents of the cluster's pool on a hypervisor, from a listing that is newer than
-  /// the last change to `node`.
+  /// Returns the contents of the cluster's storage pool on a hypervisor, from a listing that is
+  /// newer than the last change to `node`.
   ///
   /// Returns nil while the pool is inactive.
   package func pool(

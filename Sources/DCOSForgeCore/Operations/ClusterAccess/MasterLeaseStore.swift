@@ -14,8 +14,10 @@ package final class MasterLeaseStore: LeaseStore {
   private let masters: Locked<[NodeSpec]>
   private let hasBegun = Locked(false)
 
-  /// This timeout is well below ``ClusterLease/overdueThreshold``, so that a hung master does not stall
-  /// the run.
+  /// Renewing the lease on a master may take this long.
+  ///
+  /// It is well below the time after which a renewal counts as overdue, so that a hung master does
+  /// not stall the run.
   private static let renewalTimeout = Duration.seconds(8)
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
@@ -54,7 +56,8 @@ package final class MasterLeaseStore: LeaseStore {
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     let answers = await send(.write(lease), timeout: Self.renewalTimeout)
     if answers.leases.isEmpty, let error = answers.error { throw error }
-    // Masters that failed are dropped, because waiting for them would delay every later renewal.
+    // Stop sending lease requests to the masters that failed, because waiting for them would delay
+    // every later renewal.
     masters.withLock { $0.removeAll { answers.leases[$0.name] == nil } }
     return answers.leases.values.allSatisfy { ($0?.uuid ?? lease.uuid) == lease.uuid }
   }

@@ -5,7 +5,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Tests agents by running a trial Marathon app on each of them, and deletes the apps afterward.
+/// Tests agents by running a temporary Marathon app on each of them, and deletes the apps
+/// afterward.
 package struct TrialRunner: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
@@ -15,15 +16,17 @@ package struct TrialRunner: Sendable {
   /// This counter selects the master that relays the requests to Marathon.
   ///
   /// It advances only when that master fails, because the master runs a watchdog that deletes
-  /// abandoned trial apps, and that watchdog must receive every polling request.
+  /// abandoned test apps, and that watchdog must receive every polling request.
   private var round = 0
   /// This is the reason why no further agent can be tested, or nil while testing can continue.
   private var blockingReason: String?
   private var hasUncheckedVolumes = false
-  /// This is true as long as Marathon has confirmed the deletion of every trial app.
+  /// This stays true as long as Marathon has confirmed the deletion of every app that was launched
+  /// to test an agent.
   package private(set) var hasDeletedAllApps = true
 
-  /// The timeout allows for another framework holding a Mesos offer for two minutes.
+  /// A test task may take this long to launch, which allows for another framework holding a Mesos
+  /// offer for two minutes.
   private static let launchTimeout = Duration.seconds(180)
   private static let leaderTimeout = Duration.seconds(60)
   private static let deleteTimeout = Duration.seconds(20)
@@ -41,7 +44,7 @@ package struct TrialRunner: Sendable {
     mesos = MesosClient(spec, connections: connections)
   }
 
-  /// Runs a trial task on each agent and returns the results.
+  /// Runs a test task on each agent through Marathon, and returns whether each one passed.
   ///
   /// Throws only if the operator interrupts the run.
   package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {
@@ -136,7 +139,7 @@ package struct TrialRunner: Sendable {
     }
   }
 
-  /// Deletes the trial apps, including any that earlier runs left behind.
+  /// Deletes the Marathon apps that test the agents, including any that earlier runs left behind.
   ///
   /// Returns true if all of them are gone.
   private mutating func delete(_ ids: [String], _ run: String) async -> Bool {
@@ -152,8 +155,8 @@ package struct TrialRunner: Sendable {
 
   private func hasEnded(_ run: String) -> Bool {
     let words = run.split(separator: "-").map { String($0) }
-    // The cluster's lock admits only one `up` at a time, so if this run is an `up`, any other `up`
-    // has finished.
+    // A test app from another `up` is a leftover if this run is also an `up`, because the cluster's
+    // lock admits only one `up` at a time.
     if origin == .up, words.first == origin.rawValue { return true }
     let began = Int64(words.last ?? "") ?? 0
     return began < context.clock.wallMilliseconds - LimitSpec.trialLimit.wholeMilliseconds
@@ -192,11 +195,11 @@ package struct TrialRunner: Sendable {
   }
 }
 
-/// Tracks the trial app of one agent.
+/// Tracks the temporary Marathon app that tests one agent.
 private struct AgentTrial {
   let id: String
   let hostname: String
-  /// This is the result that applies if the trial times out before it is decided.
+  /// This is the agent's result if its test task times out before it has clearly passed or failed.
   private(set) var result: TrialResult
   private(set) var isDecided: Bool
   private var task: TrialReport.Status?
@@ -205,9 +208,10 @@ private struct AgentTrial {
   /// A task must keep running for this long to pass, because a Mesos executor reports
   /// `TASK_RUNNING` immediately after it forks.
   private static let minimumRunningTime = Duration.seconds(2)
-  /// A task that is not running counts as stuck once its status has been unchanged for this long.
+  /// A test task that is not running counts as stuck once its status has been unchanged for this
+  /// long.
   ///
-  /// If the trial times out before this time has passed, the agent is reported as not tested.
+  /// If the test times out before this time has passed, the agent is reported as not tested.
   private static let stagingTimeout = Duration.seconds(55)
   private static let noOfferReason = "Marathon got no suitable offer"
 

@@ -15,6 +15,8 @@ struct StepOutput<Value: Sendable>: Sendable {
   let name: StepValue
   private let stored: Locked<Value?>
 
+  /// Creates the holder for a value that one step passes to later steps.
+  ///
   /// `observed` is the value that planning found, which is used if the run skips the producing
   /// step.
   init(_ name: StepValue, observed: Value? = nil) {

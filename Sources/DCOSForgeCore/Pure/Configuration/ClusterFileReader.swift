@@ -10,7 +10,7 @@ package struct ClusterFileReader: Sendable {
   package struct Reading: Sendable {
     /// This is the cluster that the file describes, or nil if the file has errors.
     package var cluster: ClusterSpec?
-    /// The findings are sorted by their position in the file.
+    /// These are the cluster file's errors and warnings, sorted by their position in the file.
     package var findings: [Finding]
     /// These are the file's settings with defaults filled in, as `config show` prints them.
     ///
@@ -81,8 +81,8 @@ package struct ClusterFileReader: Sendable {
     return reading
   }
 
-  /// Builds the reading, with the findings sorted by position and annotated with their source
-  /// lines.
+  /// Returns the result of reading the cluster file, with its errors and warnings sorted by
+  /// position and annotated with their source lines.
   private func finish(
     _ result: (cluster: ClusterSpec, settings: JSONValue)?, _ findings: [Finding],
     _ bytes: [UInt8], _ file: String

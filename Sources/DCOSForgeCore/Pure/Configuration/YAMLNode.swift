@@ -63,7 +63,7 @@ package struct YAMLNode: Hashable, Sendable {
 }
 
 package struct YAMLPair: Hashable, Sendable {
-  /// The key need not be a scalar.
+  /// This is the key of a mapping entry, which may be any YAML node and not only a scalar.
   package var key: YAMLNode
   package var value: YAMLNode
 

@@ -74,7 +74,7 @@ package enum NetworkXML {
 
   /// The settings that dcosforge parses from a network's XML.
   package struct Content: Hashable, Sendable {
-    /// The mode is nil for a forwarding mode that dcosforge never creates.
+    /// This is the network's forwarding mode, or nil if it is one that dcosforge never creates.
     package var mode: NetworkSpec.Mode?
     /// The gateway is the hypervisor host's own address on the network.
     package var gateway: IPv4Address?

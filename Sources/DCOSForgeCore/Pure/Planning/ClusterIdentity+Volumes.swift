@@ -4,13 +4,14 @@ package import ForgeModel
 package struct MachineVolumes: Hashable, Sendable {
   /// A naming scheme for volumes, as listed in `docs/formats.md`.
   package enum Format: CaseIterable, Sendable {
-    /// New VMs use format 2, `NODE-N-DIGEST.qcow2`.
+    /// Volumes of new VMs are named `NODE-N-DIGEST.qcow2`, where N is the node's wipe counter.
     ///
     /// A volume has no metadata, so the digest serves as the sign of ownership: no unrelated file
     /// contains it by chance.
     case digest
-    /// Format 1 is `NODE-N.qcow2`, which an unrelated file such as `debian-12.qcow2` can also
-    /// match.
+    /// Volumes are named `NODE-N.qcow2`, where N is the node's wipe counter.
+    ///
+    /// An unrelated file such as `debian-12.qcow2` can also match this older scheme.
     case plain
   }
 
@@ -48,8 +49,8 @@ package struct MachineVolumes: Hashable, Sendable {
     return volumes
   }
 
-  /// Returns the same volumes with the newest matching system disk in `names`, or nil if `names`
-  /// has none.
+  /// Returns a copy of these volume names that uses the VM's newest system disk among `names`, or
+  /// nil if `names` has none of its system disks.
   package func withLatestSystemDisk(among names: some Sequence<String>) -> MachineVolumes? {
     let disks = names.compactMap { name in creationTime(ofSystemDisk: name).map { ($0, name) } }
     guard let latest = disks.max(by: <) else { return nil }
@@ -58,8 +59,8 @@ package struct MachineVolumes: Hashable, Sendable {
     return volumes
   }
 
-  /// Returns the timestamp in a system disk's name, which is 0 for the generation's first system
-  /// disk.
+  /// Returns the timestamp in the name of a replacement system disk, or 0 for the VM's original
+  /// system disk.
   ///
   /// Returns nil for any other volume.
   func creationTime(ofSystemDisk name: String) -> Int64? {
@@ -87,7 +88,6 @@ package struct MachineVolumes: Hashable, Sendable {
 }
 
 extension DomainDefinition {
-  /// Returns a copy of the definition that uses the given volumes.
   package func using(_ volumes: MachineVolumes) -> DomainDefinition {
     var domain = self
     domain.diskVolume = volumes.disk
@@ -98,7 +98,8 @@ extension DomainDefinition {
 }
 
 extension ClusterIdentity {
-  /// Returns the volume names for one generation of a node.
+  /// Returns the volume names of the VM that a node has at the given generation (the counter that
+  /// each wipe increments).
   package func volumes(
     of node: NodeName, generation: Int, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
@@ -148,8 +149,9 @@ extension ClusterIdentity {
   package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
     let unknown = names.filter { !isManagedVolumeName($0) }
     guard !unknown.isEmpty else { return [] }
-    // A retired node whose disks have plain names leaves behind a volume with a digest in its name,
-    // which shows that the node belonged to the cluster.
+    // Also consider nodes that have left the cluster file. A retired node whose disks have no
+    // digest in their names leaves behind one volume that has a digest, which shows that the node
+    // belonged to the cluster.
     let others = departed(among: domains).map(\.metadata.node) + names.compactMap(owner)
     let nodes = spec.nodes.map(\.name) + Set(others.filter { spec.node($0) == nil }).sorted()
     let candidates = candidates(among: domains)
@@ -188,16 +190,16 @@ extension ClusterIdentity {
     volume.hasSuffix(".qcow2") && !Blueprint.isBaseImage(volume) && !PreparedLayer.owns(volume)
   }
 
-  /// Returns the name of an empty marker volume, which records that another pool may contain disks
-  /// of the cluster's removed VMs.
+  /// Returns the name of an empty volume whose existence records that `pool` may contain disks of
+  /// the cluster's removed VMs.
   package func reference(toPool pool: String) -> String {
     "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
   }
 
-  /// This empty volume is created to test whether hypervisors share a pool.
+  /// This empty volume is created to test whether hypervisors share a storage pool.
   ///
-  /// It is named like a marker that refers to the cluster's own pool, so a leftover is recognized
-  /// as the cluster's and has no effect.
+  /// Its name follows the pattern of the volumes that record additional pools, but names the
+  /// cluster's own pool. A leftover is therefore recognized as the cluster's and has no effect.
   package var probeVolume: String { reference(toPool: poolName) }
 
   private func referencedPool(_ volume: String) -> String? {
@@ -210,9 +212,9 @@ extension ClusterIdentity {
   /// left the cluster file.
   package func owner(of volume: String) -> NodeName? { origin(of: volume, isPlain: false)?.node }
 
-  /// Parses the node and generation from a volume's name.
+  /// Parses a volume's name into its node and generation (the node's wipe counter).
   ///
-  /// Pass true for `isPlain` if the name is known to have no digest, as in `NODE-N.qcow2`.
+  /// Pass true for `isPlain` to parse names like `NODE-N.qcow2` instead of `NODE-N-DIGEST.qcow2`.
   package func origin(of volume: String, isPlain: Bool) -> (node: NodeName, generation: Int)? {
     var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
     if ["seed", "console"].contains(parts.last) { parts.removeLast() }
@@ -224,8 +226,10 @@ extension ClusterIdentity {
     return volumes.contains(volume) || volumes.isDataDisk(volume) ? (node, generation) : nil
   }
 
-  /// Returns the pools, other than the cluster's own, that the cluster file, a VM's metadata or a
-  /// marker in `volumes` refers to.
+  /// Returns the storage pools, other than the cluster's own, that may contain its data disks.
+  ///
+  /// A pool counts if it is named by the cluster file, by a VM's metadata, or by one of the empty
+  /// volumes in `volumes` that exist only to record such a pool.
   package func dataPools(among domains: [DomainRecord], volumes: [String]) -> Set<String> {
     let disks =
       spec.nodes.flatMap(\.size.dataDisks) + owned(among: domains).flatMap(\.metadata.dataDisks)

@@ -1,8 +1,10 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A decision that is recorded in the VMs' metadata before the first step, so that it survives an
-/// interrupted run.
+/// A decision to wipe nodes, or to start or abandon a snapshot restore.
+///
+/// It is recorded in the VMs' metadata before the first step, so that it survives an interrupted
+/// run.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
   /// A snapshot restore has started, so no VM may start until it has been reverted or the restore
@@ -10,8 +12,8 @@ package enum Commit: Hashable, Sendable {
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
-  /// Returns a VM's metadata with the decision recorded, or nil if the decision does not concern
-  /// that VM.
+  /// Returns a VM's metadata with this wipe or snapshot restore decision recorded in it, or nil if
+  /// the decision does not concern that VM.
   package func applied(to metadata: VMMetadata) -> VMMetadata? {
     var metadata = metadata
     switch self {
@@ -31,15 +33,17 @@ package enum Commit: Hashable, Sendable {
   }
 }
 
-/// The decision to give nodes new VMs, which is the only way to get a clean node because DC/OS has
-/// no uninstaller.
+/// The decision to wipe nodes by giving them new VMs, which is the only way to get a clean node
+/// because DC/OS has no uninstaller.
 ///
-/// The operator's consent is first recorded in the VMs' metadata. The commit point is the
-/// subsequent increment of the nodes' generations. After an interruption, any later run replaces a
-/// VM that has both the consent and an outdated generation, and keeps its disks.
+/// The operator's consent is first recorded in the VMs' metadata. The wipe becomes binding when
+/// each node's generation (its wipe counter) is then incremented. After an interruption, any later
+/// run replaces a VM that has both the consent and an outdated generation, and keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
-  /// This is each node's highest existing generation, including that of any disks left by its
-  /// removed VMs, so that the next generation starts with empty disks.
+  /// This maps each node to the highest generation (wipe counter) among its VM and any disks left
+  /// by its removed VMs.
+  ///
+  /// A wipe continues from there, so that it never reuses existing disks.
   package private(set) var generations: [NodeName: Int] = [:]
   /// These masters have no data that the wipe could lose.
   package let mastersWithoutData: Set<NodeName>
@@ -80,8 +84,8 @@ package struct WipeCommit: Hashable, Sendable {
     mastersWithoutData = Set(empty.map(\.name))
   }
 
-  /// Updates `wanted` and `observed` as if the wipe were already committed, so that a new wipe gets
-  /// the same plan as a resumed one.
+  /// Updates `wanted` and `observed` as if this wipe were already recorded in the VMs' metadata and
+  /// the nodes' wipe counters, so that a new wipe gets the same plan as a resumed one.
   func applyInAdvance(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
     for (name, generation) in generations {
       observed.nodes[name] = nil

@@ -11,7 +11,7 @@ package struct Planner: Sendable {
   private let wipe: WipeCommit?
   private let observed: ObservedCluster
   private let inventory: ClusterInventory
-  /// This contains only the nodes that the request selects.
+  /// These are the states of only those nodes that the command selects.
   private let nodeStates: [NodeState]
   private let recovery: RebuildPlanner
   private let settings: SettingsPlanner
@@ -126,8 +126,10 @@ package struct Planner: Sendable {
     HostChecks(inventory: inventory).checks(nodeStates, on: name)
   }
 
-  /// These are the refusals that `doctor` lists about the VMs' names, their addresses, and the
+  /// These errors are the reasons for which planning would refuse the VMs' names, addresses, or the
   /// settings that they were created with.
+  ///
+  /// The `doctor` command lists them.
   package var vmRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {

@@ -25,13 +25,15 @@ package struct Redaction: Sendable {
 
 /// This judges whether the last word of a line is base64 data from a private key.
 private struct KeyLine {
-  /// This range covers the word and any quotes or punctuation after it.
+  /// This range covers the line's last word and any quotes or punctuation after it.
   ///
   /// It is empty for an empty line.
   let word: Range<Int>
-  /// This is true if the word could continue a key that started on an earlier line.
+  /// This is true if the line's last word could be base64 data of a private key that started on an
+  /// earlier line.
   let isLikely: Bool
-  /// This is true if the word is almost certainly key data, even without a PEM header before it.
+  /// This is true if the line's last word is almost certainly base64 data of a private key, even
+  /// without a PEM header before it.
   let isCertain: Bool
 
   private static let before = ByteSet(" \t\"',:=")
@@ -121,7 +123,8 @@ extension Redaction {
 
     package init(_ redaction: Redaction) { self.redaction = redaction }
 
-    /// Returns the next texts with their secrets redacted and their line breaks preserved.
+    /// Redacts the next texts of the stream, such as log messages, and returns them with their line
+    /// breaks preserved.
     package mutating func texts(_ texts: [String]) -> [String] {
       var page = RedactedPage()
       page.bytes.reserveCapacity(texts.reduce(0) { $0 + $1.utf8.count })
@@ -166,8 +169,8 @@ extension Redaction {
     }
   }
 
-  /// Appends the scanner's line to `shown`, with the secrets that it found and the known secrets
-  /// redacted.
+  /// Appends the scanned line to `shown`, with placeholders for the secrets that `scanner` found
+  /// and for the cluster's own keys.
   private func append(_ scanner: SecretScanner, to shown: inout [UInt8]) {
     var next = scanner.start
     for secret in scanner.secrets {
@@ -183,7 +186,8 @@ extension Redaction {
 /// reveals them as key data.
 private struct RedactedPage {
   var bytes: [UInt8] = []
-  /// This maps each log source to its most recent consecutive lines that may be part of a key.
+  /// This maps each log source to the byte ranges of its latest consecutive lines that look like
+  /// base64 data of a private key.
   private var likely: [String: [Range<Int>]] = [:]
   private var hidden: [Range<Int>] = []
 

@@ -8,7 +8,6 @@
 
   package init() {}
 
-  /// This is the smallest element, or nil if the heap is empty.
   @inlinable package var first: Element? { elements.first }
 
   @inlinable package mutating func insert(_ element: Element) {
@@ -20,7 +19,6 @@
     }
   }
 
-  /// Removes and returns the smallest element.
   @inlinable package mutating func removeFirst() -> Element? {
     guard let least = elements.first, let last = elements.popLast() else { return nil }
     guard !elements.isEmpty else { return least }

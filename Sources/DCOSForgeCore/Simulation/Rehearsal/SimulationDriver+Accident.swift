@@ -38,7 +38,8 @@ extension SimulationDriver {
 
     repairAccident()
     invariants.note(nil, on: cluster)
-    // A resize stays in the cluster file, because the operator intended it.
+    // Undo the simulated mistake in the cluster file, unless it resizes a node, which the operator
+    // intended.
     if !accident.resizes { fileAccident = nil }
     upAwaitingElection()
     expectLastCommandSucceeded()
@@ -53,8 +54,8 @@ extension SimulationDriver {
 }
 
 extension WantedCluster {
-  /// Returns the wanted cluster with the accident's effect on the cluster file or the state
-  /// directory.
+  /// Returns a copy of the desired cluster with the changes that a simulated operator mistake makes
+  /// to the cluster file or the state directory.
   func with(_ accident: Accident?) -> WantedCluster {
     var wanted = self
     switch accident {

@@ -14,7 +14,7 @@ import Testing
       for: Samples.installation(), on: node)
   }
 
-  @Test func reportIndicatesAChangeOnlyIfDCOSWasNewlyInstalled() throws {
+  @Test func installationCountsAsAChangeOnlyIfDCOSWasNewlyInstalled() throws {
     #expect(try !read(.init(state: "unchanged", roles: "master")).changed)
     #expect(try read(.init(state: "installed", status: 0, roles: "master")).changed)
     #expect(try read(.init(state: "joined", status: 0, roles: "master")).changed)
@@ -55,7 +55,7 @@ import Testing
     #expect(error.disposition == .retry)
   }
 
-  @Test func wrongRoleOrLeftoversRequireAWipeButInterruptedInstallIsRetried() throws {
+  @Test func wrongRoleOrLeftoverFilesRequireAWipeButAnInterruptedInstallIsRetried() throws {
     for record in [
       InstallReport.Record(state: "other-role", roles: "slave"),
       .init(state: "broken", dcos: "broken", roles: "", detail: "left over: /opt/mesosphere"),

@@ -20,7 +20,7 @@ import Testing
       CommandResult(status: .exited(0), standardOutput: text), serving, on: node)
   }
 
-  @Test func reportIndicatesAChangeOnlyIfTheContainerWasStarted() throws {
+  @Test func servingTheInstallerCountsAsAChangeOnlyIfTheNginxContainerWasStarted() throws {
     #expect(try !read("unchanged").changed)
     #expect(
       try read("started", "the container does not exist").reason == "the container does not exist")

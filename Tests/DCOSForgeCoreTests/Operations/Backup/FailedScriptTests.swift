@@ -83,7 +83,7 @@ import Testing
     }.value
   }
 
-  @Test func statusIsUnknownAndShowsTheScriptError() throws {
+  @Test func statusIsUnknownAndShowsTheErrorOutputIfTheHealthScriptFailsOnTheNodes() throws {
     let health = try run {
       await HealthReader(gating: Self.spec, context: $0, connections: $1).read()
     }
@@ -91,7 +91,7 @@ import Testing
     #expect(health.nodes.contains { $0[.exhibitor]?.evidence.hasSuffix(Self.cause) == true })
   }
 
-  @Test func backupFailsWithTheScriptError() throws {
+  @Test func backupFailsAndShowsTheErrorOutputOfAScriptThatFailedOnANode() throws {
     let error = try run { _, connections in
       await #expect(throws: ForgeError.self) {
         try await NodeBackup(Self.spec, connections: connections).sources()
@@ -100,7 +100,7 @@ import Testing
     #expect(error?.category == .step && error?.observed == Self.cause)
   }
 
-  @Test func quorumGuardAssumesMastersMayBeServingAndShowsTheScriptError() throws {
+  @Test func mastersCountAsPossiblyServingAndTheErrorIsShownIfTheQuorumScriptFailsOnThem() throws {
     let masters = Self.spec.nodes(.master)
     let round = try run { await $1.readQuorum(masters) }
     let seen = "reading the quorum failed with status 69: \(Self.cause)"
@@ -110,7 +110,7 @@ import Testing
     #expect(QuorumEvaluation(round, masters: masters) == .notYet(reasons))
   }
 
-  @Test func restoreFailsWithoutReplacingAnyData() throws {
+  @Test func restoreWhoseNodeScriptFailsReportsFailureAndReplacesNoData() throws {
     let backup = BackupArchive(
       path: "backup.tar.gz", file: LocalArtifact(bytes: Array("saved".utf8)),
       clusterID: "simulated", release: "1.11.2")

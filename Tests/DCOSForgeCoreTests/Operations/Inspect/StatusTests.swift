@@ -41,7 +41,7 @@ import Testing
 
   /// Health checks follow the version that is installed on the node, not the version in the cluster
   /// file.
-  @Test func nodesStayHealthyWhenTheClusterFileNamesAnotherVersion() throws {
+  @Test func statusIsHealthyEvenIfTheClusterFileNamesADCOSVersionOtherThanTheInstalledOne() throws {
     let cluster = try up(38)
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(1, 13, 9)
@@ -120,7 +120,7 @@ import Testing
     #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
   }
 
-  @Test func diagnoseRetriesAfterATimeoutUnlessADeadlineWasGiven() throws {
+  @Test func diagnoseRetriesANodeThatTimesOutUnlessTheUserSetADeadline() throws {
     func elapsed(deadline: Duration?) throws -> Duration {
       let cluster = try up(37)
       cluster.plant(.reports(Samples.name("lxb002"), record: "docker", json: ""))
@@ -256,7 +256,8 @@ import Testing
     let text = StatusMetrics(Samples.spec, health, at: 1_700_000_000_500).text
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     #expect(lines.last == "")
-    // Each metric's TYPE line must appear once, before its samples, and no sample may appear twice.
+    // Each Prometheus metric's TYPE line must appear once, before its samples, and no sample may
+    // appear twice.
     var declared: [String] = []
     var seen = Set<Substring>()
     for line in lines.dropLast() {

@@ -32,8 +32,9 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == ["lxzk02"])
   }
 
-  /// The masters never formed a verified ZooKeeper quorum, so there is no quorum for the guard to
-  /// protect.
+  /// A wipe normally refuses to take down a majority of the masters.
+  ///
+  /// It is allowed here because they never formed a verified ZooKeeper quorum.
   @Test func twoMastersThatFailedTheFirstInstallCanBeWipedTogether() throws {
     let bench = Bench(
       seed: 82,
@@ -46,9 +47,9 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == [])
   }
 
-  /// The run is killed during its last mutations.
+  /// The first `up` is killed at each of its last changes in turn.
   ///
-  /// In a cluster without agents, those mutations record that the ZooKeeper quorum was verified.
+  /// In a cluster without agents, those changes record that the ZooKeeper quorum was verified.
   @Test(arguments: [false, true]) func upVerifiesTheQuorumAgainIfKilledBeforeRecordingTheResult(
     powerCut: Bool
   ) throws {
@@ -100,7 +101,7 @@ import Testing
   /// With only one step running at a time, a step that waits for a powered-off master must run
   /// after the step that starts that master.
   @Test(arguments: [("m1", "m2", 3), ("a1", "m1", 1)])
-  func waitingStepDoesNotBlockTheStartOfTheMasterItWaitsFor(
+  func upWithOneStepAtATimeStartsAPoweredOffMasterBeforeWaitingForIt(
     _ name: String, _ off: String, _ masters: Int
   ) throws {
     var spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)

@@ -67,7 +67,7 @@ import Testing
     #expect(survivors.map { $0[.exhibitor]?.state } == [.warn, .warn])
   }
 
-  @Test func statusStaysHealthyWhenSampledThroughoutAMinute() throws {
+  @Test func statusOfAnUndisturbedClusterIsHealthyEveryThreeSecondsForAMinute() throws {
     let bench = try cluster()
     for _ in 1...20 { #expect(try status(bench, after: .seconds(3)).verdict == .healthy) }
   }
@@ -107,7 +107,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func drainThatLosesTheMesosLeaderReportsTheAgentAsDeactivated() throws {
+  @Test func wipeErrorSaysTheAgentIsDeactivatedIfMesosLosesItsLeaderDuringTheDrain() throws {
     let bench = try cluster()
     bench.cluster.plant(.schedulerDisconnected)
     for name in ["lxzk01", "lxzk02"] {
@@ -148,7 +148,7 @@ import Testing
     #expect(error.advice.contains("deactivated"))
   }
 
-  @Test func failedAgentUpgradeReportsTheAgentAsDeactivated() throws {
+  @Test func errorOfAFailedAgentUpgradeSaysThatTheAgentIsStillDeactivated() throws {
     let bench = try cluster()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001"), .start))
     #expect(try failure(of: try upWithDrain(bench)).advice.contains("deactivated"))
@@ -173,7 +173,9 @@ import Testing
   }
 
   @Test(arguments: [(4, true), (5, false)])
-  func planWarnsOfADroppedTaskAfterDrainOnlyOnAffectedVersions(patch: Int, warns: Bool) throws {
+  func planWarnsThatADrainMayDropATaskOnlyOnVersionsWithMesosBug10118(patch: Int, warns: Bool)
+    throws
+  {
     let bench = try cluster(DCOSVersion(2, 0, patch))
     let warnings = try upWithDrain(bench).plan.warnings
     #expect(warnings.contains { $0.contains("MESOS-10118") } == warns)

@@ -60,14 +60,14 @@ import Testing
     #expect(apps.isEmpty)
   }
 
-  @Test func testTasksCoverMoreThanAHundredAgents() throws {
+  @Test func upRunsATestTaskOnEveryAgentOfAClusterWith101Agents() throws {
     var host = Samples.host
     host.freeMemory = .gibibytes(16_000)
     let large = Bench(SimulatedCluster(seed: 75, host: host), spec: Samples.cluster(of: 107))
     #expect(try trial(in: large.up()).outcome == .unchanged("passed on 101 of 101 agents"))
   }
 
-  @Test func nextUpRepeatsTheTestTaskOnlyOnTheAgentThatFailed() throws {
+  @Test func nextUpRepeatsTheTestTaskOnlyOnTheAgentWhereItFailed() throws {
     bench.cluster.plant(.executorsFail(agents[1].name))
     let error = try #require(try trial(in: bench.up()).failure)
     #expect(error.observed == "lxb002: TASK_FAILED: Executor terminated")
@@ -80,8 +80,8 @@ import Testing
   @Test func upKilledDuringTestTasksRepeatsThemAndLeavesNoMarathonApps() throws {
     let twin = Bench(seed: 75)
     try twin.up()
-    // The last mutations of the run remove the mark for a pending test task from each agent's
-    // metadata.
+    // Kill the run just before its final changes, which clear the pending test task from each
+    // agent's VM metadata.
     let point = twin.cluster.state.changes - agents.count
     _ = try? Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
     #expect(apps.count == 3)
@@ -138,7 +138,7 @@ import Testing
   }
 
   @Test(arguments: ["task-launch", "marathon"])
-  func noTestTaskIsPlannedForRepairOrWhenItsHealthCheckIsIgnored(check: String) {
+  func noAgentTestTaskIsPlannedByRepairOrIfTheClusterFileIgnoresThatCheck(check: String) {
     var wanted = Samples.wanted()
     #expect(Planner(wanted, observed: Samples.empty, Request(.repair())).plan().trialAgents.isEmpty)
     wanted.spec.ignoredChecks = [check]

@@ -82,12 +82,12 @@ import Testing
     #expect(try bench.up().status == .success && bench.node("a1").disk == disk)
   }
 
-  /// This covers a virsh command that runs after planning.
+  /// A virsh command that runs after planning clones the VM or leaves its disk outdated, so the
+  /// start must be refused when the step runs.
   ///
-  /// The test also checks that the simulation's invariants would detect the start if `LossGate`
-  /// allowed it.
+  /// The test also checks that the simulation would flag such a start if it were allowed.
   @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
-  func vmStartIsRefusedAtExecutionTimeForADuplicatedVMOrAnOutdatedDisk(
+  func vmStartIsRefusedIfTheVMWasClonedOrItsDiskBecameOutdatedAfterPlanning(
     _ action: VirshAction, _ violation: String
   ) throws {
     let bench = try running()
@@ -191,7 +191,7 @@ import Testing
     #expect(usage.refusal(writing: "/p/disk", by: "u", of: nil)?.advice.contains(advice) == true)
   }
 
-  @Test func qcow2OverlayIsFoundThroughASymbolicLink() {
+  @Test func qcow2OverlayIsDetectedEvenIfItsBackingPathGoesThroughASymbolicLink() {
     let size = ByteCount.mebibytes(1)
     var top = VolumeRecord(name: "top", capacity: size, allocation: size, modified: 1)
     top.backing = "/link/" + Self.volumes.disk
@@ -199,7 +199,8 @@ import Testing
     #expect(usage.overlays(of: "/p/" + Self.volumes.disk) == ["/p/top"])
   }
 
-  @Test(arguments: [".sealed", ".qcow2"]) func preparedImageInUseIsNotRebuiltOrErased(
+  @Test(arguments: [".sealed", ".qcow2"])
+  func sharedBackingImageThatVMsStillUseIsNeitherRebuiltNorErased(
     deleted: String
   ) throws {
     let bench = try running(agents: 3)
@@ -224,7 +225,7 @@ import Testing
     #expect(try bench.node("a1").boots == 2 && bench.metadata("a1").parts[.memory] == "9GiB")
   }
 
-  @Test func snapshotCreateAndRestoreHandleASavedVM() throws {
+  @Test func snapshotCreateAndRestoreSucceedAfterVirshSaveOfAVM() throws {
     let bench = try running()
     let spec = bench.spec
     let keys = bench.wanted.keys
@@ -255,8 +256,9 @@ import Testing
     #expect(try bench.up().status == .success && !bench.plan().hasChanges)
   }
 
-  /// The metadata volume is not written while the VM records a pending wipe.
-  @Test func upCancelsAnUncommittedWipeAndWritesTheMetadataVolume() throws {
+  /// The volume that stores a copy of the VM's metadata is not written while the VM records a
+  /// pending wipe, so `up` must cancel the wipe to recreate it.
+  @Test func upCancelsAWipeRecordedOnlyOnTheVMAndRecreatesItsDeletedMetadataVolume() throws {
     let bench = try running()
     delete([Self.volumes.metadataVolume], bench)
     bench.cluster.recordWipe(of: [Self.agent])
@@ -264,7 +266,7 @@ import Testing
     #expect(bench.volumes.contains(Self.volumes.metadataVolume))
   }
 
-  @Test func redefinedVMKeepsItsRecordedHostKey() throws {
+  @Test func upKeepsAnUndefinedVMsHostKeyAndAdvisesAdoptIfTheLocalKeyDiffers() throws {
     let bench = try running()
     let key = try bench.metadata("a1").parts[.hostKey]
     _ = bench.cluster.applyAccident(.undefined(Self.agent))

@@ -42,9 +42,9 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return volume.hasSuffix(".qcow2") || volume.hasSuffix(".iso") ? system : metadata
   }
 
-  /// Powers off the VMs and removes the affected parts.
+  /// Powers off the affected nodes, and removes the volumes and domains that this failure loses.
   ///
-  /// Returns the state after the power-off and before the removal.
+  /// Returns the simulation's state after the power-off and before the removal.
   func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> SimulatedWorld {
     nodes.forEach(cluster.powerOff)
     let before = cluster.state
@@ -68,7 +68,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return before
   }
 
-  /// Restores the parts that were temporarily missing.
+  /// Restores the volumes and domains that were temporarily missing.
   ///
   /// If a file of the same name exists, the restored file gets a `~` suffix and the existing file
   /// keeps its name.

@@ -70,7 +70,8 @@ struct Bench {
     ring = KeyRing(Samples.wanted(spec).keys)
   }
 
-  /// Wraps an existing simulated cluster, with the initial keys that precede any wipe.
+  /// Creates a fixture for an existing simulated cluster, with the SSH keys that its nodes have
+  /// before any wipe.
   init(_ cluster: SimulatedCluster, spec: ClusterSpec) {
     self.cluster = cluster
     self.spec = spec
@@ -173,8 +174,8 @@ struct Bench {
     }
   }
 
-  /// Creates the state that a wipe leaves if it is killed right after it has marked the node for
-  /// wiping and incremented the node's generation.
+  /// Creates the state that a wipe leaves if it is killed right after it has marked the node's VM
+  /// for wiping and incremented the node's wipe counter.
   func commitWipe(_ name: NodeName) {
     cluster.recordWipe(of: [name])
     _ = ring.renew([name: 1])
@@ -214,7 +215,7 @@ struct Bench {
 }
 
 extension WantedCluster {
-  /// Returns a copy whose installer is a file of `size` bytes.
+  /// Returns a copy of the desired cluster whose DC/OS installer is a file of `size` bytes.
   func withInstaller(size: Int64) -> WantedCluster {
     var wanted = self
     let content = ByteSource.file(path: "/dcos_generate_config.sh", size: size)

@@ -9,9 +9,10 @@ package struct PlanRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
     /// This is the kind of step, such as `install-master`.
     package var step: String
-    /// The field is absent for a cluster-wide step.
+    /// This is the name of the step's node, and is absent for a cluster-wide step.
     package var node: String?
-    /// The field is present only if the step applies to one of several hypervisors.
+    /// This is the name of the step's hypervisor, and is present only if the step applies to one of
+    /// several hypervisors.
     package var hypervisor: String?
     package var stage: String
     package var reason: String
@@ -31,7 +32,8 @@ package struct PlanRecord: Codable, Sendable {
   }
 
   package struct Loss: Codable, Sendable {
-    /// The value is `erase`, `detach`, `mark-gone`, `power-off` or `interrupt`.
+    /// This says what the plan does to the affected object: `erase`, `detach`, `mark-gone`,
+    /// `power-off` or `interrupt`.
     package var kind: String
     /// This is the kind of object that the plan destroys or interrupts, followed by its name if it
     /// has one, such as `vm` or `disk NAME`.
@@ -82,7 +84,7 @@ package struct PlanRecord: Codable, Sendable {
   ///
   /// The field is absent if the cluster has only one hypervisor.
   package var placement: [String: String]?
-  /// The field is absent if the run's duration cannot be estimated.
+  /// This is the run's estimated duration, and is absent if it cannot be estimated.
   package var estimate: Estimate?
 
   package init(_ spec: ClusterSpec, _ plan: Plan) {

@@ -21,7 +21,8 @@ package struct TimelineText: Sendable {
   /// share one row.
   static let maximumRowsPerKind = 8
 
-  /// `other` is the run to compare with, and `columns` is the terminal's width.
+  /// Prepares the timeline of `run` for a terminal that is `columns` wide, optionally compared with
+  /// the run `other`.
   package init(_ history: RunHistory, _ run: PastRun, comparedWith other: PastRun?, columns: Int) {
     self.history = history
     self.run = run
@@ -168,7 +169,7 @@ package struct TimelineText: Sendable {
   }
 }
 
-/// Describes how a run ended.
+/// Formats how a run ended, such as `healthy`, `killed`, or the step at which it failed.
 enum RunEndingText {
   static func words(_ run: PastRun, _ ending: RunHistory.Ending) -> String {
     switch ending {

@@ -60,8 +60,8 @@ struct MachineStep: Step {
   private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
-    // A domain with the pending state `newDisks` is already the replacement, which an earlier
-    // attempt defined.
+    // If the VM's metadata says that it awaits new disks, it is already the replacement VM that an
+    // earlier attempt defined, and must stay.
     guard !vm.metadata.pending.contains(.newDisks) else { return }
     try await context.gate.powerOff(vm.record)
     try await machines.undefineKeepingDisks(vm)
@@ -80,10 +80,10 @@ struct MachineStep: Step {
     }
   }
 
-  /// Returns the error that requests a new plan because the disks left by the node's earlier VM are
-  /// not those that the plan expected.
+  /// This error requests a new plan, because the disks left by the node's earlier VM are not those
+  /// that the current plan expected.
   ///
-  /// This can happen because planning cannot list an inactive pool.
+  /// This can happen because planning cannot list an inactive storage pool.
   private var keptDisksChangedError: ForgeError {
     var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
     error.disposition = .replan

@@ -23,9 +23,8 @@ struct StartStep: Step {
 
     let volumes = blueprint.identity.volumes(of: vm)
     let pool = try await machines.inventory.pool(on: vm.record.hypervisor, for: node.name)
-    // A missing cloud-init seed image is rebuilt only if the node has not been wiped since this VM
-    // was created, because the image contains the SSH host key that the state directory has for the
-    // node's current generation.
+    // Recreate a missing cloud-init seed image only if the node has not been wiped since this VM
+    // was created. The image contains the node's SSH host key, which a wipe replaces.
     if pool?.volumes.contains(volumes.seed) == false,
       vm.metadata.generation == blueprint.generation(node)
     {

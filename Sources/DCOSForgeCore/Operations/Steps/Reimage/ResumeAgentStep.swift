@@ -2,14 +2,15 @@ import ForgeDCOS
 import ForgeModel
 import ForgePlanning
 
-/// Undoes a reimage that has not erased the agent's system disk yet.
+/// Cancels the replacement of an agent's system disk before that disk has been erased, and starts
+/// the agent again.
 struct ResumeAgentStep: Step {
   let agent: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let checkpoint = AgentCheckpoint(agent, context)
-    // The pending state `recovery` is cleared before the agent is started, because the saved
-    // checkpoint is outdated as soon as the agent runs.
+    // Clear the metadata flag that asks for the agent's saved Mesos checkpoint to be restored
+    // before starting the agent, because that checkpoint is outdated as soon as the agent runs.
     try await context.machines.updateMetadata(of: [agent]) { $0.pending.remove(.recovery) }
     try await checkpoint.discard()
     _ = try await StartStep(node: agent, appliesChanges: false).run(context)

@@ -53,7 +53,7 @@ struct UpgradeAgentStep: Step {
     ) { $0.isHealthy ? nil : $0.summary }
   }
 
-  /// Stops the agent's tasks.
+  /// Drains the agent, which stops its tasks.
   ///
   /// The agent receives no new tasks until it is reactivated.
   private func drain(_ context: StepContext) async throws(ForgeError) {

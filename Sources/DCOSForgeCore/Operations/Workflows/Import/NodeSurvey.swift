@@ -12,7 +12,8 @@ struct Candidate: Sendable {
   var address: IPv4Address?
   var attributes: [String] = []
   var reading: Result<NodeDescription, ForgeError>?
-  /// These logins are tried in order.
+  /// These SSH logins (user, key, port and jump host) are tried on the machine in order until one
+  /// works.
   var logins: [OperatorLogin] = []
 
   var description: NodeDescription? { try? reading?.get() }

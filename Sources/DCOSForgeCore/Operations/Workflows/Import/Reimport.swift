@@ -16,7 +16,8 @@ package struct Reimport: Sendable {
   /// Maps each changed file in `genconf/` to its new content, or to nil if the file must be
   /// deleted.
   package private(set) var files: [String: [UInt8]?] = [:]
-  /// Each line describes one update that makes the files match the cluster.
+  /// Each line describes one update that a repeated `import` makes to the local configuration
+  /// files, so that they match the running cluster.
   package private(set) var changes: [String] = []
   /// These settings were edited by the operator and have not been applied to the cluster yet.
   package private(set) var kept: [String] = []
@@ -45,8 +46,9 @@ package struct Reimport: Sendable {
     let drift = NodeDrift(active, known: [genconf])
     let edits = drift.edits(missingFrom: own)
     var taken = edits.map(\.name)
-    // The masters are also compared with the last import, because the configuration that `adopt`
-    // recorded on them may already include a change that was made after that import.
+    // Until dcosforge has generated the masters' configuration itself, also compare it with the
+    // last import. What `adopt` recorded on the masters may already include a change made after
+    // that import.
     if let base, !GenerationInputs.isGenerated(active.record.inputs) {
       taken += NodeDrift.changes(on: active, since: base, missingFrom: own).map(\.name)
         .filter { !taken.contains($0) }
@@ -64,8 +66,8 @@ package struct Reimport: Sendable {
       edit(text, read, else: "set dcos.version to \(version)") { $0.dcos.version == version }
       if clusterFile == file { failed.append(GenerationInputs.version) }
     }
-    // The URL is also rewritten if it contains credentials, because dcosforge at commit f3c29dd
-    // wrote it with its password.
+    // The bootstrap URL is also rewritten if it contains credentials, because an earlier dcosforge
+    // build (commit f3c29dd) wrote it to the cluster file with its password.
     if let old = spec.imported?.bootstrapURL, taken.contains("bootstrap_url") || old.contains("@"),
       let url = found.file.imported.bootstrapURL
     {
@@ -94,10 +96,11 @@ package struct Reimport: Sendable {
       of: found.genconf, into: genconf)
   }
 
-  /// Returns the baseline for the next import.
+  /// Returns the cluster's DC/OS configuration, with which the next `import` compares the local
+  /// files.
   ///
-  /// Changes that could not be written to the local files are excluded from the baseline, because
-  /// the next import would mistake their absence from the files for an edit by the operator.
+  /// Changes that could not be written to the local files are left out, because the next import
+  /// would mistake their absence from the files for an edit by the operator.
   package func base(after found: ImportedCluster) throws(ForgeError) -> String {
     try GenerationInputs(found.active, of: "").taking(failed, from: own).text
   }

@@ -18,9 +18,10 @@ package struct DoctorCheck: Hashable, Sendable {
   /// The state is ``HealthState/unknown`` if the check could not be performed.
   package var state: HealthState
   package var evidence: String
-  /// The advice is empty if nothing is wrong.
+  /// This advice tells the operator how to fix the problem that the check found, and is empty if
+  /// nothing is wrong.
   package var fix = ""
-  /// These shell commands apply the fix.
+  /// These shell commands fix the problem that the check found.
   ///
   /// The list is empty if the fix needs the operator's decision.
   package var commands: [String] = []
@@ -73,6 +74,8 @@ package struct Doctor: Sendable {
   /// Returns the prefix for a suggested command that needs root privileges.
   var sudo: String { workstation.isRoot ? "" : "sudo " }
 
+  /// Prepares the checks of the workstation and the hypervisors.
+  ///
   /// `root` is the directory that contains the state directories of all clusters.
   package init(
     _ spec: ClusterSpec, root: String, hypervisors: Hypervisors, clock: any ForgeClock,

@@ -21,7 +21,9 @@ package struct Wait: Sendable {
 
   private let reader: HealthReader
 
-  /// `deadline` is the timeout for each node, as it is in ``Status``.
+  /// Prepares to poll the cluster's health.
+  ///
+  /// `deadline` is how long each node may take to respond to one poll.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
   ) {
@@ -36,8 +38,8 @@ package struct Wait: Sendable {
   package func until(
     _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration, seen: (String) -> Void
   ) async throws(ForgeError) -> ClusterHealth {
-    // The wait ignores the first Ctrl-C, so that `snapshot restore` can finish. Only cancellation
-    // ends it.
+    // The wait ignores the first Ctrl-C, because `snapshot restore` also uses it and must be able
+    // to finish. Only task cancellation ends it.
     var context = reader.context
     context.stop = StopSignal()
     let deadline = context.clock.now.advanced(by: timeout)

@@ -25,9 +25,11 @@ package struct Adopt: Sendable {
   /// A private SSH host key that is downloaded from a node may have at most this many bytes.
   private static let keySizeLimit = 16 * 1024
 
-  /// If `hasIdentity` is true, the context's shell logs in with the key of `--identity`.
+  /// Prepares to adopt an existing cluster, which makes its nodes accessible from this state
+  /// directory.
   ///
-  /// Otherwise it uses the user key of the state directory.
+  /// Pass true for `hasIdentity` if the context's shell logs in with the SSH key given to
+  /// `--identity`, instead of the state directory's own login key.
   package init(
     _ spec: ClusterSpec, stateDirectory: StateDirectory, context: ForgeContext, hasIdentity: Bool
   ) {
@@ -53,7 +55,8 @@ package struct Adopt: Sendable {
   }
 
   fileprivate struct Machine: Sendable {
-    /// The node has the address from the VM's metadata, which may differ from the cluster file's.
+    /// This is the node from the cluster file, but with the address from the VM's metadata, which
+    /// may differ.
     var node: NodeSpec
     var record: DomainRecord
     var metadata: VMMetadata
@@ -162,7 +165,8 @@ package struct Adopt: Sendable {
     }
   }
 
-  /// Describes the node's VM for the adoption.
+  /// Returns the node's VM with its metadata, and whether the state directory already has its SSH
+  /// keys.
   ///
   /// Returns nil if the node has no VM, or if an unfinished wipe is about to replace it.
   private func machine(
@@ -215,7 +219,8 @@ package struct Adopt: Sendable {
 
   // MARK: Adopting
 
-  /// Adopts the nodes in parallel.
+  /// Makes the nodes accessible from this state directory, in parallel, by storing their SSH host
+  /// keys and authorizing the login key.
   ///
   /// A failure on a node is returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
@@ -280,8 +285,8 @@ package struct Adopt: Sendable {
   ) async throws(ForgeError) -> StepOutcome {
     let name = machine.node.name
     if machine.isIncomplete {
-      // The node's generation number must be preserved, because it is part of the names of the data
-      // disks.
+      // Restore the node's wipe counter in the state directory, because it is part of the names of
+      // the data disks.
       try stateDirectory.advanceGenerations(past: [
         name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
       ])

@@ -5,8 +5,10 @@ package import ForgePlanning
 import ForgePorts
 
 extension ClusterOwnership {
-  /// Determines the cluster's ownership from its VMs or, if it has none, from the disks that
-  /// earlier VMs left in its pools.
+  /// Checks whether the VMs with the cluster's name belong to this cluster file and state
+  /// directory.
+  ///
+  /// If there are no VMs, it checks the disks that earlier VMs left in the pools.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) async throws(ForgeError) -> ClusterOwnership {

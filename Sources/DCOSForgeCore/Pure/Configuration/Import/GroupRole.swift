@@ -8,11 +8,13 @@ struct GroupRole: Hashable {
   /// A host takes its role from its highest-ranked group, so that `agents` may contain
   /// `agents_public`.
   enum Certainty: Comparable {
-    /// The name is generic, such as `nodes`, and the group may contain all machines.
+    /// The Ansible group's name is generic, such as `nodes`, and the group may contain all
+    /// machines.
     case anyNode
-    /// The name contains "bootstrap".
+    /// The Ansible group's name contains "bootstrap".
     ///
-    /// This ranks low because a bootstrap node may also be a master or an agent.
+    /// This is weak evidence of a host's role, because a bootstrap node may also be a master or an
+    /// agent.
     case bootstrap
     case anyAgent
     case named

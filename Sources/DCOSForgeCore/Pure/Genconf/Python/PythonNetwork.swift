@@ -2,7 +2,7 @@ import ForgeModel
 
 /// Parses IP addresses and networks as Python 3.6's `ipaddress` module and glibc's `inet_pton` do.
 package enum PythonNetwork: Hashable {
-  /// The associated values are the address and the prefix length.
+  /// An IPv4 network has an address and a prefix length.
   case v4(UInt32, Int)
   case v6(UInt128, Int)
 

@@ -54,9 +54,10 @@ extension GenconfReview {
     )
   }
 
-  /// Warns if the `peer` address in ip-detect is outside the nodes' network.
+  /// Warns if the `peer=` address in DC/OS's `ip-detect` script is outside the nodes' network.
   ///
-  /// The bundled script prints the source address of the route to that peer.
+  /// The script that dcosforge ships finds a node's own address as the source address of the route
+  /// to that peer.
   private func peer(of cluster: ClusterSpec) -> GenconfFinding? {
     guard let script = DetectScripts(given: given).ipDetect(among: contents),
       let line = script.split(separator: "\n").first(where: { $0.hasPrefix("peer=") }),

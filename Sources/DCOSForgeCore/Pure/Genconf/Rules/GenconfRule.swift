@@ -10,7 +10,8 @@ struct GenconfRule: Sendable {
   ///
   /// It is empty if every value is accepted.
   let text: String
-  /// Provides the context that a check may use in addition to the value.
+  /// Contains what a parameter's check may use besides the value: the DC/OS version and the files
+  /// in `genconf/`.
   struct Setting {
     var version: DCOSVersion
     var contents: GenconfContents
@@ -123,7 +124,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `exhibitor_bootstrap_ca_url`.
+  /// Validates DC/OS's `exhibitor_bootstrap_ca_url` parameter.
   static let authorityURL = GenconfRule("empty, or https:// without a trailing slash") {
     (value, _) throws(GenconfError) in
     guard !value.isEmpty else { return }
@@ -137,7 +138,7 @@ struct GenconfRule: Sendable {
     guard !value.hasSuffix("/") else { throw .rejected("must not end in /") }
   }
 
-  /// Validates `exhibitor_zk_hosts`.
+  /// Validates DC/OS's `exhibitor_zk_hosts` parameter, which has the form `host:port,host:port`.
   static let zooKeeperHosts = GenconfRule("does not start with zk://") {
     (value, _) throws(GenconfError) in
     guard !value.hasPrefix("zk://") else {
@@ -145,12 +146,10 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `exhibitor_zk_path`.
   static let zooKeeperPath = GenconfRule("starts with /") { (value, _) throws(GenconfError) in
     guard value.hasPrefix("/") else { throw .rejected("must start with /") }
   }
 
-  /// Validates `dns_search`.
   static let searchDomains = GenconfRule(
     "at most 6 space-separated domains, under 256 characters, no comma, no newline"
   ) { (value, _) throws(GenconfError) in
@@ -164,7 +163,6 @@ struct GenconfRule: Sendable {
     guard PythonText.wordCount(value) <= 6 else { throw .rejected("must have at most 6 domains") }
   }
 
-  /// Validates `mesos_recovery_timeout`.
   static let recoveryTimeout = GenconfRule(
     "a number followed by one of ns, us, ms, secs, mins, hrs, days, weeks"
   ) { (value, _) throws(GenconfError) in
@@ -182,7 +180,6 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `adminrouter_x_frame_options`.
   static let frameOptions = GenconfRule("DENY, SAMEORIGIN or ALLOW-FROM with a URL") {
     (value, _) throws(GenconfError) in
     var text = value.unicodeScalars[...]

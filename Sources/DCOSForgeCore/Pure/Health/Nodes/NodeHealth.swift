@@ -28,7 +28,8 @@ package enum HealthState: String, Comparable, CaseIterable, Sendable {
 /// Contains the result of checking one component of a node.
 package struct ComponentHealth: Hashable, Sendable {
   package var component: HealthComponent
-  /// This state counts toward the cluster's verdict.
+  /// This is the check's result as it counts toward the cluster's overall health, which is
+  /// `ignored` if the cluster file ignores the check.
   package private(set) var state: HealthState
   /// This is the state that the check found.
   ///

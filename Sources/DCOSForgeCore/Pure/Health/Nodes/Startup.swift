@@ -4,11 +4,12 @@ import ForgeNodeProtocol
 
 /// Explains why a failing check may only need more time.
 package enum Startup: Sendable {
-  /// The component's own unit has just started.
+  /// The component counts as starting because its own systemd unit has just started.
   ///
   /// A unit in a crash loop looks the same.
   case own
-  /// The node has just booted, or a service that the component depends on has just started.
+  /// The component counts as starting because the node has just booted, or because a service that
+  /// it depends on has just started.
   case dependency
 
   /// A service counts as starting for this long.

@@ -1,6 +1,6 @@
 /// A position in one of the operator's input files.
 package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
-  /// The file name is kept as the operator spelled it.
+  /// This is the file's path, spelled as the operator gave it.
   package var file: String
   /// Lines are numbered from 1.
   package var line: Int

@@ -28,8 +28,9 @@ package struct Lease: Hashable, Sendable {
   /// Every run generates its own UUID, which is lowercase with hyphens.
   package var uuid: String
   package var holder: LockHolder
-  /// This identifies the file lock that the holder took on its workstation
-  /// (``ClusterLock/origin``), so that another run can tell whether it now holds that same lock.
+  /// This identifies the file lock that the lease's holder took on its workstation.
+  ///
+  /// A run that now holds that same file lock knows that the lease's holder is dead.
   package var origin: String
   /// The holder increments this counter on each renewal, so a changing value shows that the holder
   /// is alive.

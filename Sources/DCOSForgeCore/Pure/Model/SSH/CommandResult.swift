@@ -11,7 +11,7 @@ package struct CommandResult: Hashable, Sendable {
   }
 
   package struct Delay: Sendable {
-    /// This is how long the login waited in line behind logins to other nodes.
+    /// This is how long the SSH login to this node was queued behind logins to other nodes.
     package var queue = Duration.zero
     package var login = Duration.zero
 

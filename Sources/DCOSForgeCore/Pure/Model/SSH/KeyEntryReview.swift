@@ -5,8 +5,10 @@ import ForgeSupport
 /// The rules follow auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and
 /// later.
 package struct KeyEntryReview {
-  /// A problem with an entry, whose message continues a sentence that starts with the entry's path
-  /// in the cluster file.
+  /// A problem with an entry of `ssh.authorized_keys`.
+  ///
+  /// The message is printed after the entry's key path in the cluster file, and completes that
+  /// sentence.
   package typealias Fault = (id: String, message: String, hint: String)
 
   /// This is the nodes' published cloud image, or nil if the operator supplies a custom image,

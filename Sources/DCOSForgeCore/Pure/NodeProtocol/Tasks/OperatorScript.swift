@@ -50,16 +50,16 @@ package struct ScriptReport: Hashable, Codable, Sendable {
   private static let kind = "script"
 
   package enum State: String, Codable, Sendable {
-    /// The script had already succeeded on this node, and was not run again.
+    /// The operator's script had already succeeded on this node, and was not run again.
     case current
     case succeeded
     case failed
   }
 
   package var state: State
-  /// This is the script's exit status, or nil if it did not finish.
+  /// This is the exit status of the operator's script, or nil if it did not finish.
   private var status: InRange<NodeNumbers.ExitStatus>?
-  /// This is the end of the script's output.
+  /// This is the end of the output of the operator's script.
   package var output: String
 
   package init(_ state: State, status: Int? = nil, output: String = "") {
@@ -68,6 +68,8 @@ package struct ScriptReport: Hashable, Codable, Sendable {
     self.output = output
   }
 
+  /// Parses a node's output from running one of the operator's scripts.
+  ///
   /// Throws a `step` error if the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "running a script"
@@ -89,6 +91,6 @@ package struct ScriptReport: Hashable, Codable, Sendable {
       ])
   }
 
-  /// This is the output that the node script would print for this report.
+  /// This is the output that a node would print to report this result of an operator's script.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

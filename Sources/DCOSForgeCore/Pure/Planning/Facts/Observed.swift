@@ -26,9 +26,8 @@ package struct ObservedCluster: Sendable {
   package var nodes: [NodeName: Node]
   /// These nodes are outside the run's selection, so they were not queried over SSH.
   package var uninspected: Set<NodeName>
-  /// The masters should be taken down in this order.
-  ///
-  /// The list is empty unless the request takes some down.
+  /// This is the order in which to take masters down, and is empty unless the command takes some
+  /// down.
   package var masterOrder: [NodeName] = []
   /// This determines which masters can go down without losing the quorum.
   ///
@@ -71,7 +70,8 @@ package struct ObservedCluster: Sendable {
   ///
   /// They are keyed by the VM's `MachinePart.login` value.
   package var seedKeys: [String: [String]] = [:]
-  /// These persistent volumes are on the system disks of running agents that will be reimaged.
+  /// This maps each running agent whose system disk will be replaced to the Mesos persistent
+  /// volumes on that disk.
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
   /// This has the state of the agents that will be restarted or erased.
   package var agents: [NodeName: AgentStateReport] = [:]
@@ -141,7 +141,8 @@ package struct ObservedHypervisor: Sendable {
   /// `doctor` command.
   package var freeSpace: ByteCount?
   package var domains: [DomainRecord]
-  /// This maps each other pool that may contain data disks to its volumes.
+  /// This maps each storage pool that may contain data disks, apart from the cluster's own pool, to
+  /// its volume names.
   ///
   /// Inactive pools are left out.
   package var dataPools: [String: Set<String>] = [:]

@@ -24,8 +24,8 @@ struct RejoinGates {
     guard !takedowns.isEmpty else { return steps }
     var steps = steps
     for gate in steps.map(\.id) where Self.kinds.contains(gate.kind) {
-      // Steps that the verifying step itself depends on do not wait for it, which avoids a cycle.
-      // For example, `quorum` needs a master that is being replaced.
+      // The steps that a verification step itself depends on must not wait for it, which would be a
+      // cycle. For example, verifying the quorum needs a master that is being replaced.
       let needed = ancestors(of: gate, among: steps)
       for index in takedowns
       where !needed.contains(steps[index].id) && !steps[index].requires.contains(gate) {

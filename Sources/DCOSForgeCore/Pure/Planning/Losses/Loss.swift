@@ -18,24 +18,24 @@ package struct Loss: Hashable, Sendable {
   package enum Object: Hashable, Sendable {
     case vm
     case disk(VolumeID)
-    /// The device is one of ``DomainRecord/extraDevices``.
+    /// The VM loses a device that was attached to it outside dcosforge.
     case device(String)
-    /// This is the node's part of a cluster snapshot, identified by its name in libvirt.
+    /// The node loses its part of a cluster snapshot, which is identified by its name in libvirt.
     case snapshot(String)
-    /// This is data stored on the node's disks, while the disks themselves remain.
+    /// The step destroys data that is stored on the node's disks, but keeps the disks.
     case data
-    /// This is a Mesos persistent volume, identified by its ID.
+    /// The step destroys the Mesos persistent volume with this ID.
     case volume(String)
-    /// This is the node's agent ID in Mesos.
+    /// The node loses its agent ID in Mesos.
     case agent
     case tasks
     case services
-    /// These are changes that were made to the node's DC/OS outside dcosforge.
+    /// The step discards changes that were made to the node's DC/OS outside dcosforge.
     case drift
-    /// This is the ability to undo a wipe, which is lost if the wipe erases the old disks before it
-    /// creates the new VM.
+    /// The operator loses the ability to undo a wipe, because the wipe erases the old disks before
+    /// it creates the new VM.
     case undo
-    /// This is the cluster's pool or network on a hypervisor.
+    /// The step removes the cluster's storage pool or network from a hypervisor.
     case shared(String, hypervisor: String)
 
     /// The name is the object's kind, followed by its own name if it has one, such as `disk
@@ -63,7 +63,8 @@ package struct Loss: Hashable, Sendable {
   package struct Key: Hashable, Sendable {
     package var kind: Kind
     package var object: Object
-    /// The node is nil for an object that all nodes share.
+    /// This is the node whose object is destroyed or interrupted, or nil for an object that all
+    /// nodes share.
     package var node: NodeName?
 
     package init(_ kind: Kind, _ object: Object, of node: NodeName?) {
@@ -76,7 +77,9 @@ package struct Loss: Hashable, Sendable {
   package var key: Key
   /// This describes the loss to the operator, without the node's name.
   package var detail: String
-  /// `app` and `size` are set only for a persistent volume, and only if Mesos reported them.
+  /// If a persistent volume is lost, `app` is its Marathon app and `size` is its size.
+  ///
+  /// Each is nil for other losses, or if Mesos did not report it.
   package var app: String?
   package var size: ByteCount?
 
@@ -101,15 +104,17 @@ package struct Loss: Hashable, Sendable {
 
 /// The losses that the operator has agreed to for one command.
 package struct Consent: Sendable {
-  /// The additional losses that are allowed if the same command has to plan again.
+  /// Determines what else a command may destroy or interrupt if it has to plan again after the
+  /// operator has consented to its first plan.
   package enum Scope: Sendable {
-    /// No additional loss is allowed, because an operator at a terminal agreed to exactly what was
-    /// shown.
+    /// A new plan may destroy or interrupt nothing more than the first one, because an operator at
+    /// a terminal agreed to exactly what was shown.
     case nothingElse
-    /// No operator can be prompted, so every loss is allowed unless a workload would lose access to
-    /// its data.
+    /// No operator can be prompted, so a new plan may destroy or interrupt anything, unless a
+    /// workload would lose access to its data.
     case allButData
-    /// Every loss except an erasure is allowed, because the command was given `--yes`.
+    /// A new plan may cause further losses, unless it erases something, because the command was
+    /// given `--yes`.
     case allButErasures
   }
 
@@ -121,10 +126,11 @@ package struct Consent: Sendable {
     self.scope = scope
   }
 
-  /// Returns the losses that the operator has not been shown.
+  /// Returns the erasures and interruptions in `losses` that the operator has not agreed to.
   package func unseen(among losses: [Loss]) -> [Loss] { losses.filter { !agreed.contains($0.key) } }
 
-  /// Returns whether a later plan may cause these losses without another confirmation.
+  /// Returns whether the operator's consent also covers these erasures and interruptions, so that a
+  /// new plan needs no further confirmation.
   package func covers(_ losses: [Loss]) -> Bool {
     unseen(among: losses).allSatisfy { loss in
       switch scope {

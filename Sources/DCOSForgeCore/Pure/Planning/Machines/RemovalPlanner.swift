@@ -62,9 +62,10 @@ struct RemovalPlanner {
       nodeState.isReplaced && nodeState.vm?.record.state == .running
       && inventory.mayHaveRegistered(nodeState.node)
     guard !former.isEmpty else { return hasTasks ? [drain] : [] }
-    // Mesos forgets the old ID when the new agent registers (`Master::_registerSlave`). Before
-    // DC/OS 2.0, the agent must also be marked gone before it becomes unreachable (MESOS-9545),
-    // which can happen during the five minutes that building a layer may take.
+    // Mesos forgets the old agent ID when the new agent registers (`Master::_registerSlave`).
+    // Before DC/OS 2.0, the old agent must also be marked gone before it becomes unreachable
+    // (MESOS-9545), which can happen during the five minutes that building the disk image for new
+    // VMs may take.
     let isUrgent = nodeState.layerBuild != nil && !spec.dcos.version.endsUnreachableTasks
     let markGone = step(
       .markGone, name, reason: "its apps give up their persistent volumes",
@@ -86,8 +87,8 @@ struct RemovalPlanner {
   /// be the Mesos leader.
   private func requiredDrains(before node: NodeSpec) -> [StepID] {
     guard leavesGracefully(node) else { return [] }
-    // A master that is off does not wait for the drains, because they may need its replacement to
-    // be running.
+    // A master that is off does not wait for the agents to be drained, because draining may need
+    // that master's replacement to be running.
     let mayLead = node.role == .master && inventory.vm(of: node.name)?.record.state != .shutoff
     let agents = mayLead ? spec.nodes.filter(\.role.isAgent) : [node]
     return agents.map { StepID(.drain, $0.name) }

@@ -1,10 +1,9 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner creates the first of the two plans of `wipe --undo`, which removes the VMs that
-/// replaced the nodes' old disks.
+/// Plans the first half of `wipe --undo`, which removes the VMs that the wipe created.
 ///
-/// The second plan is an ordinary `up` for these nodes in their restored generation.
+/// The second half is an ordinary `up`, which returns these nodes to their old disks.
 struct UndoPlanner {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -68,7 +67,8 @@ struct UndoPlanner {
       remove.losses += step.assessor.volumes.losses(on: vm, systemDiskOnly: true)
       return guardSteps(for: vm) + [remove]
     }
-    // Until the new agent has registered, Mesos may list the old agent at the same address.
+    // Drain the new agent only if it reports an ID other than the old agent's. Until it has
+    // registered, Mesos may list the old agent at the same address.
     let selectsMaster = request.undoing.contains { spec.node($0)?.role == .master }
     guard let id = observed.agents[name]?.id, !id.isEmpty, id != disk.metadata?.agentID,
       !request.force, !selectsMaster
@@ -121,8 +121,8 @@ struct UndoPlanner {
       next: [.undoWipe(names, to: "undo their wipes together")])
   }
 
-  /// Returns a refusal if the step erases persistent volumes, which apps may have created on the
-  /// new VM since the wipe.
+  /// Returns an error that refuses to undo a wipe if the step would erase Mesos persistent volumes,
+  /// which apps may have created on the new VM since the wipe.
   private func volumeRefusal(_ step: PlannedStep) -> ForgeError? {
     let volumes = step.losses.filter { if case .volume = $0.key.object { true } else { false } }
     guard let node = step.id.node, !volumes.isEmpty else { return nil }

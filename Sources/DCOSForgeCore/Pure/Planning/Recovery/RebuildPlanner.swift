@@ -10,13 +10,15 @@ struct RebuildPlanner {
   let spec: ClusterSpec
   let request: Request
   let lostMajority: LostMajority?
-  /// The surviving master has no record of these persistent volumes, so the rebuild loses them.
+  /// These persistent volumes are lost when the masters are rebuilt from the surviving master's
+  /// data, because that master has no record of them.
   let doomed: Set<PersistentVolume>
   let step: StepFactory
 
-  /// This is the lost majority that the current command rebuilds, or nil if it rebuilds none.
+  /// This describes the loss of a majority of the masters if the current command recovers from it,
+  /// and is nil otherwise.
   ///
-  /// Both `repair` and a wipe of a lost master rebuild the masters.
+  /// Both `repair` and a wipe of a lost master perform that recovery.
   var rebuild: LostMajority? {
     guard let loss = lostMajority, loss.unlisted.isEmpty, loss.remedyBeforeRebuild == nil,
       !loss.disksMayReturn
@@ -58,7 +60,8 @@ struct RebuildPlanner {
     return rebuild == nil ? [] : [Problem(kind, seen: seen, .rebuild)]
   }
 
-  /// These warnings tell the operator what the rebuild cannot recover.
+  /// These warnings tell the operator what cannot be recovered when the masters are rebuilt after a
+  /// majority of them lost their data.
   ///
   /// Without a restore, a new Marathon has a new framework ID, and ignores the volumes of any other
   /// framework (`OfferMatcherReconciler.scala`).
@@ -86,8 +89,9 @@ struct RebuildPlanner {
     var names = loss.isCommitted ? loss.survivors : masters.map(\.node.name)
     var steps: [PlannedStep] = []
     if loss.survivors.isEmpty || loss.isAbandoned {
-      // If no surviving master is left, the last one was lost during an earlier rebuild. Services
-      // must then be resumed only on the masters that have a record of that rebuild.
+      // If no master with the old data is left, the last one was lost during an earlier attempt to
+      // recover the masters. Services must then be resumed only on the masters that have a record
+      // of that attempt.
       names = masters.filter { $0.facts?.rebuild != nil }.map(\.node.name)
     } else {
       steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, nodeStates)
@@ -102,11 +106,11 @@ struct RebuildPlanner {
       }
   }
 
-  /// Makes the `save-survivor` step wait for the installation of each survivor that gets a new
-  /// system disk.
+  /// Makes the step that saves a surviving master's data wait until DC/OS is installed on each such
+  /// master that gets a new system disk.
   ///
-  /// Saving a survivor's data needs DC/OS's programs. The survivor cannot form a quorum in the
-  /// meantime, because the other masters are fenced before they are installed.
+  /// Saving the data needs DC/OS's programs. That master cannot form a quorum in the meantime,
+  /// because the other masters are fenced before they are installed.
   func installingSurvivorsFirst(_ steps: [PlannedStep]) -> [PlannedStep] {
     let survivors = rebuild?.survivors.map { StepID(.installMaster, $0) } ?? []
     let installs = steps.map(\.id).filter(survivors.contains)

@@ -2,32 +2,34 @@ import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This type translates a node's record of the inputs to DC/OS's generator into the current record
-/// format.
+/// Translates the list of configuration inputs that a node recorded at its DC/OS installation into
+/// the current format of that list.
 ///
-/// Formats 1 to 3 recorded a parameter's source text instead of its value. That difference must not
-/// count as a change, or `up` would start an upgrade that nobody asked for.
+/// Format versions 1 to 3 recorded a parameter's source text instead of its value. That difference
+/// must not count as a change, or `up` would start an upgrade that nobody asked for.
 struct RecordTranslator {
   private typealias Input = GenerationInputs.Input
 
   private let wanted: GenerationInputs
   private let parameters: [String: WrittenParameter]
-  /// This maps each line that an earlier format recorded for a known configuration to the line in
-  /// the current format.
+  /// This maps each configuration line, as an earlier dcosforge release would have recorded it on a
+  /// node, to the same line in the current format.
   private var lines: [String: String] = [:]
-  /// This maps the whole set of parameter lines of a format 1 record to the current inputs.
+  /// This maps all the parameter lines that a node would have recorded in version 1 of the record
+  /// format to the current configuration inputs.
   ///
-  /// Format 1 misread even the parameter names if the YAML file was enclosed in braces or indented
-  /// as a whole.
+  /// The lines are matched as a whole, because version 1 misread even the parameter names if the
+  /// YAML file was enclosed in braces or indented as a whole.
   private var inputsByFormat1Lines: [Set<String>: [Input]] = [:]
 
-  /// These are the digests of the bundled `ip-detect` script in formats 1 and 2.
+  /// These are the digests of the bundled `ip-detect` script as nodes recorded it in versions 1 and
+  /// 2 of the format that lists their configuration inputs.
   ///
   /// The two scripts differ only in their comments.
   private static let bundledIPDetectDigests = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
 
-  /// Creates a translator that converts old records for comparison with the blueprint's DC/OS
-  /// configuration.
+  /// Creates a translator that makes the configuration recorded by earlier dcosforge releases
+  /// comparable with the desired DC/OS configuration.
   ///
   /// `generated` is the configuration on the bootstrap node, which is used to resolve recorded
   /// digests.
@@ -62,10 +64,10 @@ struct RecordTranslator {
     "\(parameter.name) \(GenerationInputs.spelling(of: parameter))"
   }
 
-  /// Returns a node's recorded generator inputs in the current format.
+  /// Converts the DC/OS configuration that a node recorded to the current format.
   ///
-  /// If they are equivalent to the wanted inputs, the result is exactly the text of the wanted
-  /// inputs.
+  /// If it is equivalent to the desired configuration, the result is exactly the text that would be
+  /// recorded for the desired one.
   func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in
@@ -80,8 +82,9 @@ struct RecordTranslator {
     return GenerationInputs(text: text).changes(to: wanted).isEmpty ? wanted.text : text
   }
 
-  /// Returns the line in the current format, or nil for a YAML document marker or directive, which
-  /// earlier formats also recorded.
+  /// Converts one line of a node's recorded DC/OS configuration to the current format.
+  ///
+  /// Returns nil for a YAML document marker or directive, which earlier formats also recorded.
   private func translate(line: String) -> String? {
     if let known = lines[line] { return known }
     guard !["---", "...", "%"].contains(where: line.hasPrefix) else { return nil }
@@ -89,7 +92,8 @@ struct RecordTranslator {
     guard words.count == 2 else { return line }
     let name = Self.plain(String(words[0]))
     let text = String(words[1].drop { $0 == " " })
-    // Earlier formats recorded a JSON string in clear text, including any secrets in it.
+    // A value with braces may be JSON, which earlier dcosforge releases recorded in clear text,
+    // including any secrets in it.
     if text.contains("{") {
       var parameter = WrittenParameter(name: name, lines: [])
       parameter.value = ParameterValue.of(spelling: text) ?? text
@@ -107,7 +111,9 @@ struct RecordTranslator {
     return "\(name) \(isSame ? today : text)"
   }
 
-  /// Parses the configuration as format 1 did: line by line, skipping comments and blank lines.
+  /// Splits DC/OS's `config.yaml` into parameters line by line, skipping comments and blank lines.
+  ///
+  /// This matches how nodes recorded their configuration in version 1 of dcosforge's record format.
   private static func format1(of config: [UInt8]) -> [WrittenParameter] {
     var parameters: [WrittenParameter] = []
     for line in String(decoding: config, as: UTF8.self).split(whereSeparator: \.isNewline) {
@@ -126,8 +132,8 @@ struct RecordTranslator {
 }
 
 extension ObservedCluster {
-  /// Returns the observation with each node's recorded generator inputs translated to the current
-  /// format, and corrected to match the node's active configuration.
+  /// Returns a copy in which each node's recorded DC/OS configuration is translated to the current
+  /// format, and corrected to match the configuration that is active on the node.
   func translated(for blueprint: Blueprint) -> ObservedCluster {
     let wanted = blueprint.generation.inputs
     var known = [wanted: wanted]

@@ -29,7 +29,8 @@ extension SimulatedWorld {
     attributes.running = attributes.files
     machines[disk]?.attributes = attributes
     machines[disk]?.mesosStarted = now
-    // Mesos's `Slave::recover` falls back to a new agent ID only after a reboot.
+    // If its attributes changed incompatibly, a Mesos agent takes a new ID only after a reboot
+    // (`Slave::recover`).
     if attributes.isIncompatible, attributes.checkpoint?.boot != node.boots { dropAgentID(disk) }
     schedule(.registers, within: timings.registration, disk: disk)
   }

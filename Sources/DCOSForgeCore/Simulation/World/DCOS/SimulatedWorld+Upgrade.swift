@@ -33,8 +33,8 @@ extension SimulatedWorld {
     taskSchedule.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
   }
 
-  /// Stops DC/OS on the node and starts the upgrade, which keeps running even if the SSH connection
-  /// closes.
+  /// Simulates stopping DC/OS on the node and starting its upgrade, which keeps running even if the
+  /// SSH connection closes.
   mutating func startUpgrade(_ wanted: Upgrade, on disk: String) {
     guard var node = machines[disk], node.installedRole != nil else { return }
     if node.upgrade != nil { violation = "upgrade: two upgrades run at once on \(node.name)" }
@@ -124,8 +124,10 @@ extension SimulatedWorld {
     return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
   }
 
-  /// Returns the DC/OS version from the first line of a list of the inputs to DC/OS's generator, or
-  /// an empty string if there is none.
+  /// Returns the DC/OS version from a node's list of configuration inputs, whose first line is
+  /// `version X`.
+  ///
+  /// Returns an empty string if there is no such line.
   static func release(in inputs: String) -> String {
     guard inputs.hasPrefix("version ") else { return "" }
     return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })

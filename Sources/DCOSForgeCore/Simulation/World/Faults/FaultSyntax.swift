@@ -4,7 +4,8 @@ import ForgeSupport
 /// This parses faults from the command line, in the forms `kind`, `kind=node`, `kind=node@time` and
 /// `kind@number`.
 package struct FaultSyntax: Sendable {
-  /// A form describes the arguments that a kind of fault takes.
+  /// Describes which arguments a kind of simulated fault takes on the command line: none, a node, a
+  /// node and a time, or a number.
   private enum Form: Sendable {
     case alone(Fault)
     case ofNode(@Sendable (NodeName) -> Fault)

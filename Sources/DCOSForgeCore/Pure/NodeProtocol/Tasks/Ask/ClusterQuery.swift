@@ -22,7 +22,9 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
   case agentState = "agent-state"
 
   package struct Request: Hashable {
-    /// Identifies a request, and its raw value is the kind of the record that carries the response.
+    /// Identifies an HTTP request that a node sends to the cluster's APIs.
+    ///
+    /// The raw value labels the response in the node's output.
     package enum Kind: String {
       /// Requests the Mesos leader's summary of agents and frameworks.
       case summary
@@ -35,7 +37,7 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
       case deployments
       /// These request the workload definitions from Marathon and Metronome.
       case apps, pods, groups, jobs
-      /// These request the parts of ``MesosSettings``.
+      /// These request Mesos's quotas, role weights and maintenance schedule.
       case quota, weights, maintenance
       /// Requests the state of a Mesos agent.
       case agent
@@ -50,7 +52,7 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
     var body = ""
   }
 
-  /// These requests are all sent in one SSH round trip.
+  /// These are the HTTP requests that answer the query, which are all sent in one SSH round trip.
   ///
   /// A Mesos master that is not the leader redirects to the leader with HTTP 307, even for POST,
   /// and a Marathon that is not the leader proxies to its leader.
@@ -83,15 +85,16 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the output that the node script would print for these responses.
+  /// Returns the output that a node would print after receiving these HTTP responses from the
+  /// cluster's APIs.
   package static func text(_ answers: [(Request.Kind, HTTPResult)]) -> String {
     answers.map { NodeReport.line($0.rawValue, $1) }.joined() + NodeReport.end
   }
 }
 
 extension NodeReport {
-  /// Returns the response to a request, and throws a `step` error if the report does not contain
-  /// it.
+  /// Extracts the response to one HTTP request from a node's output, and throws a `step` error if
+  /// it is missing.
   func answer(
     to kind: ClusterQuery.Request.Kind, of action: String, on node: NodeSpec
   ) throws(ForgeError) -> HTTPResult {

@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeSupport
 
 package struct BackupRequest: Hashable, Sendable {
-  /// The master at this address is queried for apps, jobs and agents.
+  /// This is the address of the master that is queried for the apps, jobs and agents to back up.
   ///
   /// It is nil when backing up an agent.
   package var master: IPv4Address?
@@ -14,8 +14,8 @@ package struct BackupRequest: Hashable, Sendable {
   package var peers: [IPv4Address] = []
   /// If true, a database that cannot be dumped is omitted from the backup instead of failing it.
   package var isPartial = false
-  /// If true, the services are stopped, so Mesos's replicated logs are saved but the IAM database
-  /// cannot be dumped.
+  /// If true, DC/OS's services are stopped during the backup, so Mesos's replicated logs are saved
+  /// but the IAM database cannot be dumped.
   package var isOffline = false
   /// If true, the backup also includes the older snapshots that ZooKeeper can fall back on, with
   /// their transaction logs.
@@ -32,16 +32,16 @@ package struct BackupRequest: Hashable, Sendable {
 
 /// Describes the backup archive that a node created.
 package struct BackupReport: Hashable, Sendable {
-  /// The script's `backup` record.
+  /// The result that a node prints after trying to create a backup archive.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "backup"
 
-    /// This is the exit status, or nil if the backup did not finish.
+    /// This is the exit status of the backup on the node, or nil if it did not finish.
     package var status: Int?
     package var path: String
     /// This is the archive's SHA-256, or empty if there is no archive.
     package var sum: String
-    /// The size is in bytes.
+    /// This is the backup archive's size in bytes.
     @InRange<NodeNumbers.Size> package var size: Int64
     /// This names the files that the backup lacks because a scheduler or database failed to provide
     /// them.
@@ -70,6 +70,8 @@ package struct BackupReport: Hashable, Sendable {
   /// This is true if ZooKeeper has more than one complete snapshot on the node.
   package var hasOlderSnapshots: Bool
 
+  /// Parses a node's output from creating a backup archive.
+  ///
   /// Throws a `step` error if the node created no archive.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "creating the backup"
@@ -89,7 +91,7 @@ package struct BackupReport: Hashable, Sendable {
     hasOlderSnapshots = record.hasOlderSnapshots
   }
 
-  /// Returns the output that the node script would print for this record.
+  /// Returns the output that the backup script on a node would print for this result.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

@@ -2,20 +2,20 @@ package import ForgeModel
 
 /// The result of installing DC/OS on a node.
 package struct InstallReport: Hashable, Sendable {
-  /// This is false if DC/OS was already installed.
+  /// This is true if this run installed DC/OS, and false if it was already installed.
   package var changed: Bool
   /// This summary is written to the journal of the dcosforge run.
   package var summary: String
 
-  /// The script's `install-result` record.
+  /// The result that a node prints after trying to install DC/OS.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "install-result"
 
-    /// The state is `unchanged`, `installed`, `joined`, `failed`, `torn`, `broken`, `outdated` or
-    /// `other-role`.
+    /// This is the outcome of the installation: `unchanged`, `installed`, `joined`, `failed`,
+    /// `torn`, `broken`, `outdated` or `other-role`.
     ///
-    /// `joined` means that the script waited for an installation that was already in progress,
-    /// `torn` that the installer was killed, and `outdated` that DC/OS is installed from different
+    /// `joined` means that the node waited for an installation that was already in progress, `torn`
+    /// that the installer was killed, and `outdated` that DC/OS is installed from different
     /// configuration inputs.
     package var state: String
     /// This is the installer's exit status, or nil if it did not finish.
@@ -25,7 +25,8 @@ package struct InstallReport: Hashable, Sendable {
     package var dcos: String
     /// This lists the node's role files, separated by spaces.
     package var roles: String
-    /// This describes what was found on the node that led to the state in `dcos`.
+    /// This explains why the node's DC/OS installation was judged to be absent, installing,
+    /// installed or broken.
     package var detail: String
     /// This is the end of the installer's output.
     package var log: String
@@ -73,9 +74,10 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that the node script would print for these records.
+  /// Returns the output that a node would print for this installation result and installer
+  /// download.
   ///
-  /// `record` is nil if the installer download failed, because nothing runs then.
+  /// `record` is nil if the download failed, because nothing runs then.
   package static func text(
     _ record: Record? = nil, installer: FetchedInstaller? = nil
   ) -> String {

@@ -47,21 +47,24 @@ package struct AttributeRecord: Codable, Hashable, Sendable {
 /// A request for one phase of changing an agent's attributes.
 package struct AttributeRequest: Hashable, Sendable {
   package enum Part: String, Sendable {
-    /// Records `text` as the pending attribute change, and starts an agent that an interrupted
-    /// change left stopped.
+    /// Records the requested attributes as a pending change, and starts an agent that an
+    /// interrupted change left stopped.
     case begin
-    /// Restarts the agent with the attributes `text`.
+    /// Restarts the agent with the requested attributes, under its existing ID.
     case extend
-    /// Kills the agent's tasks, and restarts it under a new ID with the attributes `text`.
+    /// Kills the agent's tasks, and restarts it under a new ID with the requested attributes.
     case replace
-    /// Records `text` as the applied attributes, which finishes the change.
+    /// Records the requested attributes as applied, which finishes the change.
     case end
   }
 
   package var part: Part
   package var role: NodeRole
   package var text: String
-  /// The `replace` phase sets this fault domain zone, or keeps the current zone if this is empty.
+  /// When the agent is restarted under a new ID (the `replace` phase), it gets this fault domain
+  /// zone.
+  ///
+  /// An empty string keeps the current zone.
   package var zone = ""
 
   package init(_ part: Part, _ text: String, role: NodeRole) {

@@ -1,12 +1,12 @@
 package struct PersistentVolume: Hashable, Sendable {
   /// This is the address of the volume's agent.
   package var agent: String
-  /// The persistence ID is unique only on that agent.
+  /// This is the volume's Mesos persistence ID, which is unique only on its agent.
   package var id: String
 
   /// The volume is reserved for this Mesos role.
   package var role = ""
-  /// The size is in MiB, as Mesos counts disk space.
+  /// This is the volume's size in MiB, the unit in which Mesos counts disk space.
   package var size: Double?
   /// This is false if the volume is on a MOUNT or PATH disk.
   package var isInWorkDirectory = true

@@ -27,11 +27,12 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
 
 /// A request to read a node's DC/OS packages.
 package enum PackageRequest: Hashable, Sendable {
-  /// Prints ``DCOSBuild``.
+  /// Reads the version, commit, bootstrap ID and package list of the DC/OS build that the node
+  /// runs.
   case build
-  /// Prints ``PackageListing``.
+  /// Lists the files of a package that is installed on the node.
   case files(PackageID)
-  /// Prints a tar archive of at most `limit` bytes.
+  /// Reads a package's files from the node as a tar archive of at most `limit` bytes.
   case archive(PackageID, excluding: [String], limit: Int)
 
   var script: NodeScript {
@@ -46,7 +47,9 @@ package enum PackageRequest: Hashable, Sendable {
       files: [PackageResources.read_packages_sh])
   }
 
-  /// The limit is in bytes, and a listing of 64 MiB covers about 200,000 files.
+  /// This is the most output, in bytes, that the node may send for this request.
+  ///
+  /// A file listing of 64 MiB covers about 200,000 files.
   var outputLimit: Int {
     switch self {
     case .build: 1 << 20

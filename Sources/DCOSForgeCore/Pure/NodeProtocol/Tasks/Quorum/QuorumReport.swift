@@ -40,23 +40,25 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     }
   }
 
-  /// The `zookeeper` record, which the script prints for each server.
+  /// The result that a node prints for each ZooKeeper server that it queried.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "zookeeper"
 
     package var server: String
-    /// The status is 0 for success, 124 for a timeout, 142 for a timeout after the connection was
-    /// accepted, and 69 if the node could not send the query.
+    /// This is the exit status of the query to ZooKeeper: 0 for success, 124 for a timeout, 142 for
+    /// a timeout after the connection was accepted, and 69 if the node could not send the query.
     ///
     /// Any other value is the shell's exit status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// This is the server's response.
+    /// This is the ZooKeeper server's response to the `srvr` command.
     package var text: String
-    /// This is the shell's error message.
+    /// This is the shell's error output from the attempt to query the ZooKeeper server.
     package var error: String
 
-    /// This explains why the node could not send the query, in which case the record says nothing
-    /// about ZooKeeper.
+    /// This explains why the node could not send its query to ZooKeeper, so that ZooKeeper's state
+    /// is unknown.
+    ///
+    /// It is nil if the query was sent.
     var failure: String? {
       guard status == 69 else { return nil }
       return error.isEmpty ? "cannot write to /run" : ReportText.oneLine(error)
@@ -79,7 +81,8 @@ package enum ZooKeeperResponse: Hashable, Sendable {
       if parts[0] == "Mode" { mode = Mode(rawValue: parts[1]) }
       if parts[0] == "Zxid" { zxid = parts[1] }
     }
-    // A response that is truncated, or that comes from another program, has no mode.
+    // A response that is truncated, or that does not come from ZooKeeper, does not say whether the
+    // server is a leader or a follower.
     if let mode, record.status == 0 {
       self = .serving(mode, zxid: zxid)
     } else if record.text.contains("not currently serving requests") {
@@ -107,9 +110,10 @@ package enum ExhibitorResponse: Hashable, Sendable {
   package struct Server: Hashable, Sendable {
     /// The host name is the server's address as configured in Exhibitor.
     package var hostname: String
-    /// The code is 0 for latent, 1 for down, 2 for not serving, and 3 for serving.
+    /// This is Exhibitor's state code for the server: 0 for latent, 1 for down, 2 for not serving,
+    /// and 3 for serving.
     package var code: Int
-    /// This is Exhibitor's text for ``code``.
+    /// This is Exhibitor's text for the server's state, such as `serving`.
     package var description: String
     /// This is true for the ensemble's leader, and also for a standalone server.
     package var isLeader: Bool
@@ -155,8 +159,8 @@ package enum ExhibitorResponse: Hashable, Sendable {
 
 /// One master's view of ZooKeeper and Exhibitor, read in one SSH exchange.
 package struct QuorumReport: Hashable, Sendable {
-  /// This is the address of the master that reported, or nil if that node has none of the masters'
-  /// addresses.
+  /// This is the address of the master from which ZooKeeper was queried, or nil if that node has
+  /// none of the masters' addresses.
   package var observer: IPv4Address?
   /// This maps each ZooKeeper server's address to its response.
   package var servers: [IPv4Address: ZooKeeperResponse]
@@ -165,11 +169,14 @@ package struct QuorumReport: Hashable, Sendable {
   /// This is true if this master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
 
-  /// The `observer` record, which identifies the master that reported.
+  /// Identifies the master from which ZooKeeper and Exhibitor were queried.
+  ///
+  /// The script on that master prints it as its `observer` line.
   package struct ObserverRecord: Codable, Hashable, Sendable {
     static let kind = "observer"
 
-    /// The address is empty if the node has none of the masters' addresses.
+    /// This is the address of the node from which ZooKeeper was queried, or empty if that node has
+    /// none of the masters' addresses.
     package var address: String
     var settled: Bool?
 
@@ -179,7 +186,8 @@ package struct QuorumReport: Hashable, Sendable {
     }
   }
 
-  /// The script prints the response of the master's own Exhibitor under this record kind.
+  /// This name labels the line of a master's script output that carries the response of its own
+  /// Exhibitor.
   private static let exhibitor = "exhibitor"
 
   package init(
@@ -212,7 +220,8 @@ package struct QuorumReport: Hashable, Sendable {
     isSettled = observer.settled == true
   }
 
-  /// Returns the output that the node script would print for these records.
+  /// Returns the output that the script that queries ZooKeeper and Exhibitor on a node would print
+  /// for these responses.
   ///
   /// `answer` is nil for a node that is not one of the masters, because such a node does not query
   /// Exhibitor.

@@ -7,14 +7,16 @@ package struct ServeReport: Hashable, Sendable {
   /// This is the SHA-256 of the served `dcos_install.sh`.
   package var installer: SHA256Sum
 
-  /// The script's `serving` record.
+  /// The result that the bootstrap node prints after trying to start the nginx container that
+  /// serves the DC/OS installer.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "serving"
 
-    /// The state is `unchanged` or `started` on success, and `nothing`, `no-image`, `no-container`
-    /// or `no-answer` on failure.
+    /// This is the outcome of starting the nginx container: `unchanged` or `started` on success,
+    /// and `nothing`, `no-image`, `no-container` or `no-answer` on failure.
     package var state: String
-    /// This explains why the container was started, or what went wrong.
+    /// This explains why the nginx container that serves the installer was started, or what went
+    /// wrong.
     package var detail: String
     /// This is the SHA-256 of `genconf/serve/dcos_install.sh`, or empty if the file does not exist.
     package var sum: String
@@ -51,7 +53,8 @@ package struct ServeReport: Hashable, Sendable {
     installer = sum
   }
 
-  /// Returns the output that the node script would print for this record.
+  /// Returns the output that the bootstrap node would print for this result of serving the
+  /// installer.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }
