@@ -35,7 +35,8 @@ import Testing
       }
     }
     let remedies = try SourceText.matches(of: #"(?:\W|Move)\.run\(\s*"([^"]+)"\s*[,)]"#)
-    // Prose may name a command without its arguments.
+    // Bare command names are not parsed, because a message may mention a command without its
+    // required arguments.
     let quoted = try SourceText.matches(of: #"`dcosforge ([^`"]+)`"#)
       .subtracting(names(DCOSForge.self))
     #expect(remedies.count > 10 && quoted.count > 10)
@@ -43,7 +44,7 @@ import Testing
     #expect(rejected(["repair --automatic", "snapshot delete"]).count == 2)
   }
 
-  @Test func knownFaultsSuggestANondestructiveRemedyFirst() {
+  @Test func knownFaultsSuggestANondestructiveFixFirst() {
     var commands: Set<String> = []
     for known in KnownFaults.all {
       let next = known.addressed(to: Self.node, domain: "d", uri: "u").next
@@ -52,8 +53,8 @@ import Testing
       #expect(!next.text.contains("NODE"), "\(known.id)")
       #expect(next.allSatisfy { $0.text.contains("dcosforge wipe") != $0.erases.isEmpty })
       commands.formUnion(lines)
-      // A read-only command repairs nothing, so it is a remedy only when the fault is that a probe
-      // timed out.
+      // A known fault must not suggest a read-only command, which repairs nothing, unless the fault
+      // is that a health probe timed out.
       guard known.id != "probe-timeout" else { continue }
       #expect(!lines.contains { $0.starts(with: /logs|doctor|plan|status|diagnose|console/) })
     }
@@ -66,7 +67,7 @@ import Testing
     #expect(status.agents.selection.names == ["lxb002", "lxb001"] && status.watch == "5s")
   }
 
-  @Test func errorListsEachRemedyOnItsOwnLineWithNondestructiveFirst() {
+  @Test func errorListsEachSuggestedFixOnItsOwnLineWithNondestructiveFirst() {
     let error = ForgeError(.refused, "no", next: [.wipe("a1"), .revert()], advice: "a note")
     #expect(
       error.detailLines == ["→ revert the change", "  or \(Remedy.wipe("a1").text)", "  a note"])
@@ -105,14 +106,14 @@ import Testing
     #expect(line == "dcosforge exec -c a --node lxb001 -- \(expected)")
   }
 
-  @Test func errorWithoutRemediesUsesThoseOfItsKnownFault() {
+  @Test func errorWithoutSuggestedFixesUsesThoseFromTheCatalogOfKnownFaults() {
     let error = ForgeError(.timeout, "unhealthy", on: "lxb001", code: .dockerStuck)
     let commands = with(user: "core") { RemedyRecord.all(of: error) }.map(\.command)
     #expect(commands == ["dcosforge exec -c a --node lxb001 -- sudo systemctl restart docker"])
     #expect(RemedyRecord.all(of: error).map(\.action) == ["fix"])
   }
 
-  @Test(arguments: ["", "a note"]) func remediesRoundTripThroughTheJournal(_ note: String) {
+  @Test(arguments: ["", "a note"]) func suggestedFixesRoundTripThroughTheJournal(_ note: String) {
     let remedies: [Remedy] = [
       .repair, .retry(with: "--yes"), .revert(), .edit("e"), .fix("f", "g"), .wipe("n"),
       .external(.startPool, "p", command: "virsh"),

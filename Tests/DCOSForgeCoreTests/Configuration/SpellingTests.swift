@@ -74,7 +74,7 @@ import Testing
     ("nodes: [{names: 10.1.1.9, role: master, address: 10.1.1.9}]", "is an IP address"),
     ("sizes: {master: {<<: 3}}", "<< merges"),
   ])
-  func findingNamesTheCauseOfTypingAndPastingMistakes(_ typed: String, _ cause: String) {
+  func errorMessageNamesTheCauseOfTypingAndPastingMistakes(_ typed: String, _ cause: String) {
     let said = read(typed).findings.map { "\($0.message) \($0.hint)" }
     #expect(said.contains { $0.contains(cause) }, "\(said)")
   }
@@ -86,7 +86,7 @@ import Testing
     "hypervisor: {uri: \"qemu+tcp://jo:Hunter2Hunter2@host/session\"}", "ssh: {password: Hunter2}",
     "ssh:\n  password: Hunter2: x",
   ])
-  func findingsNeverContainPasswords(_ typed: String) {
+  func clusterFileErrorMessagesNeverContainPasswords(_ typed: String) {
     let findings = read(typed).findings
     #expect(!findings.isEmpty && !"\(findings)".contains("Hunter2"), "\(findings)")
   }

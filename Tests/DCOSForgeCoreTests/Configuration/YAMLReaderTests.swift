@@ -18,7 +18,7 @@ import Testing
     if case .mapping(let pairs) = node.content { pairs } else { [] }
   }
 
-  @Test func readerPreservesScalarStyleTagTextAndPosition() throws {
+  @Test func readerReturnsEachScalarWithItsQuotingStyleTagTextAndPosition() throws {
     let text = "a: yes\n'b': \"1\\t\"\nc: !!int 010\nd: !x [~, '']\n# é\né: |\n  x\n"
     let all = pairs(try document(text))
     #expect(all.map(\.key.content).first == .scalar("a", .plain))
@@ -33,7 +33,7 @@ import Testing
     #expect(all[4].value.position == SourcePosition(file: "f.yaml", line: 6, column: 4))
   }
 
-  @Test func readerPreservesDuplicateKeysAndMergeKeys() throws {
+  @Test func readerReturnsDuplicateKeysAndMergeKeysWithoutResolvingThem() throws {
     let all = pairs(try document("a: &x {k: 1}\na: 2\n<<: *x\n"))
     #expect(all.map(\.key.content) == ["a", "a", "<<"].map { .scalar($0, .plain) })
     #expect(pairs(all[2].value).count == 1)
@@ -41,7 +41,7 @@ import Testing
     #expect(pairs(all[2].value).first?.key.position.line == 1)
   }
 
-  @Test func readerHandlesMultipleDocumentsAndByteOrderMark() {
+  @Test func readerReturnsEveryDocumentAndSkipsTheByteOrderMark() {
     let reading = read("\u{FEFF}a: 1\n---\nb\n--- \n")
     #expect(reading.documents.count == 3)
     #expect(reading.documents.first?.position.column == 1)

@@ -184,7 +184,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func uploadCreatesACompleteVolumeOrNone(_ backEnd: HypervisorBackEnd) async throws {
+  func volumeUploadCreatesACompleteVolumeOrNone(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let pool = world.pool().name
       let content = ByteSource.bytes([UInt8](repeating: 7, count: 3_000_000))
@@ -285,7 +285,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func setMetadataWorksOnRunningAndStoppedDomains(_ backEnd: HypervisorBackEnd) async throws {
+  func setMetadataUpdatesBothRunningAndStoppedDomains(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.createDomainPrerequisites()
       let wanted = world.domain()
@@ -481,7 +481,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func fiftyConcurrentCallsAllSucceed(_ backEnd: HypervisorBackEnd) async throws {
+  func fiftyConcurrentHypervisorCallsAllSucceed(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.createDomainPrerequisites()
       try await withThrowingTaskGroup(of: Void.self) { group in

@@ -65,11 +65,11 @@ import Testing
   @Test(arguments: [
     "!!int x", "!!bool x", "2018-13-01", "\u{E9}", "._", "0x_", "&a [*a]", "~", "1.5",
   ])
-  func inputThatCrashesThePythonGeneratorIsReportedAsACrash(_ text: String) {
+  func inputThatCrashesDCOSConfigGeneratorIsReportedAsACrash(_ text: String) {
     #expect(Genconf.evaluate(Genconf.file([("x", text)])).hasCrashed)
   }
 
-  @Test func release2Dot2AcceptsYAMLSyntaxThatEarlierReleasesReject() {
+  @Test func yamlSyntaxThatDCOSBefore2Dot2RejectsIsAcceptedFor2Dot2() {
     #expect(value("[a:b]", "2.1.2") == nil)
     #expect(value("[a:b]", "2.2.0") == .list([.string("a:b")]))
     #expect(value("\"\\/\"", "2.2.0") == .string("/"))
@@ -103,7 +103,7 @@ import Testing
     ("[-0, 1e2, 12345678901234567890]", "[0, 100.0, 12345678901234567890]"),
     ("\"\\u00fc\\ud83d\\ude00\\/\"", "\"\\u00fc\\ud83d\\ude00/\""), ("NaN", "NaN"),
   ])
-  func jsonIsParsedAndDumpedLikePython(_ text: String, _ dumped: String?) {
+  func jsonIsParsedAndDumpedExactlyAsPythonDoes(_ text: String, _ dumped: String?) {
     #expect((try? PythonJSON.load(text)).flatMap(PythonJSON.dump) == dumped)
   }
 
@@ -125,7 +125,7 @@ import Testing
     #expect((PythonNetwork(text) != nil) == isOne)
   }
 
-  @Test func isRSAAcceptsOnlyACompleteRSAPublicKeyInPEMFormat() {
+  @Test func rsaKeyCheckAcceptsOnlyACompleteRSAPublicKeyInPEMFormat() {
     let rsa =
       "MIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQCqGKukO1De7zhZj6+H0qtjTkVxwTCpvKe4eCZ0"
       + "FPqri0cb2JZfXJ/DgYSF6vUpwmJG8wVQZKjeGcjDOL5UlsuusFncCzWBQ7RKNUSesmQRMSGkVb1/"

@@ -126,7 +126,8 @@ import Testing
     + ClusterQuery.allCases.filter { !agentQuestions.contains($0) }.map {
       .ask($0, at: master.address)
     }
-    // These tasks run last, because they remove the agent and stop DC/OS.
+    // Sample the output of these node scripts last, because they remove the simulated agent and
+    // stop DC/OS.
     + [
       .callMesos(.markGone(agent: "S-\(SmallWorld.node(5).address)"), at: master.address),
       .fetchPackages(upgrade), .upgrade(upgrade),
@@ -355,7 +356,7 @@ import Testing
     }
   }
 
-  @Test func parsersSurviveAnExtremeValueInPlaceOfAnySingleNumber() throws {
+  @Test func nodeOutputWithAnyOneNumberReplacedByAnExtremeValueDoesNotCrashTheParser() throws {
     let samples = try Self.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
@@ -373,8 +374,8 @@ import Testing
         changed.replaceSubrange(place, with: Self.wild[wild])
         guard let error = fault(sample, changed) else { continue }
         #expect(error is ForgeError, "\(sample.task.kind): \(error)")
-        // For these tasks, only a value with quotes may cause an error, because quotes inside a
-        // JSON string break the whole record.
+        // Parsing the output of these node scripts must tolerate invalid numbers. Only a value with
+        // quotes may cause an error, because it breaks the whole JSON line.
         let toleratesInvalidNumbers = [TaskKind.readHealth, .facts, .readLogs].contains(
           sample.task.kind)
         #expect(
@@ -384,7 +385,8 @@ import Testing
     }
   }
 
-  @Test(arguments: 0..<4) func parsersSurviveExtremeValuesInPlaceOfManyNumbersAtOnce(quarter: Int)
+  @Test(arguments: 0..<4)
+  func nodeOutputWithManyNumbersReplacedByExtremeValuesDoesNotCrashTheParser(quarter: Int)
     throws
   {
     var generator = SeededGenerator(seed: UInt64(13 + quarter))

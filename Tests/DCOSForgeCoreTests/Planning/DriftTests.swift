@@ -49,9 +49,9 @@ import Testing
     return Planner(file, observed: observed, Request(acceptsRisk: acceptsRisk)).plan()
   }
 
-  /// A wiped agent and an up-to-date bootstrap node together look like an upgrade that has already
-  /// started.
-  @Test func driftedMastersStillGetTheHealthCheckAndBackupAfterAnAgentWipe() {
+  /// A reinstalled agent and the bootstrap node both have the desired configuration, which must not
+  /// be mistaken for an upgrade that has already started.
+  @Test func mastersWithExternalConfigChangesAreStillBackedUpBeforeUpgradeAfterAnAgentWipe() {
     var file = wanted
     file.keys.hosts[Samples.name("lxb001")]?.generation = 2
     var observed = Samples.complete(file)
@@ -69,7 +69,7 @@ import Testing
     #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
   }
 
-  @Test func driftNamesTheChangedParameterVersionOrFile() {
+  @Test func driftReportNamesTheParameterVersionOrFileThatChangedOnTheNode() {
     #expect(names(active()) == [])
     #expect(names(active("8.8.8.8", "1.1.1.1")) == ["resolvers"])
     #expect(names(active("s3cret", "other")) == ["cluster_docker_credentials"])
@@ -80,7 +80,7 @@ import Testing
     #expect(names(programs) == ["genconf/check_bins/disk"])
   }
 
-  @Test func ipDetectScriptEditedOnTheNodeIsDrift() {
+  @Test func ipDetectScriptEditedOnTheNodeIsReportedAsAnExternalChange() {
     var active = active()
     active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
     #expect(names(active) == ["genconf/ip-detect"])
@@ -88,7 +88,7 @@ import Testing
     #expect(refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
-  @Test func ipDetectFromGenconfIsTestedBeforeItReplacesACopyEditedOnTheNode() {
+  @Test func operatorsIPDetectIsTestedBeforeItReplacesACopyEditedOnTheNode() {
     var active = active()
     let file = wanted.adding("dns_search: a.b")
     active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
@@ -99,7 +99,7 @@ import Testing
     #expect(fetch?.requires.contains(check) == true)
   }
 
-  @Test func editedDetectScriptWithNoCounterpartInGenconfBlocksUpgradesButNothingElse() {
+  @Test func ipDetectPublicEditedOnANodeAndMissingFromGenconfBlocksOnlyUpgrades() {
     var active = active()
     active.files["generated"] = Array(#""ip_detect_public_contents":"echo a\n...\n""#.utf8)
     active.files["detect_ip_public"] = Array("echo a".utf8)
@@ -111,7 +111,7 @@ import Testing
     #expect(upgrade.refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
-  @Test func configurationRecordedByAnEarlierDcosforgeYieldsOnlyDefiniteDrift() {
+  @Test func configRecordedInAnOlderFormatIsReportedAsChangedOnlyIfAValueReallyDiffers() {
     func released(_ active: ActiveConfiguration) -> ActiveConfiguration {
       var active = active
       let head = active.record.inputs.split(separator: "\n").prefix(3).map(String.init)
@@ -130,7 +130,7 @@ import Testing
         == ["cluster_docker_credentials"])
   }
 
-  @Test func driftDoesNotShowASecretThatWasRecordedInClearText() {
+  @Test func reportOfChangedConfigHidesASecretThatWasRecordedInClearText() {
     var active = active()
     active.record.recordedID = ""
     active.record.inputs += "\nrexray_config '{\"secretKey\": \"s3cret\"}'"
@@ -139,7 +139,7 @@ import Testing
     #expect(!"\(drift.changes) \(drift.inputs.text)".contains("s3cret"))
   }
 
-  @Test func driftOnAMasterIsRevertedOnlyWithAcceptRiskAfterAHealthCheckAndBackup() {
+  @Test func externalConfigChangeOnAMasterIsRevertedOnlyWithAcceptRiskAndAfterABackup() {
     let drifted = active("8.8.8.8", "1.1.1.1")
     let refused = plan(wanted, on: ["lxzk02"]) { $0.active = drifted }
     #expect(
@@ -149,14 +149,14 @@ import Testing
     let erased = plan.losses.filter { $0.key.kind == .erase }
     #expect(erased.map(\.key) == [Loss.Key(.erase, .drift, of: Samples.name("lxzk02"))])
     #expect(erased.first?.detail.contains("1.1.1.1") == true)
-    // Drift that is found only by a later plan of the same run must not be reverted without
-    // confirmation either.
+    // A configuration change made outside dcosforge must not be reverted without confirmation, even
+    // if the run finds it only when it plans again.
     #expect(!Consent(to: [], and: .allButErasures).covers(plan.losses))
     #expect(
       Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
   }
 
-  @Test func driftThatMatchesTheGenconfFilesNeedsNoChange() {
+  @Test func configChangedOnNodesNeedsNoUpgradeIfItMatchesTheOperatorsFiles() {
     let drifted = active("8.8.8.8", "1.1.1.1")
     let members = wanted.spec.members.map { "\($0.name)" }
     var file = wanted
@@ -167,7 +167,7 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", true), ("lxzk01", false)])
-  func backupIsSkippedAsAlreadyTakenOnlyIfAMasterIsAlreadyUpgraded(done: String, hasGate: Bool) {
+  func upgradePlanOmitsTheBackupOnlyIfAMasterIsAlreadyUpgraded(done: String, hasGate: Bool) {
     let file = wanted.adding("dns_search: a.example")
     let plan = plan(file, on: [done]) { $0.installedFrom = Blueprint(file).generation.inputs }
     #expect(plan.steps.contains { $0.id.kind == .backup } == hasGate)
@@ -191,7 +191,7 @@ import Testing
     }
   }
 
-  @Test func unfinishedAgentUpgradeDoesNotSkipTheHealthCheckOrBackupForMasters() {
+  @Test func upgradeStillRunsHealthCheckAndBackupAfterAnUnfinishedAgentUpgrade() {
     let plan = plan(wanted.adding("dns_search: a.example"), on: ["lxb001"]) { facts in
       facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished 0123"
     }
@@ -199,7 +199,7 @@ import Testing
     #expect(Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup]))
   }
 
-  @Test func checkProgramWithASpaceInItsNameIsNotDrift() throws {
+  @Test func customCheckFileWithASpaceInItsNameIsNotReportedAsChanged() throws {
     var active = active()
     var genconf = wanted.genconf
     active.checkPrograms["disk space"] = SHA256Sum(hashing: [UInt8]([1]))
@@ -225,7 +225,7 @@ import Testing
   @Test(arguments: [
     ("no_such_parameter", false), ("ssh_user", false), ("http_proxy", false), ("gc_delay", true),
   ])
-  func parameterThatDCOSIgnoresIsNotDriftWhenNoConfigurationIDWasRecorded(
+  func parameterThatDCOSIgnoresIsNotReportedAsChangedOnANodeWithNoRecordedConfigID(
     name: String, isDrift: Bool
   ) {
     var active = active()

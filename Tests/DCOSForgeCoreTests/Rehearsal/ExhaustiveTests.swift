@@ -17,7 +17,7 @@ import Testing
 /// Each set is sampled unless `DCOSFORGE_EXHAUSTIVE` is set. The tests print how many cases they
 /// tried.
 @Suite(.limited(.cpu)) struct ExhaustiveTests {
-  /// This is the number of cases tried from each set when the tests are not exhaustive.
+  /// This many cases are sampled from each set of faults unless `DCOSFORGE_EXHAUSTIVE` is set.
   private static let sample = min(5, TestSize.seeds(default: 1))
 
   /// The cluster has a bootstrap node, three masters and one agent.
@@ -39,7 +39,8 @@ import Testing
   enum Subject: String, CaseIterable, Sendable {
     case up, wipe, repair, upgrade, destroy
 
-    /// These commands write a journal and run commands on nodes.
+    /// Faults can be injected at journal records and node commands of these dcosforge commands,
+    /// because they have both.
     static let journaled: [Self] = [.up, .wipe, .repair, .upgrade]
     /// These commands create volumes.
     static let creatingVolumes: [Self] = [.up, .wipe]
@@ -98,8 +99,8 @@ import Testing
     _ set: String, _ scenarios: [Scenario], _ location: SourceLocation = #_sourceLocation
   ) {
     let step = TestSize.isExhaustive ? 1 : max(1, scenarios.count / Self.sample)
-    // Each set of faults is sampled from a different offset, so that the samples do not all hit the
-    // same points in the run.
+    // Start each set of faults at a different offset, so that the sets do not all inject their
+    // sampled faults at the same moments of the simulated command.
     let first = set.utf8.reduce(0) { $0 + Int($1) } % step
     let chosen = stride(from: first, to: scenarios.count, by: step).map { scenarios[$0] }
     for scenario in chosen {
@@ -119,7 +120,9 @@ import Testing
     print("exhaustive: \(set): tried \(chosen.count) of \(scenarios.count)")
   }
 
-  @Test(arguments: Subject.allCases) func faultFreeReferenceRunSucceeds(subject: Subject) {
+  @Test(arguments: Subject.allCases) func everyCommandSucceedsWhenNoFaultIsInjected(
+    subject: Subject
+  ) {
     let simulationRun = subject.reference.simulationRun
     #expect(simulationRun.violation == nil && simulationRun.commandRuns.map(\.succeeded) == [true])
   }
@@ -158,8 +161,8 @@ import Testing
       (1...volumes).map { subject.scenario(faults: [.diskFull(atVolume: $0)]) })
   }
 
-  /// Both commands build a prepared disk image and pre-unpack DC/OS packages, so the power cuts
-  /// also hit those steps.
+  /// `up` and `wipe` both build a disk image with preinstalled software and unpack DC/OS packages
+  /// in advance, so the power cuts also hit those steps.
   @Test(arguments: Subject.creatingVolumes, ["lxzk01", "lxzk02", "lxb001"])
   func clusterRecoversAfterANodeLosesPowerAtAnyTime(subject: Subject, node: String) throws {
     let run = try #require(subject.reference.simulationRun.commandRuns.first)
@@ -180,7 +183,8 @@ import Testing
       })
   }
 
-  @Test(arguments: Subject.allCases) func clusterRecoversWhenARunIsKilledAfterAnyOfItsMutations(
+  @Test(arguments: Subject.allCases)
+  func clusterRecoversWhenARunIsKilledAfterAnyChangeToAHypervisorOrNode(
     subject: Subject
   ) throws {
     let changes = try #require(subject.reference.simulationRun.commandRuns.first?.changes)

@@ -10,7 +10,7 @@ import Testing
 @Suite(.limited(.cpu)) struct EndpointTests {
   private let endpoints = Endpoint.list(of: Samples.spec)
 
-  @Test func everyMasterHasAllFourWebEndpoints() {
+  @Test func everyMasterListsURLsForTheDCOSUIExhibitorMarathonAndMesos() {
     #expect(endpoints.count == 12)
     #expect(
       Endpoint.list(of: Samples.spec).filter { $0.node == Samples.name("lxzk01") }.map(\.url) == [

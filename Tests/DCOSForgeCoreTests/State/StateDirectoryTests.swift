@@ -10,7 +10,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// These tests cover how the state directory stores each node's host key and generation.
+/// These tests cover how the state directory stores each node's host key and generation (its wipe
+/// counter).
 @Suite(.limited(.cpu)) struct StateDirectoryTests {
   private let spec = Samples.spec
   private var node: NodeName { spec.nodes[0].name }
@@ -19,7 +20,7 @@ import Testing
     try StateDirectory(root: scratch.path, cluster: spec.name)
   }
 
-  @Test func wipeGivesOnlyTheWipedNodeANewKeyAndGeneration() throws {
+  @Test func wipeChangesTheHostKeyAndWipeCounterOfOnlyTheWipedNode() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -30,7 +31,7 @@ import Testing
     for other in spec.nodes.dropFirst() { #expect(before[other.name] == after[other.name]) }
   }
 
-  @Test func sameNamedClustersShareNodeGenerationsOnlyIfTheyAreOnTheSameHypervisor() throws {
+  @Test func sameNamedClustersShareNodeWipeCountersOnlyIfTheyAreOnTheSameHypervisor() throws {
     let scratch = try Scratch()
     func open(_ uri: String, host: String) throws -> StateDirectory {
       var spec = spec
@@ -59,7 +60,7 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + ".~1~") == Data([1]))
   }
 
-  @Test func backupCopyOfACheckProgramIsStoredOutsideTheCheckBinsDirectory() throws {
+  @Test func backupCopyOfACustomCheckIsStoredOutsideGenconfsCheckBinsDirectory() throws {
     let scratch = try Scratch()
     let directory = scratch.file("check_bins")
     let path = scratch.file("check_bins/disk")
@@ -68,19 +69,19 @@ import Testing
     #expect(try NumberedCopy.keep(path, unlessItIs: nil) == "\(directory).disk.~1~")
   }
 
-  /// A VM may exist that was created from another state directory.
+  /// The node's VM may have been created from another state directory.
   ///
-  /// The next generation must still be higher than that VM's.
-  @Test func renewingANodeAdvancesItsGenerationPastThatOfItsExistingVM() throws {
+  /// The node's next generation (its wipe counter) must still be higher than that VM's.
+  @Test func wipeAdvancesANodesWipeCounterPastThatOfItsExistingVM() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     try directory.advanceGenerations(past: [node: 6])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 7)
   }
 
-  /// Like `retire`, which renews a node's host key for a wipe, `adopt` writes the generation file
-  /// last.
-  @Test func adoptWritesTheHostKeyBeforeTheGeneration() throws {
+  /// `adopt` writes the file with the node's generation (its wipe counter) last, as a wipe does
+  /// when it renews the host key.
+  @Test func adoptWritesANodesHostKeyBeforeItsWipeCounter() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let pair = try KeyPair.generate(comment: "lxcm02")
@@ -169,7 +170,7 @@ import Testing
     "", "\n", "1e3\n", "-5\n", "+5\n", "05", "0", " 5", "5\n\n", "5 6", "9223372036854775807\n",
     "٣",
   ])
-  func corruptGenerationFileAffectsOnlyItsOwnNode(_ text: String) throws {
+  func corruptWipeCounterFileAffectsOnlyItsOwnNode(_ text: String) throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -186,7 +187,7 @@ import Testing
     #expect(try directory.keys(for: spec).all.hosts == before)
   }
 
-  @Test func renewingANodeIsRefusedAtTheMaximumGeneration() throws {
+  @Test func wipeIsRefusedWhenANodesWipeCounterIsAtItsMaximum() throws {
     let scratch = try Scratch()
     let error = #expect(throws: ForgeError.self) {
       try directory(scratch).advanceGenerations(past: [node: VMMetadata.generations.upperBound])
@@ -207,10 +208,11 @@ import Testing
         == "/s")
   }
 
-  /// The old generation must stay valid until the new key is on disk.
+  /// The node's old generation (its wipe counter) must stay valid until the new host key is on
+  /// disk.
   ///
   /// A directory at the key's path makes the write fail.
-  @Test func renewingANodeWritesItsNewHostKeyBeforeItsGeneration() throws {
+  @Test func wipeWritesANodesNewHostKeyBeforeIncrementingItsWipeCounter() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -223,7 +225,7 @@ import Testing
     try directory.advanceGenerations(past: [node: 0])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 2)
   }
-  @Test func advancingTheGenerationsOfSeveralNodesIsAtomic() throws {
+  @Test func advancingTheWipeCountersOfSeveralNodesIsAtomic() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -240,15 +242,15 @@ import Testing
     try FileManager.default.removeItem(atPath: decision)
     #expect(try directory.keys(for: spec).all.hosts == before)
 
-    // This is the state that a kill leaves right after the `decided` file, which commits the new
-    // generations, is written.
+    // Simulate a kill right after the `decided` file was written, which commits the nodes' new
+    // generations (wipe counters).
     try PrivateFile.write("\(names[0]) 2\n\(names[1]) 2\n".utf8, to: decision)
     #expect(try generations() == [2, 2, 1])
     try directory.advanceGenerations(past: [names[2]: 4])
     #expect(try generations() == [2, 2, 5])
     #expect(!FileManager.default.fileExists(atPath: decision))
   }
-  @Test func concurrentGenerationIncrementsOfDifferentNodesAreAllRecorded() async throws {
+  @Test func concurrentWipeCounterIncrementsOfDifferentNodesAreAllRecorded() async throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let names = spec.nodes.map(\.name)

@@ -9,8 +9,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run node scripts against imitations of the programs and files of CentOS 7 and Rocky
-/// Linux 8.
+/// These tests run dcosforge's node scripts against imitations of the programs and files of CentOS
+/// 7 and Rocky Linux 8.
 @Suite(.limited(.io), .needs(.sandbox)) struct EnterpriseLinuxTests {
   @Test func sandboxTreatsEmptyArrayAsUnboundLikeBash42() async throws {
     let sandbox = try NodeSandbox()
@@ -19,7 +19,7 @@ import Testing
   }
 
   @Test(arguments: [#"\0"#, #"\377"#])
-  func outputCaptureReadsLogFilePastNULOrInvalidByte(_ byte: String) async throws {
+  func nodeScriptReadsALogFilePastANULOrInvalidByte(_ byte: String) async throws {
     let sandbox = try InstallSandbox()
     let result = try await sandbox.node.run(
       NodeScript(files: [PackageResources.capture_sh]).text
@@ -175,7 +175,9 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func yumFailureAddsFallbackMirrorsUnlessNodeIsAlreadyPrepared(isPrepared: Bool) async throws {
+  func yumFailureAddsFallbackMirrorsUnlessPrerequisitesAreAlreadyInstalled(isPrepared: Bool)
+    async throws
+  {
     let sandbox = try Self.sandbox("centos", "7")
     let preparation = try Self.preparation("")
     if isPrepared { _ = try await PrepareFixtures.prepare(sandbox, preparation) }
@@ -219,7 +221,7 @@ import Testing
     #expect(installs.map { $0.contains("mddownloadpolicy=xml") } == [false, true])
   }
 
-  @Test func packagesSectionSuggestedAfterYumFailureWorksInClusterFile() async throws {
+  @Test func clusterFileSnippetSuggestedAfterYumFailureIsValid() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
     let detail = "yum failed: [Errno 14] HTTPS Error 403 - Forbidden"

@@ -101,7 +101,8 @@ import Testing
       ip route add 10.1.3.1 dev v0; ip neighbour add 10.1.3.1 lladdr 02:00:00:00:00:01 dev v0
 
       """
-    // Port 2888 of the leader is blocked too, so its absence here shows that it was not probed.
+    // The ZooKeeper leader's port 2888 is blocked too, so its absence from the expected failures
+    // shows that it was not probed.
     let expected = [
       "10.1.1.51:2888 1 Permission denied", "10.1.2.1:5051 1 Invalid argument",
       "10.1.3.1:5051 124 ",
@@ -180,9 +181,10 @@ import Testing
     #expect(try await health(before: servers)[.otherUnits]?.state == state)
   }
 
-  /// The cases are a skipped unit, a stopped unit and a unit that never started.
+  /// The arguments describe a systemd unit that was skipped by its condition, one that was stopped,
+  /// and one that never started.
   @Test(arguments: [("no", 9, HealthState.ok), ("yes", 9, .fail), ("no", 0, .fail)])
-  func inactiveUnitIsIgnoredOnlyIfItsConditionWasFalse(
+  func inactiveUnitCountsAsHealthyOnlyIfItsStartConditionWasFalse(
     result: String, time: Int, state: HealthState
   )
     async throws
@@ -255,9 +257,10 @@ import Testing
     #expect(part.state == state && part.evidence.hasSuffix(": no libc"), "\(part)")
   }
 
-  @Test func probeThatTimesOutInBatchIsRetriedSeparately() async throws {
+  @Test func httpProbeThatTimesOutInABatchIsRetriedOnItsOwn() async throws {
     try sandbox.answer("10.1.1.49:8080", "/v2/leader", #"{"leader":"y"}"#)
-    // Only the curl process that sends the whole batch runs under `stdbuf`.
+    // Make the batch of HTTP probes time out by stubbing `stdbuf`, under which only the curl
+    // process for the whole batch runs.
     try sandbox.node.program(
       "usr/local/sbin/stdbuf",
       #"for url; do [[ $url != *://* ]] || printf 'curl: (28)\n000 2 %s\n' $url; done"#)
@@ -265,7 +268,8 @@ import Testing
     #expect(node[.marathon]?.state == .ok)
   }
 
-  /// The batched curl process gives each URL a third of the timeout, which is 20 seconds here.
+  /// When all HTTP probes run in one curl process, each URL gets a third of the timeout, which is
+  /// 20 seconds here.
   @Test func queryOfSlowMesosLeaderIsRetriedWithLongerTimeout() async throws {
     try sandbox.answer(
       "10.1.1.49:5050", "/metrics/snapshot",
@@ -280,7 +284,8 @@ import Testing
     #expect(part?.evidence == "leader, replicated log recovered")
   }
 
-  /// The unit has no `Type=`, so systemd reports it as active while the checks run.
+  /// The unit that runs DC/OS's poststart checks has no `Type=`, so systemd reports it as active
+  /// while the checks run.
   @Test func poststartChecksThatAreStillRunningCountAsHealthy() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])
     #expect(try await health()[.nodeChecks]?.state == .ok)
@@ -331,7 +336,7 @@ import Testing
     #expect(part?.evidence == "leader, replicated log recovered")
   }
 
-  @Test func oversizedResponseFailsCheckInsteadOfBeingTruncated() async throws {
+  @Test func oversizedHTTPResponseFailsTheHealthCheckInsteadOfBeingTruncated() async throws {
     let padding = String(repeating: " ", count: 300_000)
     try sandbox.answer("10.1.1.49:8080", "/v2/leader", "x" + padding + #"{"leader":"y"}"#)
     let part = try await health(before: sandbox.start("http", "10.1.1.49:8080"))[.marathon]

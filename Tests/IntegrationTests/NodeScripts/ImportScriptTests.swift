@@ -76,7 +76,8 @@ import Testing
     try AuthorizeReport(try await run(.claim(adoption)), on: name)
   }
 
-  @Test func leaseIsWrittenOnlyToAdoptedNodeAndNeverOverwritesAnotherLease() async throws {
+  @Test func clusterLockIsWrittenOnlyToAnAdoptedNodeAndNeverOverwritesAnotherRunsLock() async throws
+  {
     try node.link(["flock"])
     func lease(_ uuid: String) -> Lease {
       let holder = LockHolder(user: "ops", host: "desk", pid: 7, command: "up", since: 5)

@@ -106,7 +106,7 @@ import Testing
     #expect(try await cluster.recover(acceptingRisk: true).contains("left out:\n  mesos/logs/a"))
   }
 
-  @Test func recoveryRefusesAndNamesFileAddedOnBothNodes() async throws {
+  @Test func installerRecoveryRefusesAndNamesAFileAddedToAPackageOnBothNodes() async throws {
     for node in ["lxb001", "lxb002"] { try await cluster.on(node, "write mesos--1/key k") }
     #expect(try await refusal().observed == "mesos/key")
   }
@@ -125,7 +125,7 @@ import Testing
     #expect(try await cluster.recover(acceptingRisk: true).contains("mesos/key39"))
   }
 
-  @Test func recoveryFromNodeThatRefusalSuggestsYieldsUnmodifiedFile() async throws {
+  @Test func installerRecoveredFromTheNodeThatARefusalSuggestsHasTheUnmodifiedFile() async throws {
     try await cluster.on("lxb001", "write mesos--1/etc/flags b")
     #expect(try await refusal().advice.contains("--node lxb002"))
     #expect(try await cluster.recover(from: "lxb002").contains("mesos/etc/flags"))
@@ -146,7 +146,7 @@ import Testing
     ("lxb002", "echo '\"bootstrap_variant\":\"ee\"' >>../etc/exp*", "Enterprise"),
     ("lxb002", "rm -r ../active", "no second node"),
   ])
-  func refusedRecoveryStatesReasonAndLeavesNoFiles(
+  func refusedInstallerRecoveryStatesReasonAndLeavesNoFiles(
     _ node: String, _ change: String, _ summary: String
   ) async throws {
     try await cluster.on(node, change)

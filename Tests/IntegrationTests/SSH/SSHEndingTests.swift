@@ -183,7 +183,8 @@ extension SSHServerTests {
       }
       let hasDied = await eventually { number(in: file).map(isAlive) == false }
       try #require(hasDied)
-      // After one round trip, the client has received the report of the signal.
+      // After one more round trip, the SSH client has received the server's message that a signal
+      // killed the earlier command.
       #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
       for pid in server.sessionProcesses { kill(pid, SIGTERM) }
       let error = await #expect(throws: ForgeError.self) { try await running.value }

@@ -91,7 +91,7 @@ struct BackupSandbox {
     return try await node.run(NodeTask.backUp(request).script)
   }
 
-  /// Creates a backup and returns its path outside the sandbox.
+  /// Backs up the sandboxed master, and returns the archive's path outside the sandbox.
   func archive() async throws -> String {
     node.root.path + (try BackupReport(try await backUp(), on: master.name)).path
   }

@@ -103,7 +103,8 @@ struct ImportCommand: AsyncParsableCommand {
       try files.refuseExisting()
     }
     let bytes = update?.clusterFile ?? Array(cluster.file.text.utf8)
-    // The files are written even if they contain errors, so that the operator can fix them.
+    // The imported cluster file and DC/OS configuration are written even if they contain errors, so
+    // that the operator can fix them.
     let (paths, changed) = try files.write(cluster, update: update, earlier: earlier)
     let reading = files.read(bytes)
     guard let spec = reading.cluster else { throw InvalidConfiguration(findings: reading.findings) }

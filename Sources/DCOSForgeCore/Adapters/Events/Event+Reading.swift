@@ -89,8 +89,9 @@ extension EventRecord.Failure {
     guard let category = ForgeError.Category(rawValue: category),
       let disposition = ForgeError.Disposition(rawValue: disposition)
     else { return nil }
-    // The journaled advice text begins with the remedies only if the error itself carried them, and
-    // not if they came from the catalog of known faults.
+    // Separate the suggested commands from the advice text in the journal. That text starts with
+    // them only if the error itself carried them, and not if they came from the catalog of known
+    // faults.
     let remedies = nextRemedies?.compactMap(\.remedy) ?? []
     let areOwn = !remedies.isEmpty && (advice + "; ").hasPrefix(remedies.text + "; ")
     return ForgeError(

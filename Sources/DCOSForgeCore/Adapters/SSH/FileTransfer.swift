@@ -7,7 +7,7 @@ import ForgeSupport
 private enum Transfer {
   enum ExitCode {
     static let damaged: Int32 = 93
-    /// The script exits with this code if the path is a directory.
+    /// The file transfer script on the node exits with this code if the path is a directory.
     static let directory: Int32 = 94
   }
 

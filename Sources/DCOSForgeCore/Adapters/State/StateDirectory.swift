@@ -49,8 +49,8 @@ package struct StateDirectory: Sendable {
         advice: "correct that, run as its owner, or choose another directory with --state-dir")
     }
     try PrivateFile.checkParent(directory.nearest)
-    // Prefer to test `flock` on a file, because NFS grants a lock on a directory without contacting
-    // the server.
+    // Test `flock` on the SSH key file if it exists, because NFS grants a lock on a directory
+    // without contacting the server.
     let hasKey = FileManager.default.fileExists(atPath: userKeyPath)
     try ClusterLock.checkSupport(at: hasKey ? userKeyPath : directory.nearest)
   }

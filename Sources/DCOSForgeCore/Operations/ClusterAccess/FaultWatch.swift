@@ -16,8 +16,8 @@ package struct FaultWatch {
   private var lastCode: FaultCode?
   /// These components have logged a fatal error once.
   ///
-  /// The wait ends only after a second error, because the first may come from a start that preceded
-  /// a repair.
+  /// Waiting for a component is abandoned only after its second error, because the first may come
+  /// from a start that preceded a repair.
   private var failedOnce: Set<HealthCause> = []
 
   private static let interval = Duration.seconds(30)
@@ -42,10 +42,11 @@ package struct FaultWatch {
     lastCheck = clock.now
   }
 
-  /// Returns the poll result for a condition that is not met yet.
+  /// Returns the poll result for a condition that is not met yet, which is a failure if a node
+  /// shows a fault that waiting cannot fix.
   ///
-  /// The result is a failure if a node shows a fatal fault. That error has the category `timeout`,
-  /// so that the exit code is the same as if the wait had run out.
+  /// That error has the category `timeout`, so that the exit code is the same as if the wait had
+  /// run out.
   package mutating func pending<Value>(
     _ status: String, _ timeout: ForgeError, failing: [HealthCause]
   ) async -> PollResult<Value> {

@@ -25,7 +25,7 @@ package struct ForgeContext: Sendable {
   /// The elapsed time of every event is measured from this moment, at which the run started.
   package var start: Moment
 
-  /// Takes the clock's current time as the start of the run.
+  /// Creates a context, and takes the clock's current time as the start of the dcosforge run.
   package init(
     hypervisors: Hypervisors, shell: any RemoteShell, clock: any ForgeClock,
     buildSeed: @escaping SeedBuilder, sink: @escaping @Sendable (Event) -> Void,

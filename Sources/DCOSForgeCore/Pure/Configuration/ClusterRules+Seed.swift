@@ -8,7 +8,7 @@ extension ClusterRules {
   /// `json_lines` in settings.sh reads back at most 300 kB from a node, which must also cover keys
   /// that were added by hand.
   private static let maximumKeyListBytes = 250_000
-  /// The value is Linux's `HOST_NAME_MAX`.
+  /// A hostname may have at most this many bytes, which is Linux's `HOST_NAME_MAX`.
   private static let hostnameLimit = 64
   /// cloud-init cannot create a login with any of these names.
   ///

@@ -3,9 +3,7 @@ package import ForgeModel
 /// Identifies one of the cluster's web UIs on one master.
 package struct Endpoint: Hashable, Sendable {
   package enum Service: String, CaseIterable, Sendable {
-    /// Admin Router serves the DC/OS dashboard.
     case dashboard = "Dashboard"
-    /// Exhibitor supervises ZooKeeper.
     case exhibitor = "Exhibitor"
     case marathon = "Marathon"
     case mesos = "Mesos"

@@ -27,9 +27,9 @@ extension UpgradePaths {
     var text: String
   }
 
-  /// These problems come from DC/OS's release notes.
+  /// These known upgrade problems come from DC/OS's release notes.
   ///
-  /// Each range ends before the version that the notes list as fixed.
+  /// Each version range ends before the version that the notes list as fixed.
   private static let faults = [
     KnownProblem(
       targets: [DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 0)],

@@ -4,7 +4,7 @@ package import ForgeModel
 /// Validates a genconf directory before anything is created, combining DC/OS's own checks with
 /// those of dcosforge.
 package struct EvaluatedGenconf: Sendable {
-  /// This is the result of the validation.
+  /// This is the result of validating the DC/OS configuration.
   ///
   /// Its findings point into the file as the operator wrote it, before dcosforge added any
   /// parameters.

@@ -15,10 +15,8 @@ package struct RecoveredGenconf: Sendable {
   /// These script path parameters were reset to their default, because the original path does not
   /// name a file directly in `genconf/`.
   package private(set) var movedPaths: Set<String> = []
-  /// Contains the detection scripts, such as `ip-detect`, as DC/OS generated them before any edits
-  /// on the node.
-  ///
-  /// The keys are the paths in the node's own configuration.
+  /// Maps the path of each detection script, as the node's DC/OS configuration gives it, to the
+  /// script as DC/OS generated it before any edits on the node.
   package private(set) var originalScripts: [String: [UInt8]] = [:]
   /// Lists the scripts in `/opt/mesosphere/bin` that were edited on the node and have no source
   /// file in `genconf/`.
@@ -66,7 +64,8 @@ package struct RecoveredGenconf: Sendable {
       }
       guard !path.isEmpty, let script = files[installed] else { continue }
       originalScripts[path] = original ?? script
-      // The path is part of DC/OS's configuration ID, so it is changed only if necessary.
+      // A detection script's path is part of DC/OS's configuration ID, so it is reset to the
+      // default only if it is not a plain file name in `genconf/`.
       let name = path.wholeMatch(of: /genconf\/([A-Za-z0-9][A-Za-z0-9_-]*(?:\.sh)?)/)?.1
       scripts[name.map(String.init) ?? usual] = script
       guard name == nil else { continue }

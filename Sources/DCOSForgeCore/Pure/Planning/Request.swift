@@ -1,13 +1,14 @@
 package import ForgeModel
 
-/// A request holds the command line's intent, and does not change during a run.
+/// A request holds the action and the options given on the command line, and does not change during
+/// a run.
 ///
 /// The contents of the cluster file are in ``WantedCluster``.
 package struct Request: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
     case up(RunExtent = .cluster(until: .health))
     case wipe([NodeName], RunExtent)
-    /// This is `wipe --keep-data-disks`.
+    /// `wipe --keep-data-disks` replaces the system disks of these nodes.
     case reimage([NodeName])
     /// This first part of `wipe --undo` removes the VMs and blank disks that a wipe has created.
     case undoWipe([NodeName])
@@ -24,16 +25,19 @@ package struct Request: Hashable, Sendable {
     /// for the cluster to become healthy.
     case start
     case insideNodes([Problem], awaitsHealth: Bool)
-    /// This round of `repair` does what `up` would do, except for upgrades, resizes and the removal
-    /// of nodes that left the cluster file.
+    /// This round of `repair` recreates missing VMs and finishes installations, as `up` would.
+    ///
+    /// Unlike `up`, it does not upgrade, resize, or remove nodes that left the cluster file.
     case machines(rebooting: Set<NodeName>)
   }
 
+  /// One phase of creating, restoring or deleting a snapshot of the cluster.
+  ///
   /// An `id` is the name that the snapshot has in libvirt.
   package enum SnapshotPhase: Hashable, Sendable {
     case create(id: String)
     case restore, delete
-    /// This phase deletes the partial snapshot of a failed `create`.
+    /// This phase deletes the partial snapshot that a failed `snapshot create` left behind.
     case discard(id: String)
     case start
     /// This phase updates the VMs' authorized SSH keys, because a VM that was off or was reverted
@@ -66,14 +70,16 @@ package struct Request: Hashable, Sendable {
     self.replacesMissingDisks = replacesMissingDisks
   }
 
-  /// Returns a request with the same options, for a command that runs several plans.
+  /// Returns a request with the same options but another action, for a command that runs several
+  /// plans.
   package func with(action: Action) -> Request {
     var request = self
     request.action = action
     return request
   }
 
-  /// The command determines which kinds of step the plan may contain.
+  /// This is the dcosforge command that was requested, which determines the kinds of step that the
+  /// plan may contain.
   package var command: Command {
     switch action {
     case .up: .up
@@ -126,7 +132,7 @@ package struct Request: Hashable, Sendable {
 
 package enum PowerAction: String, CaseIterable, Sendable { case stop, start, restart }
 
-/// The extent limits a run to some nodes, or ends it after an early stage.
+/// Limits a run to some nodes, or ends it early, such as once the VMs accept SSH logins.
 package enum RunExtent: Hashable, Sendable {
   case cluster(until: Stage)
   /// The run covers these nodes, the masters and the bootstrap node.
@@ -143,7 +149,8 @@ package enum RunExtent: Hashable, Sendable {
     }
   }
 
-  /// Returns the agents that lie outside this extent.
+  /// Returns the agents that the run neither reads nor changes because it is limited to other
+  /// nodes.
   package func uninspected(of spec: ClusterSpec) -> Set<NodeName> {
     guard case .nodes(let names, _) = self else { return [] }
     return Set(spec.nodes.lazy.filter(\.role.isAgent).map(\.name)).subtracting(names)

@@ -5,12 +5,13 @@ extension SecretScanner {
   static let name = ByteSet(ByteSet.letters + ByteSet.digits + "_.-")
   static let word = ByteSet(ByteSet.letters + ByteSet.digits)
   static let blanks = ByteSet(" \t")
-  /// These characters may precede a name that still counts as the first word of its line.
+  /// These characters may precede a secret's name that still counts as the first word of its line.
   static let lead = ByteSet(" \t-#;+>*/$\"'")
-  /// These characters may close a name: quotes, their backslashes, and Erlang's `>>`.
+  /// These characters may follow the name in a name-value pair: quotes, their backslashes, and
+  /// Erlang's `>>`.
   static let closing = ByteSet("\\\"'>")
-  /// These characters may appear between a pair's opening bracket and its name, as in `(u'`, `{<<"`
-  /// and `{:`.
+  /// These characters may appear between the opening bracket of a name-value pair and the name, as
+  /// in `(u'`, `{<<"` and `{:`.
   static let opening = ByteSet("\\\"'<:ub")
   static let signs = ByteSet(":=>")
   static let beforeQuote = ByteSet("uUbBrRfF<@&")
@@ -127,7 +128,7 @@ extension SecretScanner {
     return (quote - slashes)..<name.lowerBound
   }
 
-  /// The indentation includes the dash of a YAML list item.
+  /// This is the width of the line's indentation, counting the dash of a YAML list item.
   var indent: Int {
     bytes[start..<end].prefix { Self.blanks.contains($0) || $0 == UInt8(ascii: "-") }.count
   }

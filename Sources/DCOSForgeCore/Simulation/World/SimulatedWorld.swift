@@ -15,8 +15,8 @@ package struct SimulatedWorld: Sendable {
   struct Pool: Sendable {
     struct Volume: Sendable {
       var definition: VolumeDefinition
-      /// The content is stored only if it was uploaded from memory, so that guests can read their
-      /// seed images.
+      /// A simulated volume's content is stored only if it was uploaded from memory, so that guests
+      /// can read their seed images.
       var content: [UInt8] = []
       /// This is true if the node has since written to a copy of this volume on another hypervisor.
       var isOutdated = false
@@ -49,7 +49,8 @@ package struct SimulatedWorld: Sendable {
     var record: DomainRecord
     var definition: DomainDefinition?
 
-    /// This is the key of the domain's system disk in `machines`, or nil for a foreign domain.
+    /// This identifies the domain's system disk in `SimulatedWorld.machines`, and is nil for a
+    /// domain that dcosforge did not define.
     var disk: String? {
       definition.map {
         SimulatedWorld.volume($0.diskVolume, in: $0.pool, on: record.hypervisor)
@@ -98,8 +99,8 @@ package struct SimulatedWorld: Sendable {
       case listens, cloudInitEnds, clockSyncs, shutsDown
       case generationEnds, installationEnds, upgradeEnds, settles
       case registers
-      /// The associated moment is when Exhibitor was started, so that restarting Exhibitor
-      /// invalidates these scheduled events.
+      /// These delayed events carry the moment when Exhibitor was started, so that restarting
+      /// Exhibitor invalidates them.
       case zooKeeperStarts(Moment), exhibitorPolls(Moment)
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
@@ -108,12 +109,13 @@ package struct SimulatedWorld: Sendable {
 
     var moment: Moment
     var kind: Kind
-    /// `disk` and `boot` identify the node and the boot that scheduled the alarm.
+    /// `disk` and `boot` identify the node and the boot that scheduled this delayed event.
     ///
-    /// A later boot cancels the alarm.
+    /// A later boot cancels the event.
     var disk: String?
     var boot = 0
-    /// This sequence number orders the alarms with the same moment by when they were scheduled.
+    /// This sequence number orders simulated events that are due at the same moment by when they
+    /// were scheduled.
     var number = 0
 
     static func < (one: Alarm, other: Alarm) -> Bool {
@@ -156,7 +158,7 @@ package struct SimulatedWorld: Sendable {
   var consoles: Set<String> = []
   /// This maps each domain's UUID to its snapshots.
   var snapshots: [String: [Snapshot]] = [:]
-  /// This domain was undefined most recently.
+  /// This is the libvirt domain that was undefined most recently.
   var undefined: Domain?
   /// This maps UUIDs to leases.
   ///
@@ -165,8 +167,8 @@ package struct SimulatedWorld: Sendable {
   /// This maps the key of each system disk, in the form `pool/volume`, to the state of the guest on
   /// it.
   var machines: [String: SimulatedNode] = [:]
-  /// `disksByName` and the index below it find an existing node's system disk by the node's name
-  /// and by its address.
+  /// These two dictionaries map an existing node's name and its address to the key of its system
+  /// disk.
   private var disksByName: [NodeName: String] = [:]
   private var disksByAddress: [IPv4Address: String] = [:]
   /// The agenda contains the scheduled events, with the earliest first.
@@ -179,7 +181,8 @@ package struct SimulatedWorld: Sendable {
   /// Calls from earlier runs are refused.
   var run = 0
   package var isRunAlive = false
-  /// The current run is killed as soon as `changes` reaches this number.
+  /// The simulated dcosforge run is killed once it has made this many changes to the hypervisors
+  /// and nodes.
   var killAtChanges: Int?
   package var hypervisorCalls = 0
   /// This counts the hypervisor calls for each operation name.
@@ -193,7 +196,8 @@ package struct SimulatedWorld: Sendable {
   /// The sleeping tasks in these clock groups are woken once the world's lock is released.
   var groupsToWake: [Int] = []
 
-  /// This caches the nodes' output, and is shared with every world that starts from this one.
+  /// This caches the output of simulated node scripts, and is shared with every simulated world
+  /// that starts from this one.
   let cache: OutputCache
 
   init(
@@ -209,8 +213,8 @@ package struct SimulatedWorld: Sendable {
     schedulePowerCuts(faults.faults)
   }
 
-  /// Keeps the world's state, but resets its trace, counters, faults and random generators for a
-  /// new simulation.
+  /// Keeps the simulated hypervisors and nodes, but resets the trace, counters, faults and random
+  /// generators for a new simulation.
   mutating func begin(seed: UInt64, faults: FaultPlan) {
     self.seed = seed
     self.faults = faults.faults
@@ -230,7 +234,7 @@ package struct SimulatedWorld: Sendable {
     schedulePowerCuts(faults.faults)
   }
 
-  /// Schedules an alarm for each `powersOff` fault.
+  /// Schedules the simulated power cut of each `powersOff` fault.
   mutating func schedulePowerCuts(_ faults: [Fault]) {
     for case .powersOff(let node, let time) in faults {
       let moment = max(now, beginning.advanced(by: time))

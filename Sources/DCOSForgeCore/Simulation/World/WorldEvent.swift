@@ -36,7 +36,7 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case uploaded(NodeName, path: String)
     case taskStarted(NodeName, NodeTask)
     case taskFinished(NodeName, TaskKind, CommandResult.Status)
-    /// A task changed something on the node.
+    /// A script of dcosforge changed something on the node.
     ///
     /// The string says what it changed.
     case changed(NodeName, String)

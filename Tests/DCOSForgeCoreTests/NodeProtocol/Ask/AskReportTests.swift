@@ -151,7 +151,7 @@ import Testing
     }
   }
 
-  @Test func truncatedOutputIsRejected() {
+  @Test func truncatedListOfMesosFrameworksFromAMasterIsRejected() {
     let whole = result(["summary": summary(), "master": summary()]).standardOutput
     for count in stride(from: 0, to: whole.utf8.count - 1, by: 37) {
       let torn = String(decoding: whole.utf8.prefix(count), as: UTF8.self)
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func servicesAreListedAsTableAndJSON() throws {
+  @Test func mesosFrameworksAreListedAsTableAndJSON() throws {
     let listing = try services(Self.services)
     #expect(
       ServiceListingText(listing).lines == [
@@ -189,7 +189,7 @@ import Testing
     #expect(lines[1].split(separator: " ").suffix(5) == ["?", "?", "0.0", "0.0", "a"])
   }
 
-  @Test func marathonInfoIsPrettyPrintedWithAllValuesPreserved() throws {
+  @Test func marathonInfoIsPrettyPrintedWithoutChangingAnyValue() throws {
     let text =
       #"{"version":"1.6.392","elected":true,"n":null,"x":[1,2.5,{}],"#
       + #""marathon_config":{"ha":false}}"#

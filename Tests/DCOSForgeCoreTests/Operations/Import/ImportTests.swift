@@ -118,15 +118,15 @@ import Testing
   private static let bootstrap = "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"
   private static let drift = "dns_search: old.example → outside.example"
 
-  @Test func planAndAdoptRefuseDriftUntilItIsImportedIntoTheFiles() throws {
+  @Test func planAndAdoptRefuseASettingChangedOnTheNodesUntilItIsImportedAgain() throws {
     let old = try wanted()
     try adopt(old.spec)
     introduceDrift()
     let refusal = try #require(try plan(old).refusals.first)
     #expect(refusal.observed == "\(Self.drift) on lxzk01, lxzk02, lxzk03, lxb001, lxb002")
     #expect(try status(old).drift.map(\.changes) == [[Self.drift]])
-    // `adopt` must not update the configuration that is recorded on each node, because the drift
-    // would then look like an edit of the operator's files.
+    // `adopt` must not update the configuration that is recorded on each node, because a change
+    // made on the nodes would then look like an edit of the operator's files.
     let report = try adopt(old.spec, genconf: old.genconf)
     #expect(report.status == .refused)
     let seen = report.records.compactMap(\.failure?.observed)
@@ -139,7 +139,7 @@ import Testing
     #expect(try plan(new).warnings.isEmpty && adopt(new.spec).plan.steps.isEmpty)
   }
 
-  @Test func upRevertsDriftOnlyWithAcceptRiskAndPlansAHealthCheckAndBackupFirst() throws {
+  @Test func upRevertsExternalConfigChangesOnlyWithAcceptRiskAndPlansABackupFirst() throws {
     let wanted = try wanted(adding: Self.bootstrap)
     try adopt(wanted.spec)
     introduceDrift(["lxzk02"])
@@ -149,7 +149,7 @@ import Testing
     #expect(!kinds.contains(.upgradeAgent))
   }
 
-  @Test func importUsesMajorityConfigAndUpFixesDeviatingMasterAfterHealthCheckAndBackup() throws {
+  @Test func importAdoptsTheMajorityConfigAndUpBacksUpBeforeFixingTheMasterThatDiffers() throws {
     introduceDrift(["lxzk02", "lxb001"])
     #expect(
       try imported().warnings == [
@@ -184,7 +184,7 @@ import Testing
     ) { _ in }
   }
 
-  @Test func leaseOnMastersLocksOutASecondOperatorEvenIfOneMasterFails() throws {
+  @Test func lockOnTheMastersKeepsOutASecondOperatorEvenIfOneMasterFails() throws {
     let spec = try wanted().spec
     try adopt(spec)
     let error = try Simulation.run(on: cluster) { cluster in
@@ -218,7 +218,7 @@ import Testing
       Set(results.map(\.reason)) == ["a trial changes the cluster, so run `dcosforge adopt` first"])
   }
 
-  @Test func reimportKeepsTheOperatorsEdits() throws {
+  @Test func secondImportKeepsTheOperatorsEditsToTheImportedFiles() throws {
     let first = try imported()
     let lines = first.file.text.split(separator: "\n").filter { !$0.contains("lxb002") }
     let file = lines.joined(separator: "\n") + "\n\n# slow link\nlimits: {answer: 60s}\n"
@@ -240,7 +240,7 @@ import Testing
         == first.file.text + "\n# slow link\nlimits: {answer: 60s}\n")
   }
 
-  @Test func agentsOwnershipMarkerFromAdoptStaysValidAfterAMasterIsReplaced() throws {
+  @Test func adoptedAgentStillBelongsToTheClusterAfterAMastersAddressChanges() throws {
     var spec = try wanted().spec
     let agent = Samples.name("lxb001")
     let claim = spec.claim(of: agent)
@@ -293,7 +293,7 @@ import Testing
     #expect(plan.steps.map(\.id.kind) == [.health] && plan.refusals.isEmpty)
   }
 
-  @Test func upInstallsNewAgentFromTheOriginalBootstrapNode() throws {
+  @Test func upInstallsNewAgentOfAnImportedClusterFromItsOriginalBootstrapNode() throws {
     let wanted = try wanted(adding: "  - {names: lxb003, role: agent, address: 10.1.1.15}\n")
     try adopt(wanted.spec)
     let report = try up(wanted)
@@ -310,15 +310,16 @@ import Testing
       )
       return wanted
     }
-    // The files are edited before `adopt`, which must not record the edit as installed.
+    // The DC/OS configuration is edited before `adopt`, which must not record the edit as already
+    // installed on the nodes.
     let alone = changed(try wanted())
     try adopt(alone.spec)
     #expect(
       try plan(alone).refusals.map(\.summary)
         == ["this change needs a bootstrap node and the installer"])
 
-    // The spare machine becomes the bootstrap node, because the original one is marked as created
-    // by dcosforge.
+    // Use a spare machine as the bootstrap node, because the simulated cluster's original one is
+    // marked as created by dcosforge.
     var next = changed(
       try wanted(adding: "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"))
     try adopt(next.spec)
@@ -362,7 +363,7 @@ import Testing
     #expect(plan.steps.isEmpty && plan.warnings.isEmpty && plan.refusals.count == 1)
   }
 
-  @Test func diagnoseReportsConfigurationDrift() throws {
+  @Test func diagnoseReportsADCOSSettingThatWasChangedOutsideDcosforge() throws {
     let spec = try wanted().spec
     try adopt(spec)
     introduceDrift()
@@ -375,7 +376,7 @@ import Testing
     #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains(Self.drift) })
   }
 
-  @Test func commandsSuggestedForDriftIncludeTheClusterFileOption() throws {
+  @Test func commandsSuggestedForExternallyChangedConfigIncludeTheClusterFileOption() throws {
     let wanted = try wanted()
     try adopt(wanted.spec)
     introduceDrift()
@@ -396,7 +397,7 @@ import Testing
     ) { canEdit ? readClusterFile(String(decoding: $0, as: UTF8.self)).cluster : nil }
   }
 
-  @Test func changesThatReimportCouldNotWriteAreAppliedByTheNextImport() throws {
+  @Test func changesThatAnImportCouldNotWriteAreAppliedByTheNextImport() throws {
     let first = try imported()
     var active = first.active
     active.checkPrograms["disk"] = Samples.sum
@@ -412,7 +413,7 @@ import Testing
     #expect(next.changes == failed.changes && next.kept.isEmpty)
   }
 
-  @Test func reimportStoresNewLoginOptions() throws {
+  @Test func secondImportStoresNewSSHLoginOptions() throws {
     let first = try imported()
     #expect(try reimport(first, into: first, base: first.base()).changes.isEmpty)
     var options = OperatorLogin()

@@ -259,11 +259,11 @@ import Testing
     #expect(Workstation.hostDefects(below: host.scratch.file(".")) == found.union([.dnsPortTaken]))
   }
 
-  @Test func groupsOfQEMUIncludeThePrimaryGroupOfItsUser() {
+  @Test func qemusGroupsIncludeThePrimaryGroupOfTheUserThatRunsIt() {
     #expect(Set(DirectoryInfo.groups(of: .init(user: 0, group: 64999))).isSuperset(of: [0, 64999]))
   }
 
-  @Test func planRefusesOverlapWithAnyRangeOfAnUnmanagedNetwork() throws {
+  @Test func planRefusesAnAddressRangeThatOverlapsAnotherLibvirtNetwork() throws {
     let xml = "<network><ip address='192.168.7.1' prefix='24'/><ip address='10.9.9.1'/></network>"
     let content = try #require(NetworkXML.read(xml))
     var other = NetworkRecord(name: "n", uuid: "x", isActive: true, cidr: content.cidr, hosts: [])

@@ -52,7 +52,7 @@ import Testing
   }
 
   @Test(arguments: [(2, 3, false), (2, 3, true), (4, 5, false)])
-  func repairIsTheOnlyCommandThatRebuildsALostMajorityOfMasters(
+  func onlyRepairRecreatesALostMajorityOfMasters(
     lost: Int, count: Int, keepingDomain: Bool
   ) throws {
     let bench = try bench(losing: lost, of: count, keepingDomain: keepingDomain)
@@ -70,7 +70,7 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test func repairAbandonsARebuildIfTheLostDisksReturn() throws {
+  @Test func repairErasesNothingIfTheMastersLostDisksReturnAfterAnInterruptedRepair() throws {
     let bench = try bench(losing: 0, of: 3)
     let disk = try bench.node("m3").disk
     bench.cluster.change { $0.machines[disk]?.rebuild = .source }
@@ -79,7 +79,7 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test func repairDoesNotRebuildMastersThatAreOnlyUnreachable() throws {
+  @Test func repairRefusesToReplaceMastersThatAreOnlyUnreachable() throws {
     let bench = try bench(losing: 0, of: 3)
     for name in ["m1", "m2"] {
       bench.changeDomain(name) { $0.metadata?.awaitsQuorumVerification = true }
@@ -110,7 +110,8 @@ import Testing
     #expect(bench.cluster.state.pools[identity.poolUUID]?.volumes.keys.contains(systemDisk) == true)
   }
 
-  @Test(arguments: [false, true]) func rebuildCopiesDataFromTheNewestIntactSurvivor(isCorrupt: Bool)
+  @Test(arguments: [false, true])
+  func repairOfLostMasterMajorityCopiesDataFromTheNewestIntactSurvivor(isCorrupt: Bool)
     throws
   {
     let bench = try bench(losing: 3, of: 5)
@@ -123,7 +124,7 @@ import Testing
     try expectData(isCorrupt ? "apps" : "newer", bench)
   }
 
-  @Test func rebuildInstallsNothingUntilTheSurvivorIsReachable() throws {
+  @Test func repairOfLostMasterMajorityInstallsNothingUntilTheSurvivorIsReachable() throws {
     let bench = try bench(losing: 2, of: 3)
     bench.cluster.powerOff(survivor)
     bench.cluster.plant(.neverBoots(survivor))
@@ -137,13 +138,15 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test(arguments: [false, true]) func rebuildResumesAfterBeingKilled(cuttingPower: Bool) throws {
+  @Test(arguments: [false, true]) func repairOfLostMasterMajorityResumesAfterBeingKilled(
+    cuttingPower: Bool
+  ) throws {
     let whole = try bench(losing: 2, of: 3)
     let start = whole.cluster.state
     try repair(whole).check()
     let end = whole.cluster.state.changes
-    // The last 24 changes are sampled separately, because most earlier changes only prepare the new
-    // VMs.
+    // The last 24 changes that `repair` makes are sampled separately as kill points, because most
+    // earlier changes only prepare the new VMs.
     let points = TestSize.sample(start.changes + 1..<end - 24) + TestSize.sample(end - 24..<end)
     for point in points {
       let cluster = SimulatedCluster(beginningWith: start, seed: UInt64(point), faults: .none)
@@ -153,8 +156,8 @@ import Testing
       if cuttingPower { cluster.powerOff(survivor) }
       _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
       if !cuttingPower { #expect(try bench.plan().refusals.map(\.code) == [.majorityLost]) }
-      // If only the powered-off master has a record of the rebuild, the run discovers its losses
-      // after confirmation, so a second run is needed.
+      // If only the powered-off master knows of the interrupted repair, the next `repair` discovers
+      // what it must erase only after confirmation, so it has to run twice.
       let report: RunReport
       do {
         report = try repair(bench)
@@ -187,7 +190,7 @@ import Testing
   }
 
   @Test(arguments: [(1, true), (3, false)])
-  func repairWithoutASurvivorCreatesMastersThatAcceptARestore(count: Int, keepingDomain: Bool)
+  func repairAfterLosingAllMastersCreatesMastersThatAcceptARestore(count: Int, keepingDomain: Bool)
     throws
   {
     let bench = try bench(losing: count, of: count, keepingDomain: keepingDomain)
@@ -208,7 +211,7 @@ import Testing
     try expectData("saved", bench)
   }
 
-  @Test func simulationDetectsThatEmptyMastersCanOutvoteASurvivor() throws {
+  @Test func simulationReportsAViolationWhenMastersWithoutDataCanOutvoteTheOneWithData() throws {
     let bench = try bench(losing: 0, of: 3)
     let disks = try ["m1", "m2"].map { try bench.node($0).disk }
     #expect(bench.cluster.state.emptyQuorumViolation == nil)
@@ -219,7 +222,7 @@ import Testing
     #expect(bench.cluster.state.emptyQuorumViolation == "quorum: empty masters can outvote m3")
   }
 
-  @Test func rebuildPlanListsVolumesUnknownToTheSurvivorAsLosses() throws {
+  @Test func repairPlanWarnsOfErasingPersistentVolumesThatTheSurvivingMasterDoesNotKnow() throws {
     let bench = try bench(losing: 2, of: 3)
     for id in ["apps", "newer"] { bench.cluster.plant(.hasVolume(Samples.name("a1"), id)) }
     let losses = try bench.plan(Request(.repair())).losses.filter {

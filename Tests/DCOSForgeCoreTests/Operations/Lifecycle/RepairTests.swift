@@ -83,7 +83,7 @@ import Testing
   }
 
   @Test(arguments: [(true, -600_000, 7), (false, -600_000, 0), (true, 600_000, 0)])
-  func repairStepsClocksOnlyForwardAndOnlyFromASynchronizedWorkstation(
+  func repairSetsClocksOnlyForwardAndOnlyIfTheWorkstationsClockIsSynchronized(
     isSynchronized: Bool, offset: Int64, steps: Int
   ) throws {
     let bench = try Bench.installed()
@@ -174,7 +174,7 @@ import Testing
     }
   }
 
-  @Test func repairLeavesAGoneAgentWithPersistentVolumesToTheOperator() throws {
+  @Test func repairLeavesAnAgentMarkedGoneToTheOperatorIfItHasPersistentVolumes() throws {
     let bench = try Bench.installed()
     let agent = Samples.name("lxb002")
     bench.cluster.plant(.componentFails(agent, .mesosAgent))
@@ -184,7 +184,7 @@ import Testing
     #expect(found.map(\.kind) == [.agentGone] && found.map(\.resolution) == [.byHand])
   }
 
-  @Test func pendingResizeDoesNotHideRepairableProblems() throws {
+  @Test func repairFixesAWrongClockEvenWhileAResizeIsPending() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[2].size.memory = .gibibytes(9)
     bench.cluster.plant(.clockJumps(Samples.name("lxb002")))
@@ -216,8 +216,8 @@ import Testing
     #expect(try bench.metadata("lxb001").generation == 1)
   }
 
-  /// A master that never finished its setup does not serve, so reimaging it takes nothing from the
-  /// ensemble.
+  /// A master that never finished its setup does not serve, so reinstalling it takes nothing from
+  /// the ZooKeeper ensemble.
   @Test func repairFixesAPartiallyInstalledMasterAndAStoppedMasterInOneRun() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.installBreaks(Samples.name("lxzk02")))
@@ -232,7 +232,7 @@ import Testing
     #expect(try problems(bench).isEmpty)
   }
 
-  @Test func repairLeavesAnUnmanagedDomainToTheOperator() throws {
+  @Test func repairRefusesToTouchADomainThatDcosforgeDidNotCreate() throws {
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.plantForeign(
@@ -243,7 +243,7 @@ import Testing
     #expect(throws: ForgeError.self) { try repair(bench) }
   }
 
-  @Test func repairPlansARestartWhenTheHypervisorReportsAWrongAddress() throws {
+  @Test func repairPlansARestartOfAnUnreachableVMThatHasTheWrongIPAddress() throws {
     let bench = try Bench.installed()
     var observed = Samples.complete(bench.wanted)
     let name = Samples.name("lxb001")
@@ -273,8 +273,8 @@ import Testing
     #expect(machine?.state == .running)
   }
 
-  /// The image is the backing volume of existing disks, so uploading it again is not safe.
-  @Test func upDoesNotUploadTheImageAgainAfterActivatingThePool() throws {
+  /// The base image is the backing volume of existing disks, so uploading it again is not safe.
+  @Test func upDoesNotUploadTheBaseImageAgainAfterStartingAnInactivePool() throws {
     let bench = try Bench.installed()
     let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
@@ -302,7 +302,7 @@ import Testing
     #expect(bench.volumes == before)
   }
 
-  @Test func upRetiresARemovedAgentWhoseDomainDisappearsAfterPlanning() throws {
+  @Test func upFinishesRemovingAnAgentWhoseDomainDisappearsAfterPlanning() throws {
     var bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
     bench.spec.nodes.removeAll { $0.name.description == "lxb003" }

@@ -16,8 +16,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests check that the quorum guard queries every replicated store, even if its health check
-/// is ignored.
+/// These tests check that the safety check before a master is stopped or wiped queries the Mesos
+/// log, CockroachDB and etcd, even if their health checks are ignored.
 @Suite(.limited(.cpu)) struct ReplicaGuardTests {
   private static let spec: ClusterSpec = {
     var spec = Samples.spec
@@ -50,7 +50,7 @@ import Testing
     bench.cluster.plant(.replicaLost(Samples.name("lxzk02")), .replicaLost(Samples.name("lxzk03")))
   }
 
-  @Test func wipeRefusesTheLastReplicatedLogCopyButAllowsAMasterWithoutOne() throws {
+  @Test func wipeRefusesTheOnlyMasterWithTheMesosLogButAllowsAMasterWithoutIt() throws {
     loseLog()
     let changes = bench.cluster.state.changes
     let error = try #require(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
@@ -60,7 +60,7 @@ import Testing
     #expect(try bench.wipe(["lxzk02"]).status == .success)
   }
 
-  @Test func resumedWipeStopsAtTheQuorumGuardForTheLastLogReplica() throws {
+  @Test func resumedWipeRefusesToEraseTheLastReplicaOfTheMesosLog() throws {
     bench.commitWipe(Samples.name("lxzk01"))
     loseLog()
     #expect(
@@ -68,10 +68,13 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
-  /// Existing machines have no VM metadata, so the metadata of the only master VM looks like that
-  /// of a first installation.
+  /// Only one master is a VM, and machines that dcosforge did not create have no VM metadata.
+  ///
+  /// That VM's metadata alone therefore looks like that of a first installation.
   @Test(arguments: [false, true])
-  func guardProtectsAnUnverifiedMasterWhenTheOthersAreExistingMachines(isCommitted: Bool) throws {
+  func wipeOfTheOnlyMasterVMIsRefusedIfItEndangersAQuorumWithPreexistingMachines(isCommitted: Bool)
+    throws
+  {
     var spec = Self.spec
     spec.network.mode = .bridge
     for index in 2...6 {
@@ -93,7 +96,7 @@ import Testing
   }
 
   @Test(arguments: ["mesos", "etcd", "cockroach"])
-  func onlyTheMasterWithTheFailedStoreCanBeTakenDown(service: String) throws {
+  func whileOneMastersDatabaseIsDownOnlyThatMasterCanBeWiped(service: String) throws {
     stop(service, on: "lxzk02")
     let wipe = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     let off = #expect(throws: ForgeError.self) { try bench.power(.stop, ["lxzk01"]) }
@@ -103,13 +106,13 @@ import Testing
     #expect(try bench.wipe(["lxzk02"]).status == .success)
   }
 
-  @Test func storeWithoutQuorumAllowsStoppingAMasterButNotWipingIt() throws {
+  @Test func whenEtcdHasNoQuorumAMasterCanBeStoppedButNotWiped() throws {
     for master in ["lxzk01", "lxzk02"] { stop("etcd", on: master) }
     #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
   }
 
-  @Test func statusReportsUnderReplicatedRangesAsASinglePointOfFailure() throws {
+  @Test func statusReportsUnderReplicatedCockroachDBRangesAsASinglePointOfFailure() throws {
     report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
     let wanted = bench.wanted
     let health = try Simulation.run(on: bench.cluster) {
@@ -118,7 +121,7 @@ import Testing
     #expect(health.singlePointOfFailure(of: wanted.spec)?.hasPrefix("CockroachDB") == true)
   }
 
-  @Test func underReplicatedRangesBlockAWipeOnlyOfAHealthyMaster() throws {
+  @Test func underReplicatedCockroachDBRangesBlockWipingAHealthyMasterButNotAFailedOne() throws {
     report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error?.observed.hasPrefix("lxzk02: cockroachdb_replication") == true)

@@ -67,8 +67,8 @@ import Testing
     let invariant = AgentInvariant()
     cluster.observe { event, _ in invariant.violation(event) }
     #expect(throws: Simulation.Failure.self) {
-      // The invariant is never told that the quorum was verified, as if the run had skipped that
-      // step.
+      // Nothing tells `invariant` that the ZooKeeper quorum was verified, so it must report the
+      // first agent installation as too early.
       try Simulation.run(on: cluster) { cluster in
         try await Workflow(Request(), Samples.wanted(), context: cluster.context()).run()
       }
@@ -113,7 +113,7 @@ import Testing
   }
 
   /// In this test, every exchange with a node takes 70 seconds.
-  @Test(arguments: [10, 400]) func slowNodesAreReadOnlyIfTheResponseTimeoutIsLongEnough(
+  @Test(arguments: [10, 400]) func planReadsSlowNodesOnlyIfTheResponseTimeoutIsLongEnough(
     _ seconds: Int
   ) throws {
     var world = try InstalledWorlds.world()
@@ -223,7 +223,7 @@ import Testing
     #expect(try Simulated.up(on: cluster).report.status == .success)
   }
 
-  @Test func upResumesAfterBeingKilledAfterAnyMutation() throws {
+  @Test func upResumesAfterBeingKilledAfterAnyChangeToAHypervisorOrNode() throws {
     let reference = SimulatedCluster(seed: 9)
     _ = try Simulated.up(on: reference)
     let total = reference.state.changes
@@ -258,7 +258,8 @@ import Testing
       )
     }
     let points = stride(from: 1, to: reference.state.changes, by: 7)
-    // Always include a point during the first boots, which a small sample could miss.
+    // Always test one power loss while the VMs first boot, which a small sample of moments could
+    // miss.
     let whileBooting = points.first { cutPower(at: $0).torn.count > 1 }
     for point in [try #require(whileBooting)] + TestSize.sample(points) {
       let (cluster, torn) = cutPower(at: point)

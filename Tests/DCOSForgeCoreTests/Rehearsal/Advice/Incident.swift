@@ -51,8 +51,8 @@ struct Incident: Sendable, CustomStringConvertible {
     let masters = spec.nodes(.master).count
     var all: [Incident] = []
     while all.count < count {
-      // Sometimes repeat the previous kind, because the masters lose their majority only when the
-      // same incident hits a second node.
+      // Sometimes repeat the previous kind of incident, because the masters lose their majority
+      // only when the same incident hits a second node.
       let kind = draw.chance(percent: 30) ? all.last?.kind : nil
       let next = Incident(
         kind: kind ?? Kind.allCases[draw.index(below: Kind.allCases.count)],
@@ -120,9 +120,10 @@ struct Incident: Sendable, CustomStringConvertible {
     }
   }
 
-  /// Applies the part of the incident that affects the simulated cluster.
+  /// Applies the incident's effects on the simulated cluster, as opposed to those on the operator's
+  /// files.
   ///
-  /// Returns a closure that undoes it as an operator would.
+  /// Returns a closure that undoes them as an operator would.
   func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
     let name = node.name
     let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record

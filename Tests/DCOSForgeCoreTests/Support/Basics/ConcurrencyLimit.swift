@@ -4,7 +4,9 @@ import Testing
 
 /// This trait limits how many tests run at once, because Swift Testing would start them all.
 struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
-  /// Each workload has its own queue, so that the processors stay busy while other tests wait.
+  /// Tests are grouped by whether they mostly compute or mostly wait.
+  ///
+  /// Each group has its own queue, so that the processors stay busy while other tests wait.
   enum Workload {
     /// The test computes or simulates, and has no real-time timeout.
     case cpu
@@ -14,6 +16,8 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
 
   private static let processors = ProcessInfo.processInfo.activeProcessorCount
   private static let cpuSlots = AsyncSemaphore(processors)
+  /// This limits how many I/O tests run at once.
+  ///
   /// The upper bound keeps the tests within 1,024 file descriptors.
   private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
   /// The trait can print test durations itself, because those that Swift Testing reports include

@@ -9,7 +9,7 @@ package struct BackupRecord: Encodable, Sendable {
   var bytes: Int64
   var sha256: String
   var version: String
-  /// The time is in ISO 8601 format, in UTC.
+  /// The backup's creation time is in ISO 8601 format, in UTC.
   var created: String?
   /// The archive lacks these files, because a scheduler or database did not provide them.
   var missing: [String]

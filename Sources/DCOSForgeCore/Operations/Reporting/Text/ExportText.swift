@@ -12,7 +12,7 @@ package struct ExportText: Sendable {
     self.directory = directory
   }
 
-  /// This note is printed to standard error, whatever the output format.
+  /// `export` prints this note about secrets to standard error, whatever the output format.
   package static let secretsNote =
     "note: the files may contain secrets, so they have mode 0600 and their directories 0700"
 

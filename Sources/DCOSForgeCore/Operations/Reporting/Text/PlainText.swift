@@ -78,7 +78,7 @@ package struct PlainText: Sendable {
 package struct PlainFilter: Sendable {
   private static let pause = Duration.seconds(60)
   private let spec: ClusterSpec
-  /// Each value is the elapsed time at which a line was last printed for the running step.
+  /// Maps each running step to the elapsed time at which a line was last printed for it.
   private var shown: [StepID: Duration] = [:]
   /// Maps each distinct error of this run to the first node for which it was printed.
   private var firstNodeByError: [[String]: NodeName] = [:]

@@ -12,8 +12,8 @@ struct BaseImageStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let host = try context.forge.hypervisors.named(hypervisor.name)
     let volume = context.blueprint.baseVolume
-    // The plan may have missed the volume, because an inactive pool cannot be listed. The volume
-    // must not be replaced, because it backs existing disks.
+    // The plan may have missed the base image, because an inactive pool cannot be listed. An
+    // existing base image must not be replaced, because it backs existing disks.
     if try await context.machines.volumes(on: host).contains(volume.name) {
       return .unchanged("already uploaded")
     }

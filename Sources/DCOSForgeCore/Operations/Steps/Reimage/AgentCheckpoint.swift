@@ -12,7 +12,7 @@ struct AgentCheckpoint {
   private let context: StepContext
   private let volume: VolumeID
 
-  /// This is the largest accepted checkpoint, in bytes.
+  /// A saved Mesos agent checkpoint may have at most this many bytes.
   ///
   /// The limit is generous, because a checkpoint without executors takes only a few KiB.
   private static let sizeLimit = 16 << 20
@@ -28,7 +28,7 @@ struct AgentCheckpoint {
       on: context.machines.placement[agent.name])
   }
 
-  /// Saves the agent's checkpoint in the pool.
+  /// Saves the Mesos agent's checkpoint (its ID and reservations) in the storage pool.
   ///
   /// The agent cannot start on this system disk again until ``resumeAgent()`` is called.
   func save() async throws(ForgeError) {
@@ -41,7 +41,8 @@ struct AgentCheckpoint {
     try await context.machines.upload(Self.header + archive, as: volume.name, on: volume.hypervisor)
   }
 
-  /// Restores the saved checkpoint on the node, and returns the node's description of what it did.
+  /// Restores the saved Mesos agent checkpoint (its ID and reservations) on the node, and returns
+  /// the node's description of what it did.
   func restore(_ metadata: VMMetadata) async throws(ForgeError) -> String {
     let hypervisor = try context.machines.hypervisor(of: agent)
     if try await !hypervisor.volumes([volume.name], in: volume.pool).isEmpty {

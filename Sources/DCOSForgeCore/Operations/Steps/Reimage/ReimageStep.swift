@@ -5,11 +5,11 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Saves an agent's Mesos checkpoint, shuts its VM down and erases its system disk.
+/// Saves an agent's Mesos checkpoint, shuts its VM down and erases its system disk, for `wipe
+/// --keep-data-disks`.
 ///
-/// The step's first metadata update is the commit point. The node's generation, which a wipe
-/// increments, does not change, so that no release of dcosforge mistakes the reimage for a wipe of
-/// all disks.
+/// The step's first metadata update is the commit point. The node's generation (its wipe counter)
+/// does not change, so that no release of dcosforge mistakes this for a wipe of all disks.
 struct ReimageStep: Step {
   let agent: NodeSpec
   let savesCheckpoint: Bool
@@ -20,7 +20,8 @@ struct ReimageStep: Step {
     let machines = context.machines
     if try await !machines.vm(of: agent).metadata.isReimaging {
       if !isForced { try await context.guardAgent(agent, before: "reimage") }
-      // An old checkpoint may remain if restoring a snapshot canceled an earlier reimage.
+      // Discard any saved Mesos checkpoint, which may remain if restoring a snapshot canceled an
+      // earlier `wipe --keep-data-disks`.
       try await AgentCheckpoint(agent, context).discard()
     }
     try await machines.updateMetadata(of: [agent]) { metadata in
@@ -73,7 +74,7 @@ struct ReimageStep: Step {
     if losses.contains(where: { $0.erasedDisk == system }) {
       try await gate.erase(system, besides: [vm.record.uuid])
     }
-    // A seed image and logs that are named in the old scheme (format 1) are erased here, because
+    // Erase any seed image and logs that have the volume names of older dcosforge releases, because
     // their replacements have different names and would not overwrite them.
     let old = identity.volumes(of: vm)
     guard old.seed != context.blueprint.volumes(agent).seed else { return }

@@ -14,11 +14,14 @@ package struct Status: Sendable {
   package var whole: ClusterSpec
   /// Reads the local `genconf/` directory.
   ///
-  /// It is called only if a node reports a configuration that has to be checked for drift.
+  /// It is called only if a node reports a configuration that may have been changed outside
+  /// dcosforge.
   package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
+  /// Creates a reader of the cluster's status.
+  ///
   /// `deadline` is each node's total timeout for connecting and responding, and defaults to
-  /// `limits.answer`.
+  /// `limits.answer` in the cluster file.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil,
     isBuiltIn: Bool = false
@@ -42,7 +45,8 @@ package struct Status: Sendable {
     }
   }
 
-  /// Returns `health` together with the configuration drift that ``read()`` would report.
+  /// Returns `health` together with any changes that were made to the nodes' DC/OS configuration
+  /// outside dcosforge.
   package func addingDrift(to health: ClusterHealth) async -> ClusterHealth {
     await reader.connections.closing { await withDrift(health) }
   }

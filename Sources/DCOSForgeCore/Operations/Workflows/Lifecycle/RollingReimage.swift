@@ -3,8 +3,8 @@ package import ForgeModel
 import ForgePlanning
 
 extension Workflow {
-  /// Runs `wipe --keep-data-disks`, which asks for confirmation once and then reimages one agent at
-  /// a time.
+  /// Runs `wipe --keep-data-disks`, which asks for confirmation once and then replaces the system
+  /// disk of one agent at a time.
   ///
   /// Returns the last agent's report. After a failure, `stopped` receives the command line that
   /// resumes the wipe.
@@ -14,7 +14,8 @@ extension Workflow {
     let runner = PlanRunner(context, delegate)
     let (agreed, consent) = try await runner.confirm(try await prepare())
     await agreed.closeConnections()
-    // An agent that an earlier run left half reimaged goes first, so that only one is ever down.
+    // An agent whose system disk an earlier run did not finish replacing goes first, so that only
+    // one agent is ever down.
     let vms = agreed.blueprint.identity.owned(among: agreed.observed.domains)
     let names = request.reimaging
     let unfinished = Set(vms.map(\.metadata).filter(\.isReimaging).map(\.node))

@@ -6,7 +6,8 @@ package struct ImportedClusterFile: Sendable {
   package let name: String
   package let text: String
   package let imported: ImportedSpec
-  /// The nodes keep only the Mesos attributes that are valid in a cluster file.
+  /// These are the imported nodes, with only those Mesos attributes that are valid in a cluster
+  /// file.
   package private(set) var nodes: [NodeSpec] = []
   /// Each message names one attribute that was omitted because it is invalid in a cluster file.
   package private(set) var omissions: [String] = []
@@ -72,6 +73,8 @@ package struct ImportedClusterFile: Sendable {
   }
 
   /// Converts the text to a DNS label, or returns nil if no valid label remains.
+  ///
+  /// `more` lists the characters to keep besides ASCII letters and digits.
   private static func label(_ text: String, allowing more: String = "") -> String? {
     let words = text.lowercased().prefix(63).split {
       !($0.isASCII && ($0.isLetter || $0.isNumber) || more.contains($0))

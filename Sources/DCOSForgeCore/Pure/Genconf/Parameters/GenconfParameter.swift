@@ -60,12 +60,13 @@ package struct GenconfParameter: Sendable {
     self.init(name, kind, origin, .always, in: span, rule: rule, meaning, advice)
   }
 
-  /// Describes the validation rule in words.
+  /// Describes in words which values DC/OS accepts for the parameter.
   ///
   /// It is empty if every value is accepted.
   package var ruleText: String { rule.text }
 
-  /// Returns true if this DC/OS version sets the value itself and rejects a value in the file.
+  /// Returns true if this DC/OS version sets the parameter itself, and rejects a value in the
+  /// operator's configuration.
   package func isFixed(in version: DCOSVersion) -> Bool {
     switch origin.chosen(for: version) {
     case .fixed, .fixedBy: true
@@ -73,8 +74,8 @@ package struct GenconfParameter: Sendable {
     }
   }
 
-  /// Returns true if this DC/OS version has no default for the parameter, so the file must set it
-  /// whenever DC/OS reads it.
+  /// Returns true if this DC/OS version has no default for the parameter, so the operator must set
+  /// it whenever DC/OS reads it.
   package func isRequired(in version: DCOSVersion) -> Bool {
     if case .required = origin.chosen(for: version) { return true }
     return false
@@ -92,24 +93,27 @@ package struct GenconfParameter: Sendable {
 
 /// Specifies where the value of a DC/OS parameter comes from.
 indirect enum GenconfOrigin: Sendable {
-  /// The file must set the value.
+  /// The operator's DC/OS configuration must set the parameter.
   case required
-  /// The file may set the value, and this constant is the default.
+  /// The operator's DC/OS configuration may set the parameter, and this constant is the default.
   case preset(String)
-  /// The file may set the value, and the formula computes the default.
+  /// The operator's DC/OS configuration may set the parameter, and the formula computes its
+  /// default.
   case computed(GenconfFormula)
-  /// The value is always this constant, and setting it in the file is an error.
+  /// The parameter always has this value, and setting it in the operator's configuration is an
+  /// error.
   case fixed(String)
-  /// The formula always computes the value, and setting it in the file is an error.
+  /// The formula always computes the parameter, and setting it in the operator's configuration is
+  /// an error.
   case fixedBy(GenconfFormula)
-  /// If the named parameter has the given value, the formula computes this value, and setting it in
-  /// the file is an error.
+  /// If the named parameter has the given value, the formula computes this parameter, and the
+  /// operator must not set it.
   ///
-  /// Otherwise the origin in the last associated value applies.
+  /// Otherwise, the last associated value says where this parameter's value comes from.
   case fixedIf(String, is: String, GenconfFormula, GenconfOrigin)
-  /// The origin depends on the DC/OS version.
+  /// Where the parameter's value comes from depends on the DC/OS version.
   ///
-  /// The first span that contains the version applies.
+  /// The first version range that contains the version applies.
   case varying([(GenconfSpan, GenconfOrigin)])
 
   func chosen(for version: DCOSVersion) -> GenconfOrigin {
@@ -129,9 +133,9 @@ indirect enum GenconfUse: Sendable {
   case when([[GenconfSwitch]])
   /// Only DC/OS's SSH installer reads the parameter.
   case ssh
-  /// The condition depends on the DC/OS version.
+  /// Whether DC/OS reads the parameter depends on its version.
   ///
-  /// The first span that contains the version applies.
+  /// The first version range that contains the version applies.
   case varying([(GenconfSpan, GenconfUse)])
 
   func chosen(for version: DCOSVersion) -> GenconfUse {

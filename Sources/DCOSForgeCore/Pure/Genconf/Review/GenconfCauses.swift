@@ -11,13 +11,13 @@ struct GenconfCauses {
   /// Maps each parameter that DC/OS resolved to its value.
   let values: [String: String]
 
-  /// Returns the key that an operator sets to control a parameter.
+  /// Returns the configuration key that an operator sets to control a DC/OS parameter.
   ///
   /// This is the parameter itself, or an input from which DC/OS computes it.
   func key(for name: String) -> String {
     guard !isWritten(name), let formula = formula(of: parameter(name)) else { return name }
     let inputs = formula.inputs.map(key(for:))
-    // Take the last input, because a formula lists the one that can make it fail at the end. The
+    // Blame the last input, because a formula lists the input that can make it fail at the end. The
     // earlier inputs have validation rules of their own.
     return inputs.last(where: isWritten) ?? inputs.last(where: isSettable) ?? name
   }

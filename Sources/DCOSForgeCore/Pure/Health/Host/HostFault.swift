@@ -44,7 +44,9 @@ package struct HostReview: Sendable {
   private let freeSpace: ByteCount?
   private let detachedCount: Int
 
-  /// `host` is the hypervisor's name in the cluster file, which is empty if there is only one.
+  /// Prepares to detect the faults of one hypervisor.
+  ///
+  /// `host` is its name in the cluster file, which is empty if there is only one hypervisor.
   package init(
     _ spec: NetworkSpec, on host: String, network: NetworkRecord?, pool: PoolRecord? = nil,
     freeSpace: ByteCount? = nil, vms: [DomainRecord]
@@ -59,7 +61,8 @@ package struct HostReview: Sendable {
 
   /// Returns the hypervisor's fault that affects a VM, or nil if none is found.
   ///
-  /// A running VM whose node responds gets at most a warning.
+  /// `isSilent` is true if the node does not respond. A running VM whose node responds gets at most
+  /// a warning.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
     guard vm.state == .running else { return faultOfStoppedVM(of: vm) }
     return (isSilent ? faultOfUnresponsiveVM(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault

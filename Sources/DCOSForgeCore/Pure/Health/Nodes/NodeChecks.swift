@@ -78,8 +78,8 @@ struct NodeChecks {
     guard let state = reading.units[Self.unit] else {
       return reading.unknownUnits ?? .unknown("\(Self.unit) was not listed")
     }
-    // The unit is a simple service, so it has no exit status while it is running. Use the previous
-    // run's status in that case.
+    // The unit that runs DC/OS's node checks has no exit status while it is running, because it is
+    // a simple service. Use the previous run's status in that case.
     let status = state.active == "active" ? reading.previousChecks ?? 0 : state.mainStatus
     let journal = "journalctl -u \(Self.unit)"
     return switch status {

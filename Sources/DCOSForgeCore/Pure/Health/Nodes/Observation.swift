@@ -6,7 +6,7 @@ struct Observation {
   var state: HealthState
   var seen: String
   var codes: [FaultCode]
-  /// Lists the systemd units responsible for the problem.
+  /// These systemd units caused the health check to warn or fail.
   var units: [String] = []
 
   init(_ state: HealthState, _ seen: String, _ codes: [FaultCode] = []) {

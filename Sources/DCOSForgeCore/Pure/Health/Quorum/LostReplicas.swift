@@ -9,7 +9,8 @@ package import ForgeModel
 package struct LostReplicas: Hashable, Sendable {
   package var lost: [NodeName]
   package var survivors: [NodeName]
-  /// This is the number of masters whose replica's state is unknown.
+  /// This is the number of masters for which it is unknown whether they still have the Mesos
+  /// replicated log.
   package var unknown: Int
   private var quorum: Int
 

@@ -28,7 +28,8 @@ enum ReplicatedStore: String, CaseIterable, Sendable {
 /// The master's systemd units determine which stores it has, because masters run different DC/OS
 /// versions during an upgrade.
 package struct Replicas: Hashable, Sendable {
-  /// Maps each store whose replica does not count toward its quorum to the reason.
+  /// Maps each replicated store whose replica on this master does not count toward the quorum to
+  /// the reason why.
   var problems: [ReplicatedStore: String] = [:]
   /// This is true if the master's replica of the Mesos log is empty.
   ///
@@ -41,15 +42,15 @@ package struct Replicas: Hashable, Sendable {
   /// Maps each other node to the ports on it that this master cannot reach.
   var blocked: [NodeName: [ClusterPort]] = [:]
 
-  /// Returns a copy that keeps the blocked ports and omits all other problems, which may resolve by
-  /// themselves.
+  /// Returns a copy that keeps only the blocked ports, because all other problems of a master's
+  /// replicas may resolve by themselves.
   package var pathsOnly: Replicas { Replicas(blocked: blocked) }
 
   /// This value stands in for the replicas of a master whose wipe has begun, and which cannot be
   /// queried because its host key was replaced.
   ///
-  /// Its Mesos log is assumed to be empty, as it may have been when the wipe began, so that
-  /// ``QuorumGuard`` does not block the wipe halfway.
+  /// Its Mesos log is assumed to be empty, as it may have been when the wipe began, so that the
+  /// quorum safety check does not block the wipe halfway.
   package static let wiped = Replicas(isLogEmpty: true)
 
   static let unverifiedPaths = "its paths to the other masters are not verified"
@@ -124,8 +125,8 @@ extension NodeHealth {
     let unhealthy = components.compactMap { self[$0] }.first {
       !(HealthComponent.quorum.contains($0.component) ? $0.found : $0.state).isGood
     }
-    // CockroachDB and etcd have quorums too, so their problems count even if `other-units` is
-    // ignored.
+    // CockroachDB and etcd have quorums too, so their problems count even if the cluster file
+    // ignores the `other-units` health check.
     let database = components.contains(.otherUnits) ? replicas?.databaseProblem : nil
     return unhealthy?.evidence ?? database ?? (zooKeeper == nil ? "ZooKeeper is not serving" : nil)
   }

@@ -94,7 +94,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case frameworkNotSubscribed = "framework-not-subscribed"
   case tasksFailToStart = "tasks-fail-to-start"
 
-  // These codes concern installation.
+  // These fault codes concern the installation of DC/OS.
   case leftovers
   case dockerMisread = "docker-misread"
   case selinux

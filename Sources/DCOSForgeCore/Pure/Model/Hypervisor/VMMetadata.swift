@@ -57,7 +57,7 @@ package struct VMMetadata: Hashable, Sendable {
   /// These are the serial numbers of the existing data disks, which a run must neither create nor
   /// format when it finishes the ``pending`` work.
   package var keptSerials: [String] = []
-  /// This lists the ``AuthorizedKey/label`` of each key in ``MachinePart/login``.
+  /// These are the display labels of the operator's SSH keys that the VM authorizes.
   ///
   /// dcosforge 0.1.0 and earlier did not record labels.
   package var keyLabels: [String] = []
@@ -88,8 +88,8 @@ package struct VMMetadata: Hashable, Sendable {
     case installation
     /// Disks were attached or grown, but their file systems have not been created or grown yet.
     case disks
-    /// Newly created disks replace lost ones, so the disks that are not in `keptSerials` may be
-    /// formatted.
+    /// Newly created disks replace lost ones, so the data disks whose serial numbers are not in
+    /// `keptSerials` may be formatted.
     ///
     /// This state is set together with `disks`.
     case newDisks = "new-disks"
@@ -103,17 +103,18 @@ package struct VMMetadata: Hashable, Sendable {
     /// These disks stayed on the old hypervisor when the VM was migrated, and are outdated because
     /// the VM has since run without them.
     ///
-    /// This state appears only in the copy of the metadata that is stored in a pool.
+    /// This state appears only in the copy of the VM's metadata that is stored in a storage pool.
     case superseded
     /// The operator has agreed to replace the VM.
     ///
-    /// This takes effect once the state directory has the node's next generation. Only a `wipe`
-    /// that names the node erases the old disks; any other command keeps them.
+    /// This takes effect once the node's generation (its wipe counter) has been incremented in the
+    /// state directory. Only a `wipe` that names the node erases the old disks; any other command
+    /// keeps them.
     case replacement
-    /// The `wipe` command started the VM's replacement, but this state does not permit a later run
-    /// to erase anything.
+    /// The `wipe` command started the VM's replacement.
     ///
-    /// It is set together with `replacement`.
+    /// This state is set together with `replacement`, and does not permit a later run to erase
+    /// anything.
     case wiping
     /// The VM's system disk was missing when its replacement began, and may reappear.
     ///
@@ -121,16 +122,18 @@ package struct VMMetadata: Hashable, Sendable {
     case missingDisk = "missing-disk"
     /// The agent's ID may have been marked gone in Mesos.
     ///
-    /// This state is set just before that happens, and remains if the replacement is canceled.
+    /// This state is set just before dcosforge marks it, and remains if the replacement of the
+    /// agent's VM is canceled.
     case gone
     /// The master to be replaced had no finished DC/OS installation that could be lost.
     ///
     /// This state is set together with `replacement`.
     case uninstalled
-    /// The operator has agreed to erase the system disk, but no data disk.
+    /// The operator has confirmed `wipe --keep-data-disks`, which erases the VM's system disk but
+    /// no data disk.
     case reimage
-    /// The node gets a new system disk while keeping its data disks, and has not yet been seen to
-    /// rejoin the cluster.
+    /// `wipe --keep-data-disks` is giving the node a new system disk, and the node has not yet been
+    /// seen to rejoin the cluster.
     case recovery
     /// The agent is installed, but the test task that verifies that it can run tasks has failed or
     /// has not run yet.
@@ -176,18 +179,18 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case vcpus
   case disk
   case dataDisks = "data-disks"
-  /// The base image is recorded by its checksum.
+  /// A VM's metadata records its base image by checksum.
   case image
-  /// This covers the kernel, initrd and kernel arguments for direct boot.
+  /// This setting of a VM consists of the kernel, initrd and kernel arguments for direct boot.
   case boot
-  /// This covers the network's name and mode.
+  /// This setting of a VM consists of its network's name and mode.
   case network
-  /// This covers the network's address range and gateway.
+  /// This setting of a VM consists of its network's address range and gateway.
   case range
   case address
   case mac
   case resolvers
-  /// The nodes' DNS domain is recorded only if it is not the cluster's default.
+  /// A VM's metadata records the nodes' DNS domain only if it is not the cluster's default.
   case domain
   case attributes
   case region
@@ -200,16 +203,17 @@ package enum MachinePart: String, CaseIterable, Sendable {
 
 /// The action required to apply a change in the cluster file to an existing node.
 package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
-  /// A step applies the change inside the running node, and then records it in the metadata.
+  /// A step applies the changed setting inside the running node, and then records it in the VM's
+  /// metadata.
   case live
-  /// The change takes effect when the VM next starts.
+  /// The changed setting takes effect when the VM next starts.
   case restart
   /// The SSH keys that the VM was created with are missing from the state directory, and must be
   /// restored.
   case keys
-  /// The node needs a new VM.
+  /// The changed setting can take effect only if the node gets a new VM.
   case reimage
-  /// The whole cluster must be created again.
+  /// The changed setting can take effect only if the whole cluster is created again.
   case scratch = "from scratch"
 
   /// Orders the cases from the least destructive to the most destructive.
@@ -224,9 +228,9 @@ package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
 /// with.
 package struct MachineChange: Hashable, Sendable {
   package var part: MachinePart
-  /// The VM was created with this value.
+  /// The VM was created with this value of the setting.
   package var made: String
-  /// The cluster file specifies this value.
+  /// The cluster file now specifies this value for the setting.
   package var wanted: String
   /// The VM was created for this role.
   package var role: NodeRole
@@ -283,7 +287,8 @@ package struct MachineChange: Hashable, Sendable {
   /// This is true if the change also requires creating or growing a file system in the guest.
   package var needsFileSystemChange: Bool { part == .disk || part == .dataDisks }
 
-  /// This explains to the operator why the change requires ``need``.
+  /// This explains to the operator why the changed setting needs the action that it does, such as a
+  /// restart or a new VM.
   package var reason: String {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
@@ -309,7 +314,9 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// The description looks like `memory: 8GiB → 16GiB`, and shows host keys as fingerprints.
+  /// Describes the changed VM setting, as in `memory: 8GiB → 16GiB`.
+  ///
+  /// Host keys are shown as fingerprints.
   package var description: String {
     let disks = part == .dataDisks ? DataDisk.changes(from: made, to: wanted) : ""
     return "\(part.rawValue): " + (disks.isEmpty ? "\(brief(made)) → \(brief(wanted))" : disks)

@@ -10,9 +10,11 @@ extension NodeScript {
   }
 }
 
-/// The result of ``NodeTask/authorize(key:account:claim:)``.
+/// The result of authorizing an SSH key for an account on a node.
 package struct AuthorizeReport: Hashable, Sendable {
-  /// The script's `authorized` record, whose state is `added`, `present` or `claimed`.
+  /// The result that a node prints after it was asked to authorize an SSH key.
+  ///
+  /// Its state is `added`, `present` or `claimed`.
   private struct Record: Codable, Hashable {
     static let kind = "authorized"
 
@@ -32,7 +34,9 @@ package struct AuthorizeReport: Hashable, Sendable {
   /// If it is set, nothing was changed.
   package var other: String?
 
-  /// Throws a `step` error if the script failed or its output is truncated.
+  /// Parses the result of authorizing an SSH key on a node.
+  ///
+  /// Throws a `step` error if the node's script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "authorizing the user key"
     let name = node.description
@@ -47,7 +51,8 @@ package struct AuthorizeReport: Hashable, Sendable {
     NodeReport.line(Record.kind, Record(state: isNew ? "added" : "present")) + NodeReport.end
   }
 
-  /// Returns the output that the node script would print for a machine that is already claimed.
+  /// Returns the output that a machine would print when asked to authorize an SSH key while it
+  /// belongs to another cluster or node.
   package static func text(claimedBy other: String) -> String {
     NodeReport.line(Record.kind, Record(state: "claimed", other: other)) + NodeReport.end
   }

@@ -23,19 +23,20 @@ extension NodeScript {
 /// strict dotted quad, always the same, and nothing on standard error. See
 /// `parse_ipv4strict_address` in dcos-net and `cmd/checks/ip` in dcos-checks.
 package struct DetectIPReport: Hashable, Sendable {
-  /// The `run` record, which describes one run of the script with an empty environment.
+  /// Describes one run of the ip-detect script with an empty environment.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "run"
 
-    /// The exit status is 124 if the script timed out, and 137 if it then had to be killed.
+    /// The ip-detect script's exit status is 124 if it timed out, and 137 if it then had to be
+    /// killed.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     @InRange<NodeNumbers.Milliseconds> package var milliseconds: Int
-    /// This is the first 4096 bytes of standard output, in hexadecimal.
+    /// This is the first 4096 bytes of the ip-detect script's standard output, in hexadecimal.
     package var stdout: String
-    /// This is the first 4096 bytes of standard error.
+    /// This is the first 4096 bytes of the ip-detect script's standard error.
     package var stderr: String
 
-    /// This is true if the script timed out.
+    /// This is true if the ip-detect script timed out.
     package var isTimedOut: Bool { status == 124 || status == 137 }
 
     package init(status: Int, milliseconds: Int, stdout: [UInt8], stderr: String = "") {
@@ -52,10 +53,10 @@ package struct DetectIPReport: Hashable, Sendable {
     }
   }
 
-  /// DC/OS's own check gives the script this much time.
+  /// DC/OS's own health check gives the ip-detect script this much time.
   package static let limitMilliseconds = 1000
 
-  /// The runs are in chronological order.
+  /// These are the runs of the ip-detect script, in chronological order.
   package var runs: [Record]
 
   package init(runs: [Record]) {
@@ -73,13 +74,13 @@ package struct DetectIPReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that the node script would print for these runs.
+  /// Returns the output that a node would print after these runs of the ip-detect script.
   package static func text(_ runs: [Record]) -> String {
     runs.map { NodeReport.line(Record.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Returns the problems with the script's behavior, or an empty list if DC/OS would get the
-  /// planned address.
+  /// Returns the problems with the ip-detect script's behavior, or an empty list if DC/OS would get
+  /// the planned address.
   package func findings(planned: IPv4Address, isMaster: Bool = false) -> [String] {
     guard let last = runs.last else { return ["the script was not run"] }
     var findings: [String] = []
@@ -102,7 +103,7 @@ package struct DetectIPReport: Hashable, Sendable {
     return findings
   }
 
-  /// Returns an error if DC/OS could not use the script on this node, and nil otherwise.
+  /// Returns an error if DC/OS could not use the ip-detect script on this node, and nil otherwise.
   ///
   /// A timeout is retryable because the node may be busy, while any other problem requires fixing
   /// the script.

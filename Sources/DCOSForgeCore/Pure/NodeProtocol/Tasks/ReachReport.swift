@@ -16,9 +16,9 @@ package struct ReachReport: Sendable {
   /// The result of pinging one peer.
   package struct Record: Codable, Hashable, Sendable {
     package var address: String
-    /// This is true if the peer replied to small packets.
+    /// This is true if the other node replied to pings with small packets.
     package var small: Bool
-    /// This is true if the peer replied to large packets.
+    /// This is true if the other node replied to pings with large packets.
     package var large: Bool
     /// This is the MAC address that replied, or empty if the peer is behind a router.
     package var hardware: String
@@ -42,7 +42,9 @@ package struct ReachReport: Sendable {
 
   package let peers: [Record]
 
-  /// Throws a `step` error if the script failed or its output is truncated.
+  /// Parses the result of a node's pings to its peers.
+  ///
+  /// Throws a `step` error if the node's script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "pinging the other nodes", on: node.description)
     peers = report.records(Self.kind)

@@ -8,10 +8,13 @@ package struct BackupArchive: Hashable, Sendable {
   package var path: String
   package var file: LocalArtifact
   package var clusterID: String
-  /// The DC/OS version is empty in an archive written by dcosforge commit 52b4c04, which contains
-  /// only a link to `dcos-version.json`.
+  /// This is the DC/OS version that the backup was taken from.
+  ///
+  /// It is empty in an archive written by dcosforge commit 52b4c04, which contains only a link to
+  /// `dcos-version.json`.
   package var release: String
-  /// This lists the active packages in the same format as ``NodeDescription/Record/packages``.
+  /// This text lists the DC/OS packages that were active when the backup was taken, in the format
+  /// in which a node reports its own (``NodeDescription/Record/packages``).
   package var packages = ""
   package var unpackedSize = ByteCount(bytes: 0)
   /// The creation time is in ISO 8601 format, and is nil if the archive has no manifest.
@@ -24,7 +27,7 @@ package struct BackupArchive: Hashable, Sendable {
   package var hasOverlay = false
   /// These parts of the backup could not be verified, because their files are in an unknown format.
   package var unverified: [BackupStore] = []
-  /// The manifest lists these files as ones that could not be saved.
+  /// This text from the backup's manifest names the files that could not be saved.
   package var missing = ""
   /// These are the saved API responses of the schedulers and Mesos, keyed by file name.
   package var listings: [String: [UInt8]] = [:]

@@ -7,7 +7,8 @@ package struct StepRow: Sendable {
   package let stage: Stage
   /// The step counts against this concurrency limit.
   package let lane: Lane
-  /// If true, the step is part of preparing its node, and counts against `parallel.preparations`.
+  /// If true, the step is part of preparing its node for DC/OS, and counts against the cluster
+  /// file's `parallel.preparations` limit.
   ///
   /// A node runs at most one such step at a time.
   package let usesPreparationSlot: Bool
@@ -16,9 +17,11 @@ package struct StepRow: Sendable {
   package let typicalDuration: Duration
   /// This computes the step's timeout, which covers all of its attempts.
   package let limit: @Sendable (LimitSpec) -> Duration
-  /// This is false for a step that checks or waits, even if it updates the VMs' metadata.
+  /// This is true if the step changes the cluster.
+  ///
+  /// It is false for a step that only checks or waits, even if it updates the VMs' metadata.
   package let changes: Bool
-  /// The step may cause only these kinds of loss.
+  /// The step may destroy only these kinds of things.
   ///
   /// The planner names the affected objects, and the step cannot affect any others.
   package let losses: Set<Loss.Kind>
@@ -56,26 +59,26 @@ package struct StepRow: Sendable {
 
   /// Describes whether a kind of step runs once per cluster, per hypervisor, or per node.
   package enum Extent: Hashable, Sendable {
-    /// A plan has at most one such step, which belongs to no node.
+    /// A plan has at most one step of this kind, which belongs to no node.
     case once
     case eachHypervisor
-    /// A plan has one such step for each node in the group that needs it.
+    /// A plan has one step of this kind for each of the selected nodes that needs it.
     case each(Nodes)
   }
 
   /// A group of nodes, selected by role.
   package enum Nodes: Sendable {
     case bootstrap, masters, agents
-    /// The group contains the agents that are not public agents.
+    /// This selects the agents that are not public agents.
     case privateAgents
-    /// The group contains the masters and agents.
+    /// This selects all masters and agents.
     case members
-    /// The group contains every node, including the bootstrap node.
+    /// This selects every node, including the bootstrap node.
     case nodes
-    /// The group contains the nodes that were removed from the cluster file.
+    /// This selects the nodes that were removed from the cluster file.
     case departed
 
-    /// Returns whether a node of the cluster file with this role belongs to the group.
+    /// Returns whether a node of the cluster file with this role is among the selected nodes.
     package func includes(_ role: NodeRole) -> Bool {
       switch self {
       case .bootstrap: role == .bootstrap
@@ -96,7 +99,7 @@ package struct StepRow: Sendable {
     case step(StepKind)
     /// Waits for the steps of this kind on all nodes in the group.
     case all(StepKind, of: Nodes)
-    /// Waits for the steps of this kind that the planner selects within the group.
+    /// Waits for the steps of this kind on those of the given nodes that the planner selects.
     ///
     /// The planner adds these dependencies itself, and the string describes them for the manual.
     case some(StepKind, of: Nodes, String)
@@ -104,18 +107,19 @@ package struct StepRow: Sendable {
     ///
     /// The planner adds these dependencies itself.
     case everything(but: [StepKind])
-    /// If the same run reinstalls the node, waits for the steps that verify that the node can be
-    /// reinstalled (``RejoinGates``).
+    /// If the same run reinstalls the node, this step waits for the steps that verify that
+    /// reinstalling it is possible (``RejoinGates``).
     case rejoinGates
   }
 }
 
 /// A value that one step passes to later steps of the same run.
 package enum StepValue: String, Sendable {
-  /// The value is the SHA-256 of the `dcos_install.sh` that the bootstrap node serves.
+  /// One step passes later steps the SHA-256 of the `dcos_install.sh` that the bootstrap node
+  /// serves.
   case installerChecksum = "installer checksum"
-  /// The value has the path and SHA-256 of a `dcos_node_upgrade.sh` for each installed DC/OS
-  /// version.
+  /// One step passes later steps the path and SHA-256 of a `dcos_node_upgrade.sh` for each
+  /// installed DC/OS version.
   case upgradeScripts = "upgrade scripts"
 }
 

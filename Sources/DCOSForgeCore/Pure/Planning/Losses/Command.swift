@@ -1,4 +1,4 @@
-/// The commands that run plans, with the steps that each may run.
+/// The dcosforge commands that run plans, with the kinds of step that each may run.
 package enum Command: String, CaseIterable, Sendable {
   case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt
 

@@ -42,7 +42,8 @@ extension Blueprint {
   package func keptVolumes(of node: NodeSpec, among names: Set<String>) -> MachineVolumes? {
     let current = volumes(node)
     let plain = volumes(node, format: .plain)
-    // Searching all names for a replaced system disk is necessary only if the node has had a VM.
+    // An earlier system disk of the node can exist only if the node has had a VM, so only then are
+    // all volume names searched for one.
     let hasHadVM = names.contains(current.metadataVolume) || names.contains(current.seed)
     let candidates = hasHadVM ? names : names.intersection([current.disk])
     if let kept = current.withLatestSystemDisk(among: candidates) { return kept }
@@ -51,14 +52,14 @@ extension Blueprint {
   }
 }
 
-/// These refusals prevent a plan from recreating or dropping a VM, disk or device only because it
-/// is missing from a record or a listing.
+/// These checks refuse a plan that would recreate or drop a VM, disk or device only because it is
+/// missing from libvirt's definitions or listings.
 struct AbsenceRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// Returns a refusal if the state directory has a later generation for the node than its VM,
-  /// although the VM's metadata records no wipe.
+  /// Returns a refusal if the node's generation (its wipe counter) is higher in the state directory
+  /// than in its VM's metadata, although that metadata records no wipe.
   func unrecordedWipeRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let generation = blueprint.generation(nodeState.node)
@@ -76,8 +77,8 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep the VM"), .wipe(node.name.description)])
   }
 
-  /// Returns a refusal if a former VM of the node left disks of a later generation than the state
-  /// directory knows.
+  /// Returns a refusal if a former VM of the node left disks with a higher generation (wipe
+  /// counter) than the state directory knows.
   ///
   /// This happens when the node was wiped from another state directory.
   func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {

@@ -3,13 +3,15 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// This planner applies changed Mesos attributes to one agent at a time.
+/// Plans the steps that apply changed Mesos attributes to one agent at a time.
 struct AttributePlanner {
   let spec: ClusterSpec
   let request: Request
   let nodeStates: [NodeState]
   let step: StepFactory
 
+  /// These steps apply the changed Mesos attributes.
+  ///
   /// An agent with an unfinished attribute change comes first, so that a change that failed there
   /// does not reach other agents in the next run.
   var steps: [PlannedStep] {
@@ -50,8 +52,8 @@ struct AttributePlanner {
     if let update = attributeUpdate(nodeState), update.isDue {
       return (update.changes(nodeState.agent), update.restart(nodeState.agent))
     }
-    // For an agent that is off, the VM's metadata gives the applied attributes, and the plan
-    // assumes that the agent needs a new ID.
+    // For an agent that is off, the VM's metadata gives its current Mesos attributes, and the plan
+    // assumes that changing them needs a new agent ID.
     guard let metadata = nodeState.retainedMetadata else { return nil }
     let changes = AttributeUpdate.changes(
       from: AgentAttributes(metadata.parts[.attributes] ?? ""), to: AgentAttributes(node.attributes)

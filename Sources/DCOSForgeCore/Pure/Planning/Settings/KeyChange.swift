@@ -47,8 +47,8 @@ package struct KeyChange: Sendable {
       edit.remove.append(blob)
       edit.append += keys.map(\.line)
       guard let key = keys.first ?? present.first else { continue }
-      // The `pending` prefix records the key as managed by dcosforge during the edit, and keeps the
-      // line from matching any line in the cluster file.
+      // While `authorized_keys` is being edited, record the key as managed by dcosforge. The
+      // `pending` prefix keeps that record from matching any key line in the cluster file.
       edit.during.append("pending " + key.line)
       let verb = if keys.isEmpty { "revoke " } else if present.isEmpty { "add " } else { "update " }
       actions.append(verb + key.label)

@@ -7,18 +7,21 @@ import ForgeSupport
 ///
 /// A seed can generate all of them.
 package struct Scenario: Hashable, Sendable {
-  /// An interruption specifies how and when the first command is stopped early.
+  /// Specifies how and when the first dcosforge command of a simulated scenario is stopped early.
   package enum Interruption: Hashable, Sendable {
-    /// The command is killed as soon as it has made this many changes to the hypervisors and nodes.
+    /// The simulated dcosforge command is killed as soon as it has made this many changes to the
+    /// hypervisors and nodes.
     case killAtChange(Int)
-    /// The command is killed as soon as it has written this many journal records.
+    /// The simulated dcosforge command is killed as soon as it has written this many journal
+    /// records.
     case killAtRecord(Int)
-    /// The command receives a first Ctrl-C, which asks it to stop gracefully, after this many
-    /// journal records.
+    /// The simulated dcosforge command receives a first Ctrl-C, which asks it to stop gracefully,
+    /// after this many journal records.
     case stopAtRecord(Int)
-    /// The command is canceled, as by a second Ctrl-C, after this many journal records.
+    /// The simulated dcosforge command is canceled, as by a second Ctrl-C, after this many journal
+    /// records.
     case cancelAtRecord(Int)
-    /// The command is killed after this many executor jobs.
+    /// The simulated dcosforge command is killed after this many executor jobs.
     ///
     /// A job ends at each `await` that suspends.
     case killAtJob(Int)
@@ -26,14 +29,12 @@ package struct Scenario: Hashable, Sendable {
 
   /// This is the state of the cluster at the start of the simulation.
   package enum Beginning: String, Hashable, Sendable {
-    /// No part of the cluster exists yet.
     case nothing
-    /// The cluster is installed and healthy.
     case healthy
   }
 
-  /// An act is the first command of a scenario, together with any edit of the cluster file that it
-  /// applies.
+  /// The first dcosforge command of a simulated scenario, together with any edit of the cluster
+  /// file that it applies.
   package enum Act: Hashable, Sendable {
     case up
     /// The scenario runs `wipe` on these nodes, with `--rejoin` if `rejoins` is true.
@@ -59,14 +60,15 @@ package struct Scenario: Hashable, Sendable {
     case destroy
   }
 
-  /// The seed determines all durations, the scheduling order, and every other random choice.
+  /// The seed determines all durations, the scheduling order, and every other random choice of the
+  /// simulation.
   package var seed: UInt64
   package var beginning = Beginning.nothing
   package var act = Act.up
   package var faults: FaultPlan
-  /// This interrupts the first command.
+  /// This interrupts the scenario's first dcosforge command.
   ///
-  /// If it is nil, the command runs to its end.
+  /// If it is nil, that command runs to its end.
   package var interruption: Interruption?
   /// The final `destroy` is killed after this many changes to the hypervisors and nodes.
   ///
@@ -77,7 +79,7 @@ package struct Scenario: Hashable, Sendable {
   /// This simulated operator or host mistake happens once the cluster is healthy.
   package var accident: Accident?
 
-  /// Creates a scenario with exactly these faults, and no random ones.
+  /// Creates a simulated test run that injects exactly the given faults, and no random ones.
   package init(
     seed: UInt64, _ act: Act = .up, of beginning: Beginning = .nothing, faults: FaultPlan = .none,
     interruption: Interruption? = nil
@@ -265,7 +267,7 @@ extension FaultPlan {
 }
 
 extension TaskKind {
-  /// A randomly generated reboot happens during one of these tasks.
+  /// A randomly injected reboot happens while the node runs one of these scripts.
   fileprivate static let rebooting: [TaskKind] = [
     .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
     .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade,

@@ -3,7 +3,8 @@ import ForgeModel
 /// This extension simulates a hypervisor that loses the libvirt definitions of dcosforge's objects
 /// but keeps their files.
 ///
-/// Foreign objects are kept, because the invariants check that they never change.
+/// Objects that do not belong to the cluster are kept, because the simulation checks that they
+/// never change.
 extension SimulatedCluster {
   /// Simulates `virsh pool-destroy` and `virsh pool-undefine`.
   ///

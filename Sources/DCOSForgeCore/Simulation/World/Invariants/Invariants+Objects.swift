@@ -1,8 +1,8 @@
 package import ForgeModel
 import ForgePlanning
 
-/// This extension checks that a run changes only the objects that it owns and needs to change, and
-/// only while it holds the lease.
+/// This extension checks that a dcosforge run changes only the objects that it owns and needs to
+/// change, and only while it holds the cluster's lease (its lock).
 extension InvariantState {
   /// Returns a violation if a hypervisor operation changes an object that lacks the cluster's UUID
   /// or ownership metadata.
@@ -33,7 +33,8 @@ extension InvariantState {
     return isOurs ? nil : "mark: \(verb) of \(object), which is not managed by this cluster"
   }
 
-  /// Returns a violation if a run makes a change without holding the cluster's lease.
+  /// Returns a violation if a run makes a change without holding the cluster's lease, which is its
+  /// lock against concurrent runs.
   func checkLeaseHeld(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     guard !leases.isEmpty else { return nil }
     let silent = spec.hypervisors.count { world.faults.contains(.hypervisorSilent($0.name)) }
@@ -41,7 +42,8 @@ extension InvariantState {
     return "lock: \(event.kind.line), and the run does not hold the cluster's lease"
   }
 
-  /// Returns a violation if a lease remains after a run has finished.
+  /// Returns a violation if the cluster's lease (its lock on a hypervisor) remains after a run has
+  /// finished.
   ///
   /// A killed run's lease may remain while a hypervisor is unreachable.
   mutating func checkLeaseReleased(in world: SimulatedWorld) -> String? {
@@ -57,8 +59,8 @@ extension InvariantState {
     Set(world.leases.values.lazy.map(\.lease).filter { $0.cluster == spec.name }.map(\.uuid))
   }
 
-  /// Returns a violation if a new master gives one hypervisor a majority of the masters, although
-  /// at least three hypervisors are not `closed`.
+  /// Returns a violation if a new master VM gives one hypervisor a majority of the masters,
+  /// although at least three hypervisors accept new VMs.
   func checkMasterSpread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard verb == "define-domain", spec.hypervisors.count(where: { !$0.isClosed }) > 2,
       let made = world.domains.named(object)?.record, made.metadata?.role == .master
@@ -101,7 +103,8 @@ extension InvariantState {
   func checkChangeAllowed(_ object: String) -> String? {
     guard let changing else { return nil }
     let name = object.split(separator: "/").last.map(String.init) ?? object
-    // A run that may change a node may also build a prepared disk image for that node's VM.
+    // A run that may change a node may also build a disk image with preinstalled software for that
+    // node's VM.
     if !changing.isEmpty, PreparedLayer.owns(name) { return nil }
     if !changing.isEmpty, name == identity.probeVolume { return nil }
     let isAllowed = node(of: object).map(changing.contains) ?? false
@@ -114,8 +117,8 @@ extension InvariantState {
     return "idle: \(node) is changed unnecessarily"
   }
 
-  /// Returns a violation if any domain, pool or network of the cluster remains, or if a foreign
-  /// object has changed.
+  /// Returns a violation if any domain, pool or network of the cluster remains, or if a libvirt
+  /// object that does not belong to the cluster has changed.
   mutating func leftovers(_ world: SimulatedWorld) -> String? {
     checks += 1
     let domains = world.domains.values.filter {
@@ -141,14 +144,16 @@ package struct ForeignObjects: Sendable {
 
   init() {}
 
-  /// Records every domain, network and pool of the world as foreign.
+  /// Records every domain, network and pool that now exists in the simulation as not belonging to
+  /// the cluster.
   init(_ world: SimulatedWorld) {
     domains = world.domains.values.sorted { $0.record.uuid < $1.record.uuid }
     networks = world.networks.values.sorted { $0.definition.uuid < $1.definition.uuid }
     pools = world.pools.values.sorted { $0.definition.uuid < $1.definition.uuid }
   }
 
-  /// Describes the first foreign object that has changed, or returns nil if none has.
+  /// Describes the first changed libvirt object that does not belong to the cluster, or returns nil
+  /// if none has changed.
   func violation(in world: SimulatedWorld) -> String? {
     for domain in domains where world.domains[domain.record.uuid]?.record != domain.record {
       return "foreign: domain \(domain.record.name) was changed"

@@ -7,9 +7,9 @@ import ForgeSupport
 package enum Simulation {
   /// A run that exceeds one of these limits counts as never finishing.
   package struct Limits: Hashable, Sendable {
-    /// This limits the virtual time since the start of the run.
+    /// A simulated run fails if it takes more than this much virtual time.
     package var virtualTime = Duration.seconds(24 * 3600)
-    /// This limits the number of executor jobs.
+    /// A simulated run fails if it needs more than this many executor jobs.
     package var jobs = 2_000_000
 
     package init() {}
@@ -17,15 +17,13 @@ package enum Simulation {
     package static let standard = Limits()
   }
 
-  /// This is the result of a run that finished.
   package struct Outcome<Value: Sendable>: Sendable {
-    /// The run's body returned this value.
     package var value: Value
     /// This digest covers every scheduling choice and every event.
     ///
     /// The same seed gives the same digest in every process.
     package var digest: UInt64
-    /// The duration is measured in virtual time.
+    /// This is the virtual time that the simulated run took.
     package var elapsed: Duration
     /// This counts the executor jobs that ran.
     package var jobs: Int
@@ -42,7 +40,7 @@ package enum Simulation {
       case jobs
       /// An observer reported this violation of an invariant.
       case violation(String)
-      /// The run was killed on purpose.
+      /// The simulation killed the dcosforge run on purpose.
       case killed
     }
 
@@ -132,7 +130,8 @@ private struct Driver {
   ) throws -> Value {
     let result = ResultBox<Value>()
     let cluster = cluster
-    // This is the only unstructured task, and the loop below waits for it synchronously.
+    // The simulation's root task is its only unstructured task, and the loop below waits for it
+    // synchronously.
     let root = Task(executorPreference: executor) {
       do {
         let value = try await body(cluster)
@@ -167,9 +166,9 @@ private struct Driver {
     cluster.change { $0.advance(to: next) }
   }
 
-  /// Runs the remaining jobs of a killed run so that its tasks finish.
+  /// Runs the remaining executor jobs of a killed dcosforge run so that its tasks finish.
   ///
-  /// Their calls no longer affect the world.
+  /// Their calls no longer affect the simulated cluster.
   private func drain(until isOver: () -> Bool) {
     let limit = executor.count + limits.jobs
     while executor.count < limit {

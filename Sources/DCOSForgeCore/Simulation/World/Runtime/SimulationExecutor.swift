@@ -39,7 +39,7 @@ final class SimulationExecutor: TaskExecutor {
     return true
   }
 
-  /// This counts the jobs that have run.
+  /// This counts the executor jobs that have run.
   var count: Int { state.withLock { $0.count } }
 
   /// This digest covers every scheduling choice so far.

@@ -4,18 +4,21 @@ package import ForgeModel
 package struct FactsReport: Hashable, Sendable {
   package var hostname: String
   package var prerequisites: [PrerequisiteRecord]
-  /// This is nil if the clock could not be read.
+  /// This is the state of the node's clock, or nil if it could not be read.
   package var clock: ClockRecord?
-  /// This is true if the node's time service is configured with the request's ``TimeSettings``.
+  /// This is true if the node's time service already has the time synchronization settings that
+  /// dcosforge asked about.
   package var isTimeSet: Bool
   package var dcos: DCOSState
-  /// These are the ``GenerateRequest/inputs`` that DC/OS was installed from, or nil if it was never
-  /// installed.
+  /// This lists the version, installer and configuration that DC/OS was installed from, as one
+  /// `NAME VALUE` line each.
+  ///
+  /// It is nil if DC/OS was never installed.
   package var installedFrom: String?
   /// This is the active DC/OS version, or nil if none is active.
   package var release: DCOSVersion?
   /// This is the DC/OS configuration that is active on the node, which the node reports only if it
-  /// may differ from ``installedFrom``.
+  /// may differ from the one that dcosforge installed.
   package var active: ActiveConfiguration?
   /// This identifies a machine that dcosforge did not create, and is nil for dcosforge's own VMs.
   package var machine: MachineRecord?
@@ -23,16 +26,18 @@ package struct FactsReport: Hashable, Sendable {
   /// machine that dcosforge did not create.
   package var keys: KeysReport?
   package var resolvers: ResolversReport?
-  /// This has a master's active DC/OS version and since when it can take part in elections, and is
-  /// nil on other nodes.
+  /// On a master, this gives the active DC/OS version and the time since which the master can take
+  /// part in elections.
+  ///
+  /// It is nil on other nodes.
   package var master: MasterRecord?
   /// These are the Mesos attributes of an installed agent, and are nil on other nodes.
   package var attributes: AttributeRecord?
-  /// This is the master's role in an unfinished rebuild of the masters from a survivor's data, or
-  /// nil if there is no such rebuild.
+  /// This is the master's role in an unfinished `repair` that restores a lost majority of masters
+  /// from a survivor's data, or nil if there is no such repair.
   package var rebuild: RebuildState?
-  /// On the bootstrap node, these are the ``GenerateRequest/inputs`` of the last successful run of
-  /// the generator.
+  /// On the bootstrap node, this lists the inputs of the last successful run of
+  /// `dcos_generate_config.sh`, as one `NAME VALUE` line each.
   package var generated: String?
   /// On the bootstrap node, this is the SHA-256 of `dcos_install.sh`, provided that the nginx
   /// container is serving the last generated files.
@@ -64,7 +69,7 @@ package struct FactsReport: Hashable, Sendable {
 package enum DCOSState: Hashable, Sendable {
   /// The node has no trace of DC/OS.
   case absent
-  /// `dcos_install.sh` or dcos-setup is still running.
+  /// `dcos_install.sh` or dcos-setup is still running on the node.
   case installing
   /// Setup has finished for the given role.
   case installed(NodeRole)

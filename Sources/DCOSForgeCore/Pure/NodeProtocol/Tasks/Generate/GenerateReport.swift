@@ -6,9 +6,9 @@ package struct GenerationFinding: Hashable, Sendable {
   /// This names the DC/OS parameter in error, and is empty if the error is not about a single
   /// parameter.
   package var parameter: String
-  /// This is DC/OS's own message, or a description of what happened.
+  /// This is the error message of DC/OS's installer, or dcosforge's description of what went wrong.
   package var message: String
-  /// The advice is empty if the message already says what to do.
+  /// This says how to fix the installer's error, and is empty if the error message already says so.
   package var advice: String
 
   package init(parameter: String = "", _ message: String, advice: String = "") {
@@ -22,29 +22,32 @@ package struct GenerationFinding: Hashable, Sendable {
 package struct GenerateReport: Hashable, Sendable {
   /// This is false if `genconf/serve` had already been generated from the same inputs.
   package var changed: Bool
-  /// These are the errors in the order they were printed, and the list is empty on success.
+  /// These are the errors of `dcos_generate_config.sh`, in the order they were printed.
+  ///
+  /// The list is empty on success.
   package var findings: [GenerationFinding]
-  /// There is one upgrade script for each version in ``GenerateRequest/releases``.
+  /// There is one node upgrade script for each DC/OS version that the nodes will be upgraded from.
   package var scripts: [UpgradeScript] = []
   /// This is the end of the installer's output if the installer failed to reproduce a running
   /// node's configuration (``GenerateRequest/proof``), and nil otherwise.
   package var verificationFailure: String?
 
-  /// The script's `generation` record.
+  /// The outcome of `dcos_generate_config.sh`, in the form in which the bootstrap node prints it.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "generation"
 
-    /// The state is `current`, `generated`, `joined`, `failed`, `unproved`, `torn` or `corrupt`.
+    /// The outcome of running `dcos_generate_config.sh` is `current`, `generated`, `joined`,
+    /// `failed`, `unproved`, `torn` or `corrupt`.
     ///
-    /// `joined` means that the script waited for a run that was already in progress, `unproved`
-    /// that the installer did not reproduce a running node's configuration, `torn` that the run was
+    /// `joined` means that the node waited for a run that was already in progress, `unproved` that
+    /// the installer did not reproduce a running node's configuration, `torn` that the run was
     /// killed, and `corrupt` that the installer is missing or has the wrong checksum.
     package var state: String
     /// This is the installer's exit status, or nil if it did not finish.
     package var status: Int?
     /// This is true if `genconf/serve/dcos_install.sh` exists after the run.
     package var installer: Bool
-    /// This is the end of the installer's output.
+    /// This is the end of the output of `dcos_generate_config.sh`.
     package var log: String
 
     package init(state: String, status: Int? = nil, installer: Bool, log: String = "") {
@@ -93,13 +96,15 @@ package struct GenerateReport: Hashable, Sendable {
     scripts = report.records(UpgradeScript.kind, as: UpgradeScript.self)
   }
 
-  /// Returns the output that the node script would print for this record.
+  /// Returns the output that the bootstrap node would print for this result of
+  /// `dcos_generate_config.sh`.
   package static func text(_ record: Record, scripts: [UpgradeScript] = []) -> String {
     scripts.map { NodeReport.line(UpgradeScript.kind, $0) }.joined()
       + NodeReport.line(Record.kind, record) + NodeReport.end
   }
 
-  /// Combines the findings into one `step` error, or returns nil if there are none.
+  /// Combines the errors of `dcos_generate_config.sh` into one `step` error, or returns nil if
+  /// there are none.
   package func failure(on node: NodeName) -> ForgeError? {
     guard !findings.isEmpty else { return nil }
     let lines = findings.map { finding in
@@ -118,8 +123,8 @@ package struct GenerateReport: Hashable, Sendable {
       code: .generationRejected)
   }
 
-  /// Returns at least one finding for a failed run, falling back to the exit status if the output
-  /// explains nothing.
+  /// Returns at least one error for a failed run of `dcos_generate_config.sh`, falling back to the
+  /// exit status if its output explains nothing.
   static func findings(_ record: Record) -> [GenerationFinding] {
     let found = parse(log: record.log)
     guard found.isEmpty else { return found }
@@ -222,7 +227,8 @@ extension GenerateReport {
       "the generator crashed: \(line)", advice: "look for \(value) in the DC/OS configuration")
   }
 
-  /// Returns a finding with advice if the line matches a known cause, and nil otherwise.
+  /// Returns an error with advice if this line of the installer's output matches a known cause, and
+  /// nil otherwise.
   private static func known(_ line: String) -> GenerationFinding? {
     if line.hasPrefix("Must set "), let end = line.firstIndex(of: ",") {
       let name = String(line[..<end].dropFirst("Must set ".count))

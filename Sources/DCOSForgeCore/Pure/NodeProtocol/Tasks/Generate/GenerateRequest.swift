@@ -17,16 +17,17 @@ package struct GenerateRequest: Hashable, Sendable {
   ///
   /// The bootstrap node continues to serve the files of those versions.
   package var releases: [DCOSVersion] = []
-  /// This is the installer's file name in ``directory``.
+  /// This is the installer's file name on the bootstrap node.
   package var fileName = "dcos_generate_config.sh"
   /// If this is set, the installer must first reproduce a running node's configuration, unless it
-  /// has already passed such a verification on this bootstrap node.
+  /// has already done so on this bootstrap node.
   package var proof: Proof?
 
   /// A test in which an unverified installer must reproduce a running node's configuration ID from
-  /// that node's `genconf/`, which is uploaded below ``root``.
+  /// that node's `genconf/`, which is uploaded to the bootstrap node.
   package struct Proof: Hashable, Sendable {
-    /// This is the ID of the running node's `dcos-config` package.
+    /// This is the ID of a running node's `dcos-config` package, which the installer must
+    /// reproduce.
     package let id: PackageID
     /// This directory below ``root`` holds the custom check programs, or is just `genconf` if there
     /// are none.
@@ -39,7 +40,8 @@ package struct GenerateRequest: Hashable, Sendable {
       self.directory = directory
     }
 
-    /// This is the directory in which the test runs, relative to the installer's directory.
+    /// The installer is tested against a running node's configuration in this directory, which is
+    /// relative to the installer's directory.
     ///
     /// Each configuration gets its own, so that it cannot pick up another configuration's files.
     package var root: String { "proof/\(id)" }

@@ -7,9 +7,10 @@ package struct LogRequest: Hashable, Sendable {
     case epoch(Int64)
   }
 
-  /// The unit names include their suffixes.
+  /// The journals of these systemd units are read.
   ///
-  /// The list is empty if only a container's log is read.
+  /// Each name includes its suffix, such as `.service`. The list is empty if only a container's log
+  /// is read.
   package var units: [String]
   /// The log of this Docker container is read too.
   package var container: String?
@@ -17,7 +18,7 @@ package struct LogRequest: Hashable, Sendable {
   ///
   /// If nil, only the byte limit applies.
   package var lines: Int?
-  /// If nil, reading starts at the oldest entry.
+  /// Reading of the log starts at this time, or at the oldest entry if this is nil.
   package var start: Start?
   package var isThisBootOnly = false
   /// If true, systemd's own messages about the units are omitted from the output.

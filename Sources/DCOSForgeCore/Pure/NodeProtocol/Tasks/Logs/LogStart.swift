@@ -108,7 +108,7 @@ extension LogRequest.Start {
     guard (2...3).contains(parts.count) else { return nil }
     var seconds: Int64 = 0
     for (index, limit) in [24, 60, 60].enumerated() {
-      // Fractions of a second are ignored.
+      // Fractions of a second in a time of day are ignored.
       let part = index < parts.count ? parts[index].prefix { index < 2 || $0 != "." } : "0"
       guard part.utf8.count <= 2, let value = number(part), value < limit else { return nil }
       seconds = seconds * 60 + value

@@ -19,7 +19,7 @@ package enum OperatorCall: Hashable, Sendable {
   /// Changes a quota, a weight or the maintenance schedule, with a body built by ``MesosSettings``.
   case update(body: String)
 
-  /// The script prints the response under this record kind.
+  /// This label marks the output line in which the master prints the operator API's response.
   private static let record = "operator"
 
   /// This is the agent's ID, or empty if the call does not concern an agent.
@@ -55,13 +55,14 @@ package enum OperatorCall: Hashable, Sendable {
     return (try? encoder.encode(body)).map { String(decoding: $0, as: UTF8.self) } ?? ""
   }
 
-  /// Returns the script that posts the call to a master, which redirects it to the leader.
+  /// Returns a shell script that posts this operator API call to a master, which redirects it to
+  /// the leader.
   func script(at address: IPv4Address) -> NodeScript {
     .requests(
       [(Self.record, "http://\(address):5050/master/api/v1", body)], PackageResources.call_mesos_sh)
   }
 
-  /// Returns the output that the node script would print for this response.
+  /// Returns the output that a master would print for this response of the Mesos operator API.
   package static func text(_ answer: HTTPResult) -> String {
     NodeReport.line(record, answer) + NodeReport.end
   }

@@ -23,8 +23,8 @@ extension PreflightReport {
     return findings.map { $0.withFix(for: installation) }
   }
 
-  /// Returns a finding if the run timed out, exited early, or failed without reporting a failed
-  /// check.
+  /// Returns a finding if `dcos_install.sh --preflight-only` timed out, exited early, or failed
+  /// without reporting a failed check.
   private static func ending(
     _ run: RunRecord, _ findings: [PreflightFinding]
   ) -> [PreflightFinding] {
@@ -36,8 +36,8 @@ extension PreflightReport {
     if run.status == 124 || run.status == 137 {
       detail = "timed out"
     } else if !isFatal, !findings.contains(where: { $0.check.contains("storage driver") }) {
-      // The storage driver is the last check in every DC/OS version, so without it the script
-      // exited early.
+      // The storage driver is the last preflight check in every DC/OS version, so if its result is
+      // missing, `dcos_install.sh` exited early.
       detail = "exited early with status \(run.status), later checks did not run: \(words)"
     } else if run.status != 0, !findings.contains(where: { $0.state == .failed }) {
       detail = "exited with status \(run.status) but reported no failed check: \(words)"
@@ -66,7 +66,7 @@ extension PreflightReport {
       return PreflightFinding(
         name(body[..<range.lowerBound]), state, detail: detail(body[range.upperBound...]))
     }
-    // The script died during this check, before it printed a verdict.
+    // `dcos_install.sh` died during this preflight check, before it printed a verdict.
     return PreflightFinding(
       name(body), .failed, detail: "preflight aborted during this check",
       fix: diedOnDocker(run) ? PreflightFinding.startDocker : "")
@@ -102,7 +102,7 @@ extension PreflightReport {
     return name
   }
 
-  /// Returns the value that follows the verdict, without its parentheses.
+  /// Returns the value that follows a preflight check's PASS or FAIL, without its parentheses.
   private static func detail(_ text: Substring) -> String {
     let detail = ReportText.trimmed(text)
     guard detail.hasPrefix("("), detail.hasSuffix(")") else { return detail }

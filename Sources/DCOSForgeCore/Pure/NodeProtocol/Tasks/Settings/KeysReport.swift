@@ -5,12 +5,13 @@ package struct KeysReport: Codable, Hashable, Sendable {
   static let kind = "keys"
 
   package var file: [String]
-  /// These keys come from cloud-init's copy of the user data.
+  /// These are the SSH keys in cloud-init's copy of the user data.
   ///
   /// The first is the key that the cluster had when the VM was created.
   package var seed: [String]
-  /// This is the node's record of the lines that dcosforge manages, and is nil before the first
-  /// edit.
+  /// These are the `authorized_keys` lines that dcosforge manages, as recorded on the node.
+  ///
+  /// The value is nil until dcosforge first edits that file.
   package var added: [String]?
 
   package init(file: [String], seed: [String]) {
@@ -33,11 +34,11 @@ package struct KeyEdit: Hashable, Sendable {
   ///
   /// Lines of `authorized_keys` with this key are never removed.
   package var own: String
-  /// The lines with these Base64 keys are removed.
+  /// The lines with these Base64 keys are removed from the node's `authorized_keys` file.
   package var remove: [String] = []
   package var append: [String] = []
-  /// The node records these lines as ``KeysReport/added`` during the edit, when `authorized_keys`
-  /// may be either the old or the new file.
+  /// The node stores these lines as the keys that dcosforge manages while `authorized_keys` is
+  /// being replaced, when it may be either the old or the new file.
   package var during: [String] = []
   package var after: [String] = []
 

@@ -11,7 +11,7 @@ extension NodeScript {
   }
 }
 
-/// The result of ``NodeTask/stagePackages(url:)``, which is printed as the record `stage`.
+/// The result of unpacking the DC/OS packages on a node ahead of its installation.
 package struct StageReport: Codable, Hashable, Sendable {
   package enum State: String, Codable, Sendable {
     case staged, present

@@ -1,7 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The result of ``NodeTask/trial(_:)``.
+/// A master's response to a request that launches, lists or deletes the Marathon apps with which
+/// dcosforge tests agents.
 package struct TrialReport: Sendable {
   package struct App: Decodable, Sendable {
     package var id: String
@@ -9,7 +10,7 @@ package struct TrialReport: Sendable {
     package var lastTaskFailure: Status?
     var labels: [String: String]?
 
-    /// This identifies the dcosforge run that created this test app.
+    /// This identifies the dcosforge run that created this Marathon app to test an agent.
     ///
     /// It is nil for a user's app, and for an app whose ID is not safe in a URL.
     package var run: String? {
@@ -34,14 +35,18 @@ package struct TrialReport: Sendable {
 
   /// These are the test apps that any dcosforge run created, or nil if Marathon did not list them.
   package private(set) var apps: [App]?
-  /// This explains why ``apps`` is nil.
+  /// This explains why Marathon's test apps could not be listed.
   package private(set) var reason = "no response from Marathon"
-  /// This is true if the request was refused, so that retrying would not help.
+  /// This is true if the request to test the agents with Marathon apps was refused, so that
+  /// retrying would not help.
   package private(set) var isRefused = false
-  /// This is true while Marathon is still killing the test tasks of this dcosforge run.
+  /// This is true while Marathon is still killing the tasks that this dcosforge run launched to
+  /// test the agents.
   package private(set) var isDeploying = false
 
-  /// Throws a `step` error if the script failed or its output is truncated.
+  /// Parses a master's response to a request about the Marathon apps that test agents.
+  ///
+  /// Throws a `step` error if the master's script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "running the trial task", on: node.description)
     isDeploying = !report.records("deploying", as: Note.self).isEmpty
@@ -88,7 +93,7 @@ package struct TrialResult: Hashable, Sendable {
     self.reason = reason
   }
 
-  /// These remedies apply if the test task failed on the agent.
+  /// These fixes are suggested if the task that dcosforge launched to test the agent failed.
   package var next: [Remedy] {
     [.external(.fixNode, "fix what `dcosforge logs \(node) --component mesos-agent` reports")]
   }

@@ -1,24 +1,26 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// One request in a trial, which runs a small Marathon app on each agent under test.
+/// One request to a master while dcosforge tests agents by running a small Marathon app on each of
+/// them.
 package struct TrialRequest: Hashable, Sendable {
   package enum Part: Hashable, Sendable {
-    /// Checks whether the restore of a backup is pending, and does nothing else.
+    /// Checks whether the restore of a backup is pending, without launching any test apps.
     case check
-    /// Creates a test app for each entry, which maps an app ID to an agent's host name, and lists
-    /// all test apps.
+    /// Creates a Marathon test app for each entry, which maps an app ID to an agent's host name,
+    /// and lists all test apps.
     ///
-    /// If `hasVolumes` is true (agents have persistent volumes) and Marathon has no apps, the node
-    /// refuses because the restore of a backup may be pending.
+    /// If `hasVolumes` is true (agents have persistent volumes) and Marathon has no apps, the
+    /// master refuses because the restore of a backup may be pending.
     case launch([String: String], hasVolumes: Bool)
-    /// Deletes the apps with these IDs, and lists the remaining ones.
+    /// Deletes the Marathon test apps with these IDs, and lists the remaining ones.
     case delete([String])
   }
 
-  /// The command that launched the test apps, whose name is the first word of the run ID.
+  /// The dcosforge command that launched Marathon apps to test the agents.
   ///
-  /// `up` holds the cluster's lock, and also stands for `wipe`.
+  /// Its name is the first word of the run ID. `up` holds the cluster's lock, and also stands for
+  /// `wipe`.
   package enum Origin: String, CaseIterable, Sendable {
     case up, diagnose
   }
@@ -50,7 +52,10 @@ package struct TrialRequest: Hashable, Sendable {
   static let memory = 32.0
 
   package var part: Part
-  /// The run ID has the form `ORIGIN-TIME`, with the time in milliseconds since 1970.
+  /// This identifies the dcosforge run that tests the agents.
+  ///
+  /// It has the form `COMMAND-TIME`, where the command is `up` or `diagnose` and the time is in
+  /// milliseconds since 1970.
   package var run: String
   var master: IPv4Address
 

@@ -5,7 +5,8 @@ struct Trailer {
 
   init(length: Int) { self.length = length }
 
-  /// Returns the bytes that are now known to belong to the body.
+  /// Consumes the next piece of a file, and returns the bytes that are now known to precede the
+  /// file's fixed-length trailer.
   mutating func push(_ piece: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     let all = bytes + piece
     bytes = Array(all.suffix(length))
