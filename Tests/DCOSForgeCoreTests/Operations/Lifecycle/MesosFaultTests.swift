@@ -173,7 +173,7 @@ import Testing
   }
 
   @Test(arguments: [(4, true), (5, false)])
-  func planWarnsThatADrainMayDropATaskOnlyOnVersionsWithMesosBug10118(patch: Int, warns: Bool)
+  func planWarnsThatAnAgentMayDropATaskAfterADrainOnlyBeforeDCOS205(patch: Int, warns: Bool)
     throws
   {
     let bench = try cluster(DCOSVersion(2, 0, patch))

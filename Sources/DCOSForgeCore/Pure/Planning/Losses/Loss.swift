@@ -19,6 +19,8 @@ package struct Loss: Hashable, Sendable {
     case vm
     case disk(VolumeID)
     /// The VM loses a device that was attached to it outside dcosforge.
+    ///
+    /// A disk is identified by its path, and any other device by its kind.
     case device(String)
     /// The node loses its part of a cluster snapshot, which is identified by its name in libvirt.
     case snapshot(String)
