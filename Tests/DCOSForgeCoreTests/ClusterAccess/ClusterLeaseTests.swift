@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func fullDiskAllowsOnlyASpaceFreeingCommandWhichTakesTheLeaseOnceThereIsRoom() throws {
+  @Test func withNoDiskSpaceForALeaseOnlyACommandThatFreesSpaceRunsAndTakesTheLeaseLater() throws {
     let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.next == [.freeHostSpace])
@@ -317,9 +317,9 @@ import Testing
 
   // MARK: Late renewals
 
-  /// Each argument is the start of the stall in milliseconds.
+  /// Each argument is the time in milliseconds at which the hypervisor stops responding.
   ///
-  /// The values fall before the lease is read, before the first step, and between later steps.
+  /// The values fall before `up` reads the lease, before its first step, and between later steps.
   @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
   func upSurvivesA36SecondHypervisorStall(_ milliseconds: Int) throws {
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
@@ -329,9 +329,10 @@ import Testing
     #expect(cluster.state.leases.isEmpty)
   }
 
-  /// Only the hypervisor that stores the lease stalls, and the work does not use that hypervisor.
+  /// Only the hypervisor that stores the lease stalls, and the tested hypervisor call, node command
+  /// and step do not use it.
   ///
-  /// Any delay therefore comes from the rule that no new work starts while a lease renewal is late.
+  /// Any delay therefore comes from the rule that nothing new starts while a lease renewal is late.
   @Test(arguments: ["call", "node", "step"])
   func newWorkIsPausedWhileLeaseRenewalIsLate(_ work: String) throws {
     let cluster = SimulatedCluster(seed: 31)
@@ -354,15 +355,15 @@ import Testing
           plan, of: "lab", within: wanted.spec.parallel, as: "up", cluster.context()
         ) { _, _ in .unchanged("") }
       }
-      // The work waits for the first two renewals after the stall, because they may have raced with
-      // a takeover by another run.
+      // New work must wait for two lease renewals after the stall, because a renewal during the
+      // stall may have raced with a takeover by another run.
       #expect((.seconds(33) ... .seconds(35)).contains(cluster.clock.now.since(zero)))
       try await cluster.clock.sleep(for: .seconds(2))
     }
     #expect(notes.map { $0.prefix(15) } == ["renewing the le", "renewed the lea"])
   }
 
-  @Test func interruptDuringLateRenewalStopsTheRunWithoutStartingAStep() throws {
+  @Test func interruptWhileLeaseRenewalIsOverdueStopsTheRunBeforeItsNextStep() throws {
     let cluster = SimulatedCluster(seed: 31)
     let first = try Simulated.up(on: cluster, until: .machines).report.plan.steps[0]
     let start = cluster.clock.now.sinceStart + .seconds(1)
@@ -412,7 +413,7 @@ import Testing
     }
   }
 
-  @Test func runThatFinishesDuringLateRenewalSucceedsWithAWarning() throws {
+  @Test func runThatCannotReleaseItsLeaseSucceedsWithAWarning() throws {
     let cluster = SimulatedCluster(seed: 33)
     let notes = try Run.body(on: cluster) {
       cluster.plant(.hypervisorSilent(""))
@@ -493,7 +494,6 @@ import Testing
   }
 }
 
-/// Provides leases that are held by someone other than the run under test.
 private enum OtherHolders {
   /// Returns the lease of a run on another workstation that has just sent a heartbeat.
   ///
@@ -509,7 +509,6 @@ private enum OtherHolders {
   }
 }
 
-/// Provides helpers that run code while holding the lease.
 private enum Run {
   static let origin = "here"
 

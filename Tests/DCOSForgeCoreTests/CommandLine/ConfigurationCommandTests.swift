@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func validateRejectsEndlessClusterFile() async throws {
+  @Test func validateRejectsAnEndlessClusterFileSuchAsDevZero() async throws {
     try await Executable.inDirectory { tool in
       let outcome = try await tool.run("validate", "-c", "/dev/zero")
       #expect(outcome.status == .exited(3))

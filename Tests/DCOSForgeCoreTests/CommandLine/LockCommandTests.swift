@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test(arguments: [["up"], ["wipe", "--all", "-y"], ["destroy", "-y"], ["adopt"]])
-  func mutatingCommandFailsAndNamesHolderWhileClusterIsLocked(_ words: [String]) async throws {
+  func commandThatChangesALockedClusterFailsAndNamesTheLockHolder(_ words: [String]) async throws {
     try await inDirectory { tool, directory in
       let clock = SystemClock()
       let lock = try await ClusterLock(

@@ -113,7 +113,7 @@ import Testing
     }
   }
 
-  @Test func initFromAppliesOptionsAndOverwritesOnlyWithForce() async throws {
+  @Test func initFromAppliesMasterAgentAndCIDROptionsAndOverwritesOnlyWithForce() async throws {
     try await withOriginal { tool in
       let second = try await tool.runScriptWithToolOnPath(in: "\(Self.command); \(Self.command)")
       #expect(second.status == .exited(ExitStatus.refused.rawValue), "\(second)")

@@ -46,7 +46,7 @@ import Testing
 
   /// A user's script may run `init` again before each `up`, so the inputs to DC/OS's configuration
   /// generator must not depend on which version of `init` wrote the files.
-  @Test func genconfFromInitGivesDCOSGeneratorTheSameInputsAsFilesFromAnOlderInit() async throws {
+  @Test func genconfFromInitIsEquivalentToTheFilesThatOlderReleasesWrote() async throws {
     try await Executable.inDirectory { tool in
       _ = try await tool.run("init", "--name", "north", "--cidr", "10.2.0.0/24")
       let written = try tool.read("genconf/cluster.yaml") + tool.read("genconf/ip-detect")
@@ -104,7 +104,7 @@ import Testing
     #expect(readClusterFile(starter.text).cluster?.ssh.authorizedKeys == [key])
   }
 
-  @Test func explicitImageSourceOverridesNamedImage() throws {
+  @Test func imageSourceInTheClusterFileOverridesTheImageName() throws {
     func source(_ keys: String) throws -> ArtifactSource {
       let cluster = readClusterFile("version: 1\nimage: {\(keys)}").cluster
       return Artifacts.effective(try #require(cluster).image.source)

@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func dumbTerminalGetsPlainOutputInsteadOfLiveBoard() async throws {
+  @Test func dumbTerminalGetsPlainTextInsteadOfALiveProgressTable() async throws {
     try await Executable.inDirectory { program in
       let shown = try await program.runOnTerminal(
         "--version; TERM=dumb '\(Executable.path)' rehearse --watch")
@@ -33,7 +33,7 @@ import Testing
 
   /// JSON output uses `\u` escapes instead of replacement characters, so the decoded value is
   /// unchanged.
-  @Test func jsonOutputEscapesExtraControlCharactersOnlyOnATerminal() async throws {
+  @Test func jsonOutputEscapesNonASCIIControlCharactersAndDELOnlyOnATerminal() async throws {
     try await Executable.inDirectory { program in
       let name = Self.hostile + ".yaml"
       try program.write("version: 2\n", to: name)

@@ -60,7 +60,7 @@ import Testing
     ),
   ]
 
-  @Test func scalarTypesAcceptValidAndRejectInvalidText() {
+  @Test func clusterFileScalarTypesAcceptValidTextAndRejectInvalidText() {
     for (type, good, bad) in Self.table {
       for text in good { #expect((try? type.read(text)) == text, "\(type.name): \(text)") }
       for text in bad { #expect((try? type.read(text)) == nil, "\(type.name): \(text)") }

@@ -12,7 +12,7 @@ import Testing
     LogSource.units(of: [try LogSource(name, Self.version)], for: role, Self.version).units
   }
 
-  @Test func componentResolvesToSystemdUnitsOfTheNodesRole() throws {
+  @Test func componentNameResolvesToTheSystemdUnitsOfTheNodesRole() throws {
     #expect(try units("exhibitor", .master) == ["dcos-exhibitor.service"])
     #expect(try units("exhibitor", .agent).isEmpty)
     #expect(try units("mesos-agent", .publicAgent) == ["dcos-mesos-slave-public.service"])
@@ -30,7 +30,7 @@ import Testing
   }
 
   @Test(arguments: [NodeRole.master, .agent, .publicAgent])
-  func everyUnitOfARoleBelongsToExactlyOneComponent(_ role: NodeRole) throws {
+  func everySystemdUnitOfANodeRoleBelongsToExactlyOneLogComponent(_ role: NodeRole) throws {
     let all = DCOSUnit.list(for: role, Self.version).map(\.name)
     let found = try HealthComponent.list(for: role).filter(\.isDCOSService)
       .flatMap { try units($0.rawValue, role) }

@@ -97,7 +97,7 @@ import Testing
   ]
 
   @Test(arguments: parameterCases)
-  func parameterValueThatDCOSAcceptsProducesTheExpectedFindingOrNone(
+  func riskyParameterValuesThatDCOSAcceptsGetAFindingAndHarmlessOnesDoNot(
     _ plant: ParameterCase
   ) {
     let evaluated = Genconf.evaluate(Genconf.file([(plant.name, plant.value)]), plant.version)
@@ -106,7 +106,7 @@ import Testing
     #expect(plant.id.map { ids.contains($0) } ?? ids.isEmpty, "\(evaluated.findings)")
   }
 
-  @Test func valueThatPassesDCOSValidationButBreaksGenerationIsAcceptedAndFlagged() {
+  @Test func newlineInClusterNamePassesValidationButIsFlaggedAsBreakingGeneration() {
     let evaluated = Genconf.evaluate(Genconf.file([("cluster_name", "\"a\\nb\"")]))
     #expect(evaluated.verdict == .accepted && evaluated.failsInGeneration)
     #expect(!Genconf.evaluate(Genconf.file([])).failsInGeneration)
@@ -135,7 +135,7 @@ import Testing
       (proxy + [("http_proxy", "p:1"), ("no_proxy", "[.a, '*.b']")], ["proxy-wildcard no_proxy"]),
       (proxy + [("http_proxy", "p:1"), ("no_proxy", "[.a, '*']")], []),
     ] as [([(String, String?)], [String])])
-  func proxySettingsAreCheckedForNetworkOverlapAndWildcards(
+  func proxySettingsWithNetworkOverlapOrWildcardsProduceFindings(
     _ changes: [(String, String?)], _ wanted: [String]
   ) {
     #expect(found(Genconf.evaluate(Genconf.file(changes))) == wanted)
@@ -219,7 +219,7 @@ import Testing
     found(Genconf.evaluate(Genconf.file([(name, value)]), cluster: Samples.spec))
   }
 
-  @Test func addressesInConfigAreComparedWithTheClusterFile() {
+  @Test func addressesInDCOSConfigThatConflictWithTheClusterFileProduceFindings() {
     #expect(
       planned("bootstrap_url", "http://10.1.1.9:8080") == [
         "bootstrap-url-not-planned bootstrap_url"
@@ -253,7 +253,7 @@ import Testing
       .map { "\($0.severity) \($0.parameter)" }
   }
 
-  @Test func importedAgentInAReservedRangeProducesOverlapFinding() throws {
+  @Test func importedAgentWithAnAddressInTheCalicoOrOverlayNetworkProducesAFinding() throws {
     #expect(try imported("172.29.4.21", "2.0.6") == [])
     #expect(try imported("172.29.4.21", "2.1.2") == ["warning calico_network_cidr"])
     #expect(try imported("172.29.4.21", "2.1.2", from: "2.0.6") == ["error calico_network_cidr"])
@@ -265,7 +265,7 @@ import Testing
 
   // MARK: Silenced findings and the ip-detect script
 
-  @Test func silencingHidesDcosforgesOwnFindingsButNotDCOSErrors() {
+  @Test func silencingAFindingIDHidesDcosforgesWarningButNotAnErrorThatDCOSReports() {
     let text = Genconf.file([("gc_delay", "banana"), ("check_time", "maybe")])
     let evaluated = Genconf.evaluate(text, silenced: ["bad-duration", "invalid-value"])
     #expect(evaluated.findings.map(\.id) == ["invalid-value"])

@@ -25,6 +25,8 @@ import Testing
     return sample
   }
 
+  /// Each argument lists the sequence numbers of a peer's ping replies.
+  ///
   /// In order, the peer is silent, is slow, starts late, replies twice, loses only four pings, and
   /// sends invalid sequence numbers.
   @Test(arguments: [[], [1, 2], [40, 41], [2, 1, 1], [1, 6], [-9, 1, 1 << 62]])
@@ -43,7 +45,7 @@ import Testing
         + "16 of 50 pings to 10.1.1.50 were lost")
   }
 
-  @Test func packetLossIsBlamedOnThePeerWithADropRule() {
+  @Test func packetLossBetweenMastersIsBlamedOnTheOneWithAnIptablesDropRule() {
     var sample = sample(["lxzk01": Self.replies(from: 50, Self.lossy)])
     sample.change("lxzk02") {
       $0.filter = .init(text: "-A INPUT -m statistic --mode random --probability 0.3 -j DROP\n")

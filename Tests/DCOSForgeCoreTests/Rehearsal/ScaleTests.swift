@@ -16,7 +16,7 @@ import Testing
 /// nodes.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
-  func plannerHandlesVeryLargeClusters(isInstalled: Bool, hosts: Int) {
+  func plannerProducesStepsForAClusterWithHundredsOfNodes(isInstalled: Bool, hosts: Int) {
     let count = TestSize.isLarge ? 5000 : 300
     let steps = makePlanningBenchmark(count, isInstalled: isInstalled, on: hosts)()
     let minimum = isInstalled ? 1 : 8 * count

@@ -17,7 +17,7 @@ import Testing
 /// mock DC/OS 2.1.3 cluster.
 @Suite(.limited(.cpu)) struct StoredImportTests {
   @Test(arguments: Release.importing)
-  func stateDirectoryFromAnEarlierImportIsReadable(_ release: Release) throws {
+  func stateDirectoryThatAnEarlierReleaseWroteDuringImportIsReadable(_ release: Release) throws {
     let spec = try release.importedSpec()
     let scratch = try Scratch()
     let directory = try StateDirectory(root: scratch.file("state"), cluster: spec.name)

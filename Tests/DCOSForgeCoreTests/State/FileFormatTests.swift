@@ -98,7 +98,7 @@ import Testing
     #expect(error.flatMap(KnownFaults.of)?.id == nil, "no other fault is seen in it")
   }
 
-  @Test func wrongFormatSamplesCoverEveryFileFormat() {
+  @Test func everyFileFormatHasASampleInTheTestOfWrongFormats() {
     #expect(Set(Self.wrong.map(\.form)) == Set(FileFormat.allCases))
   }
 

@@ -1,8 +1,9 @@
 import Testing
 
-/// A sample tests one rule.
+/// Contains example source files that test one of the repository's lint rules.
 ///
-/// The rule must report `found` for the `planted` files, and nothing for the `clean` files.
+/// The rule must report the messages in `found` for the `planted` files, and nothing for the
+/// `clean` files.
 struct TidySample: Sendable, CustomTestStringConvertible {
   let rule: String
   let planted: [String: String]
@@ -18,19 +19,20 @@ struct TidySample: Sendable, CustomTestStringConvertible {
     return rule.findings(Repository(texts)).filter { texts[$0.path] != nil }.map(\.description)
   }
 
-  @Test(arguments: TidySample.all) func eachRuleReportsSampleViolationsAndAcceptsCleanFiles(
+  @Test(arguments: TidySample.all)
+  func everyLintRuleReportsItsSampleViolationsAndAcceptsItsCleanSamples(
     _ sample: TidySample
   ) throws {
     #expect(try findings(sample.rule, sample.planted).sorted() == sample.found.sorted())
     #expect(try findings(sample.rule, sample.clean).isEmpty)
   }
 
-  @Test func everyRuleHasSampleWithViolation() {
+  @Test func everyLintRuleHasASampleThatViolatesIt() {
     #expect(Set(TidyRule.all.map(\.name)) == Set(TidySample.all.map(\.rule)))
     #expect(TidySample.all.allSatisfy { !$0.found.isEmpty })
   }
 
-  @Test func forbiddenCodeRuleReportsExceptionThatNoFileNeeds() {
+  @Test func forbiddenCodeRuleReportsAnExemptionForCodeThatTheFileDoesNotContain() {
     let rule = ForbiddenCode(
       code: ["usleep", "Date()"], covers: { _ in true },
       exceptions: [.init("A.swift", "usleep", "Date()", because: "reason")])
@@ -39,7 +41,7 @@ struct TidySample: Sendable, CustomTestStringConvertible {
         == ["A.swift:1: no Date() to excuse: reason"])
   }
 
-  @Test func unusedDeclarationRuleReportsNeedlessExceptionForUsedDeclaration() {
+  @Test func unusedDeclarationRuleReportsAnExemptionForADeclarationThatIsUsed() {
     let repository = Repository([
       "Sources/A.swift": "func suspend() {}\nlet validate = 1\nsuspend()\n_ = validate",
       "Tests/A.swift": "suspend()",

@@ -80,7 +80,7 @@ import Testing
     #expect(!result.succeeded && result.standardError.contains("set MESOS_WORK_DIR"))
   }
 
-  @Test func saveStopsSocketUnitBeforeAgent() async throws {
+  @Test func savingACheckpointStopsTheAgentsSocketUnitBeforeItsService() async throws {
     try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
     try node.program("usr/local/sbin/systemctl", "[ $1 != stop ] || echo $2 >>/var/stub/calls")
     #expect(try await run(.saveAgent(.agent)).succeeded)

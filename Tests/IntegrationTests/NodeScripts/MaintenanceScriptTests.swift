@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func dataDiskMarkedAsPossiblyHoldingFilesIsNeitherFormattedNorOverwritten(isBlank: Bool)
+  func diskSetupNeverFormatsOrOverwritesADataDiskThatMayContainFiles(isBlank: Bool)
     async throws
   {
     try node.program("usr/local/sbin/blkid", isBlank ? "exit 2" : "echo TYPE=xfs")
@@ -118,7 +118,7 @@ import Testing
     return text.matches(of: /"value": (\d+)/).compactMap { Int($0.1) }
   }
 
-  @Test func emptyDataDiskMountDoesNotCountAsLeftoverOfInstallation() async throws {
+  @Test func emptyMountPointOfADataDiskIsNotMistakenForAnEarlierDCOSInstallation() async throws {
     let mount = "var/lib/dcos/exhibitor/zookeeper/transactions"
     let script =
       NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_leftovers /var/lib/dcos"
@@ -198,7 +198,7 @@ import Testing
     #expect(files.map(node.read) == expected && node.read("\(data)/snapshot.1") == snapshot)
   }
 
-  @Test func listUnknownReturnsPersistentVolumesThatZooKeeperDataDoesNotMention() async throws {
+  @Test func repairScriptListsThePersistentVolumesThatAreAbsentFromZooKeeperData() async throws {
     try node.makeDirectory("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
     try node.write(
       "var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1", "\0{\"uuid\":\"u-1\"}")

@@ -10,7 +10,9 @@ import Testing
 /// These tests run the `prepare` and `facts` scripts in a sandbox with injected faults.
 @Suite(.limited(.io), .needs(.sandbox)) struct PrepareScriptTests {
   @Test(arguments: [NodeRole.master, .bootstrap])
-  func prepareFixesNewNodeAndSecondRunChangesNothing(_ role: NodeRole) async throws {
+  func prepareInstallsPrerequisitesOnANewNodeAndASecondRunChangesNothing(_ role: NodeRole)
+    async throws
+  {
     let sandbox = try PrepareFixtures.sandbox()
     let preparation = PrepareFixtures.preparation(role)
     let before = try await PrepareFixtures.facts(sandbox, preparation)
@@ -239,7 +241,7 @@ import Testing
         atPath: sandbox.root.path + "/etc/resolv.conf") == "/run/systemd/resolve/resolv.conf")
   }
 
-  @Test func prepareReportIncludesOutputOfFailedCommand() async throws {
+  @Test func failedPrerequisiteIsReportedWithTheOutputOfTheCommandThatFailed() async throws {
     let sandbox = try PrepareFixtures.sandbox()
     try sandbox.write("var/stub/no-modules", "")
     let report = try #require(try await PrepareFixtures.prepare(sandbox)["module:overlay"])
@@ -303,7 +305,7 @@ import Testing
     #expect(!calls.isEmpty)
   }
 
-  @Test func unsettingReplaceOptionRestoresYumRepositoriesWithoutOverwritingNewerFiles()
+  @Test func yumRepositoriesAreRestoredWhenNoLongerReplacedWithoutOverwritingNewerFiles()
     async throws
   {
     var replacing = PrepareFixtures.preparation()

@@ -41,7 +41,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test func malformedResponseCausesParseErrorOrLostConnection() async throws {
+    @Test func malformedCommandOutputFromANodeCausesAParseErrorOrALostConnection() async throws {
       for answer in HostileResponse.allCases where !answer.isFlood && answer != .silence {
         let node = try await HostileNode(answer.script)
         switch try await self.answer(node, to: .clock) {

@@ -12,8 +12,8 @@ extension LibvirtHypervisor {
             DomainXML.shutdown(at: time), prefix: "dcosforge-shutdown",
             namespace: DomainXML.shutdownNamespace)
         } catch {
-          // A full disk must not prevent the shutdown. The timestamp that could not be saved only
-          // tells a later run to wait for the VM to power off.
+          // A full disk must not prevent the shutdown. The time of the shutdown request, which
+          // could not be saved, only tells a later run to wait for the VM to power off.
           guard error.isDiskFull else { throw error }
         }
         try domain.shutDown()

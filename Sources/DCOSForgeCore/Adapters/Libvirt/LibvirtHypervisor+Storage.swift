@@ -102,8 +102,8 @@ extension LibvirtHypervisor {
   package func scanDirectory(
     of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
   ) async throws(ForgeError) -> PoolDirectory? {
-    // Skip the scan on libvirt's test driver, which has no files, and whose connections would all
-    // share the transient pool.
+    // Do not inspect the directory through a transient pool on libvirt's test driver, which has no
+    // files, and whose connections would all share that pool.
     guard !uri.hasPrefix("test:") else { return nil }
     return try await perform("read the directory", on: definition.path) { connection in
       if case .some = try Self.ownPool(definition.uuid, connection) { return nil }

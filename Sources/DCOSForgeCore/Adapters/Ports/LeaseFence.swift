@@ -2,10 +2,11 @@ package import ForgeModel
 
 /// Blocks a run from starting new operations while the renewal of one of its leases is overdue.
 ///
-/// The fences are task-local, so that every context and connection created under a lease is subject
-/// to them.
+/// Fences are stored in a task-local value, so they apply to all hypervisor calls and node
+/// connections that are made under the lease.
 package struct LeaseFence: Sendable {
-  /// There is one fence for each lease that the current task holds.
+  /// These block new operations while a lease renewal is overdue, one for each lease that the
+  /// current task holds.
   @TaskLocal package static var all: [LeaseFence] = []
 
   private static let pollInterval = Duration.milliseconds(250)

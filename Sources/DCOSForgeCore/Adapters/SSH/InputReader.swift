@@ -4,10 +4,10 @@ import SystemPackage
 
 /// Reads the data for a remote command's standard input, one chunk at a time.
 final class InputReader {
-  /// Specifies the data to send after the content.
+  /// Specifies what a remote command receives on its standard input after the actual content.
   enum Trailer {
     case none
-    /// The content is followed by its SHA-256 in hexadecimal and a newline.
+    /// The input is followed by its SHA-256 in hexadecimal and a newline.
     case checksum
   }
 

@@ -269,11 +269,11 @@ package struct Artifacts: Sendable {
     return !source.isRemote || downloaded(source) != nil
   }
 
-  /// Returns true if the source's URL is not tied to one file, so that only a download can show
+  /// Returns true if the content at the source's URL may change, so that only a download can show
   /// whether it differs from what the cluster uses.
   ///
-  /// A checksum ties it to one file. So does a fallback URL at the vendor, who publishes one
-  /// installer for each version.
+  /// Returns false if the source has a checksum, or a fallback URL at DC/OS's vendor, who publishes
+  /// one installer for each version.
   package static func isUnpinned(_ source: ArtifactSource) -> Bool {
     let remote = effective(source)
     return remote.sha256 == nil
@@ -332,12 +332,13 @@ package struct Artifacts: Sendable {
   private func download(
     _ source: ArtifactSource, _ artifact: Artifact, to path: String, advice: String
   ) async throws(ForgeError) {
-    // Release 96dbb5d created the cache with the default umask, so restrict it. The state directory
-    // above it is private.
+    // Make the cache private, because dcosforge at commit 96dbb5d created it with the default
+    // umask. The state directory above it is already private.
     _ = unsafe chmod(cache, 0o700)
     stateDirectory.makeParentsForSudoUser()
     try PrivateFile.makeDirectory(FilePath(path).removingLastComponent().string)
-    // Killed runs of releases 96dbb5d and 52b4c04 left `.part` files, which cannot be resumed.
+    // Remove the `.part` downloads that killed runs of dcosforge at commits 96dbb5d and 52b4c04
+    // left behind, because they cannot be resumed.
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
     for name in names where name.hasSuffix(".part") {
       try? FileManager.default.removeItem(atPath: "\(cache)/\(name)")
@@ -346,7 +347,6 @@ package struct Artifacts: Sendable {
     try await download.run(advice: advice) { progress("downloading \(artifact.name)", $0, $1) }
   }
 
-  /// Returns the advice to show if the download fails.
   private static func advice(for source: ArtifactSource, _ artifact: Artifact) -> String {
     let copy =
       source.isRemote

@@ -11,7 +11,7 @@ struct Tarball {
     /// `d` for a directory or `l` for a link.
     var type: Character
     var size: Int64
-    /// The name has no leading `./` and no trailing `/`.
+    /// This is the member's path in the archive, without a leading `./` or a trailing `/`.
     var name: String
   }
 

@@ -14,10 +14,8 @@ package struct HealthReader: Sendable {
   package let connections: NodeConnections
   /// This timeout covers both connecting to one node and receiving its response.
   private var nodeTimeout: Duration
-  /// If this is true, DC/OS's own checks are run again on each node, as required by the steps that
-  /// wait for a healthy cluster.
-  ///
-  /// Those steps do not read host capacity.
+  /// This is true if the reader runs DC/OS's own checks on each node and skips the hypervisors'
+  /// capacity, as the steps that wait for a healthy cluster require.
   private let runsChecks: Bool
   /// If this is true, the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
@@ -25,7 +23,8 @@ package struct HealthReader: Sendable {
   package var isBuiltIn = false
   /// These are the cluster's SSH keys.
   ///
-  /// They are nil in a reader for a run's waiting steps, because the run has already verified them.
+  /// They are nil when a run uses this reader to wait for a healthy cluster, because the run has
+  /// already verified them.
   private var keys: ClusterKeys?
   /// Caches the last domain listing and the lookups derived from it, because the listing seldom
   /// changes.
@@ -35,9 +34,10 @@ package struct HealthReader: Sendable {
   /// Connecting may use this percentage of a node's timeout, which bounds the delay that an
   /// unreachable node causes.
   private static let connectShare = 60
-  /// The probes on a node may use this percentage of the remaining time.
+  /// The health checks on a node may use this percentage of the time that is left until the node's
+  /// timeout.
   ///
-  /// The rest is left for the response.
+  /// The rest is reserved for sending the response.
   private static let probeShare: Int64 = 75
   /// A healthy node's observation is reused while its age in milliseconds is in this range.
   private static let reusableAges: ClosedRange<Int64> = 0...120_000
@@ -89,7 +89,8 @@ package struct HealthReader: Sendable {
       node.components.contains { $0.state == .unknown && $0.codes.contains(.probeTimeout) }
     }
     guard isSlow, nodeTimeout < Self.gateTimeout else { return health }
-    // Query all nodes again, because the leader may have changed.
+    // Repeat the queries of all nodes with a longer timeout, not only the slow ones, because the
+    // leader may have changed.
     var reader = self
     reader.nodeTimeout = Self.gateTimeout
     return await reader.read()

@@ -8,7 +8,8 @@ package import ForgePorts
 /// from keys that belong to another state directory. The hypervisors are queried at most once, and
 /// only after a failure, because commands such as `exec` do not otherwise need them.
 package actor KeyCheckingShell: RemoteShell {
-  /// Contains the possible causes of host key mismatches, as read from the hypervisors.
+  /// Contains what the hypervisors reveal about why a node's SSH host key may not match, such as
+  /// unfinished wipes.
   package struct Findings: Sendable {
     package var inaccessibleNodes: [NodeName: ForgeError] = [:]
     package var wipes: [UnfinishedWipe] = []
@@ -28,13 +29,15 @@ package actor KeyCheckingShell: RemoteShell {
   private var waiters: [CheckedContinuation<Findings, Never>]?
   private var reported: Set<NodeName> = []
 
-  /// Wraps `base`, which opens the actual connections.
+  /// Creates a shell that connects through `base`, and explains why a node's SSH host key does not
+  /// match.
   ///
   /// - `keys` are the keys in the state directory.
-  /// - `reachesOldVMs` must be false for plans and runs, whose safety checks must not rely on a VM
-  ///   that is about to be removed.
+  /// - `reachesOldVMs` allows connecting to the old VM of a node whose wipe is unfinished. It must
+  ///   be false for plans and runs, whose safety checks must not rely on a VM that is about to be
+  ///   removed.
   /// - `report` is called once for each unfinished wipe that a connection encounters.
-  /// - `lookUp` queries the hypervisors.
+  /// - `lookUp` asks the hypervisors for possible causes of a mismatch.
   package init(
     _ base: any RemoteShell, keys: ClusterKeys, reachesOldVMs: Bool,
     report: @escaping @Sendable (UnfinishedWipe) -> Void,

@@ -31,7 +31,7 @@ struct PoolProbe: Sendable {
 
   private let identity: ClusterIdentity
   private let context: ForgeContext
-  /// Caches the VMs that use each file, keyed by file name.
+  /// Caches which VMs use each disk file, keyed by the file's name.
   private let users = Locked<Users?>(nil)
   private let verifiedPairs = Locked<Set<Set<Pool>>>([])
   private let isBusy = Locked(false)
@@ -42,7 +42,8 @@ struct PoolProbe: Sendable {
   }
 
   fileprivate func refusal(_ volume: VolumeID) async throws(ForgeError) -> ForgeError? {
-    // Probes run one at a time, because concurrent steps would delete each other's probe volume.
+    // Only one check for a shared pool runs at a time, because concurrent checks would delete each
+    // other's temporary volume.
     while isBusy.withLock({ exchange(&$0, with: true) }) {
       do { try await context.clock.sleep(for: .milliseconds(50)) } catch { throw .stopped }
     }
@@ -91,8 +92,8 @@ struct PoolProbe: Sendable {
   private func verifyDistinct(_ first: Pool, isNot second: Pool) async throws(ForgeError) {
     guard !verifiedPairs.withLock({ $0.contains([first, second]) }) else { return }
     do throws(ForgeError) {
-      // One of the pools may be full. If the other one accepts the probe volume, they cannot be on
-      // the same file system.
+      // One of the two pools may be full. If a volume can still be created in the other one, they
+      // cannot be on the same file system.
       var source = first
       var target = second
       try await remove(from: [first, second])
@@ -118,7 +119,7 @@ struct PoolProbe: Sendable {
     verifiedPairs.withLock { _ = $0.insert([first, second]) }
   }
 
-  /// Creates the probe volume.
+  /// Creates an empty volume in the pool, which tests whether two pools are the same directory.
   ///
   /// Returns false if the pool is full.
   private func create(in pool: Pool) async throws(ForgeError) -> Bool {

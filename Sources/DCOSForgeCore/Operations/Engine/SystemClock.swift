@@ -24,8 +24,9 @@ package struct HostClock<Base: Clock<Duration>>: ForgeClock {
 /// step time out.
 package typealias SystemClock = HostClock<SuspendingClock>
 
-/// This clock keeps counting while the workstation is suspended, as do the clocks of other runs
-/// that wait for this run's lease to expire.
+/// This clock keeps counting while the workstation is suspended.
+///
+/// It suits leases, because other runs that wait for a lease to expire keep counting too.
 package typealias ContinuousSystemClock = HostClock<ContinuousClock>
 
 extension SystemClock {

@@ -78,7 +78,8 @@ package struct StatusMetrics: Sendable {
 
   /// Returns whether the node's VM is running.
   ///
-  /// Returns nil if the node is an existing machine, or if its hypervisor did not respond.
+  /// Returns nil if dcosforge did not create the node's machine, or if its hypervisor did not
+  /// respond.
   private static func isRunning(_ machine: NodeObservation.Machine) -> Bool? {
     switch machine {
     case .domain(let state): state == .running

@@ -7,8 +7,7 @@ package import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 
-/// Turns the planned steps of one run into ``Step`` values, wires their inputs and outputs, and
-/// runs them.
+/// Runs the steps of a plan, and passes the results of each step to the later steps that need them.
 package struct StepRunner: Sendable {
   private let plan: Plan
   private let blueprint: Blueprint
@@ -24,7 +23,10 @@ package struct StepRunner: Sendable {
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// `hosts` and `servedInstaller` are the values that were observed during planning.
+  /// Creates the runner for a plan.
+  ///
+  /// `hosts` describes each hypervisor, and `servedInstaller` is the checksum of the
+  /// `dcos_install.sh` that the bootstrap node serves, both as observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
     hosts: [String: HostFacts], servedInstaller: SHA256Sum?
@@ -47,11 +49,12 @@ package struct StepRunner: Sendable {
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// Returns the planned erasures and interruptions that have occurred so far.
+  /// Returns the planned losses, such as erased disks and interrupted services, that this run has
+  /// caused so far.
   package var incurredLosses: [Loss] { gate.incurred }
 
-  /// This is the reading in which a `health` step found all nodes healthy, or nil if there was
-  /// none.
+  /// This is the cluster's health at the time when a `health` step of this run found all nodes
+  /// healthy, or nil if none did.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
 
   /// Runs one attempt of a step.
@@ -59,8 +62,8 @@ package struct StepRunner: Sendable {
     _ planned: PlannedStep, until deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {
     let id = planned.id
-    // The cached inventory is invalidated even after a failure, because a failed attempt may have
-    // changed something.
+    // Invalidate the cached state of the hypervisors even if the step fails, because a failed
+    // attempt may have changed something.
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
@@ -72,8 +75,8 @@ package struct StepRunner: Sendable {
       var error = error
       guard let node = id.node.flatMap(spec.node) else { throw error }
       error = await context.addingVMFault(of: [node], to: error)
-      // The suggested commands are replaced with advice to reimage the node by hand, because
-      // dcosforge cannot reimage a machine that it did not create.
+      // Advise reinstalling the machine by hand instead of suggesting a command, because dcosforge
+      // cannot wipe a machine that it did not create.
       if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
         error.next = error.next.filter { $0.command.isEmpty } + [.reimageMachine]
       }

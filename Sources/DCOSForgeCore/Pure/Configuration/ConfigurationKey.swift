@@ -11,7 +11,8 @@ struct Key<Root>: Sendable {
   let isRequired: Bool
   /// Decodes the YAML node at the given key path, and stores the value in the root.
   let decode: @Sendable (YAMLNode, String, inout ClusterFileDecoder, inout Root) -> Void
-  /// Returns the key's description, including its current value in the given root.
+  /// Returns the description of this cluster file key, including the value that the key has in the
+  /// given decoded settings.
   let describe: @Sendable (Root) -> KeyDescription
 }
 
@@ -28,7 +29,6 @@ package struct KeyDescription: Sendable {
   var isRequired = false
   /// If this is true, the file that `init` writes shows the key only as a comment.
   var isMinor = false
-  /// This is the key's value, or nil if the key is not set.
   var value: JSONValue?
   /// The example is shown for a key that has no default value.
   var example: JSONValue?
@@ -155,7 +155,7 @@ extension JSONValue {
   static func values(of keys: [KeyDescription]) -> JSONValue {
     .object(
       keys.compactMap { key in
-        // Omit a section in which no key is set.
+        // Omit a section of the cluster file in which no key is set.
         key.value.flatMap { value in
           !key.children.isEmpty && value == .object([:])
             ? nil : Member(name: key.name, value: value)

@@ -40,7 +40,8 @@ package struct Starter: Sendable {
     let masters = masters ?? source.nodes(.master).count
     let agents = agents ?? min(3, source.nodes(.agent).count)
     let publicAgents = min(1, source.nodes(.publicAgent).count)
-    // An out-of-range count is passed on unchanged, so that the other initializer rejects it.
+    // An out-of-range number of agents is passed on unchanged, so that the initializer below
+    // rejects it.
     let all = (0...ClusterRules.maximumNodes).contains(agents) ? agents + publicAgents : agents
     try self.init(
       masters: masters, agents: all, memory: memory, version: version ?? source.dcos.version,

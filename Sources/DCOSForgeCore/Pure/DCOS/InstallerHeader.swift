@@ -9,11 +9,14 @@ package struct InstallerHeader {
   ///
   /// A tar archive follows the script.
   package let length: Int
-  /// This is the abbreviated Git commit in the name of the installer's Docker image.
+  /// This is the abbreviated Git commit in the name of the installer's Docker image, if the name
+  /// has one.
   package let commit: String?
   package let isEnterprise: Bool
 
-  /// Returns nil if the bytes do not contain the `#EOF#` line that ends the script.
+  /// Parses the first bytes of `dcos_generate_config.sh`.
+  ///
+  /// Returns nil if they lack the `#EOF#` line that ends its shell script.
   package init?(_ head: [UInt8]) {
     guard let end = head.firstRange(of: Array("\n#EOF#\n".utf8)) else { return nil }
     length = end.upperBound

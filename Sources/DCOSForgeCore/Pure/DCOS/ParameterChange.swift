@@ -26,10 +26,11 @@ package enum ParameterChange: Hashable, Sendable {
     rows.first { $0.covers(parameter) }?.change ?? unknown
   }
 
-  /// This classification applies to any parameter that no row lists.
+  /// This classification applies to any DC/OS parameter that dcosforge's table of parameters does
+  /// not list.
   static let unknown = ParameterChange.risky("dcosforge does not know which component reads it")
 
-  /// Groups the parameters that share one classification.
+  /// Lists DC/OS parameters for which a change has the same effect on a running cluster.
   struct Row: Sendable {
     let change: ParameterChange
     /// A name that ends in `*` matches every parameter with that prefix.

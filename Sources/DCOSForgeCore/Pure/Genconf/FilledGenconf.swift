@@ -62,7 +62,8 @@ package struct FilledGenconf: Sendable {
     Self.text(entries) { "# \($0.origin)\n" } ?? String(decoding: config, as: UTF8.self)
   }
 
-  /// Returns the added parameters as lines that can be appended to the operator's file.
+  /// Returns the parameters that dcosforge derived from the cluster file, as YAML lines that can be
+  /// appended to the operator's config.yaml.
   package var additions: [UInt8] {
     let implied = entries.filter { $0.value.position.line == 0 }
     return Array(("\n" + (Self.text(implied) { _ in nil } ?? "")).utf8)

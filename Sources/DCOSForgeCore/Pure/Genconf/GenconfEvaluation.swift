@@ -6,7 +6,8 @@ package struct GenconfEvaluation: Sendable {
   /// States whether DC/OS's own validation accepts the configuration.
   package enum Verdict: String, Codable, Sendable {
     case accepted
-    /// A parameter is invalid, or the installer crashes with a Python traceback.
+    /// DC/OS's installer rejects the configuration, either by reporting an invalid parameter or by
+    /// crashing with a Python traceback.
     case rejected
   }
 
@@ -40,7 +41,7 @@ package struct GenconfFinding: Hashable, Codable, Sendable {
 
   /// The ID is the stable name of the rule, such as `unknown-parameter`.
   package var id: String
-  /// An error means that DC/OS rejects the file or that nodes are certain to break.
+  /// This is `error` if DC/OS rejects the configuration or if nodes are certain to break.
   package var severity: Finding.Severity
   /// This names the parameter that has the problem, and is empty if the finding concerns the file
   /// as a whole.

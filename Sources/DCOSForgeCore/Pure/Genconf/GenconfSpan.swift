@@ -10,9 +10,10 @@ package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
   ///
   /// If it is empty, the span starts at the oldest supported version.
   package let firsts: [DCOSVersion]
-  /// Lists the first version after the span on each branch, in ascending order.
+  /// Lists, for each DC/OS release branch, the first version that is no longer in the span, in
+  /// ascending order.
   ///
-  /// If it is empty, the span has no end.
+  /// If the list is empty, the span has no end.
   package let ends: [DCOSVersion]
 
   package init(from firsts: [DCOSVersion] = [], to ends: [DCOSVersion] = []) {
@@ -55,7 +56,8 @@ extension GenconfSpan {
   /// Returns the span of all versions that precede the start of the given span.
   static func before(_ ends: GenconfSpan) -> GenconfSpan { GenconfSpan(to: ends.firsts) }
 
-  /// Returns the span from the start of this span up to, but not including, the start of the other.
+  /// Returns the DC/OS versions from the first one in this span up to, but not including, the first
+  /// one in `other`.
   func until(_ other: GenconfSpan) -> GenconfSpan { GenconfSpan(from: firsts, to: other.firsts) }
 
   static let v1_11_2 = GenconfSpan(from: [DCOSVersion(1, 11, 2)])

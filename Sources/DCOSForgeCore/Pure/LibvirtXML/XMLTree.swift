@@ -9,7 +9,7 @@ package struct XMLTree: Hashable, Sendable {
   /// The name includes the namespace prefix, if there is one.
   private(set) var name: String
   private(set) var attributes: [String: String]
-  /// The text excludes the text of child elements.
+  /// This is the element's own text, without the text of its child elements.
   package private(set) var text = ""
   private var children: [XMLTree] = []
 

@@ -10,14 +10,15 @@ import FoundationEssentials
 /// the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// This is the record's kind.
+    /// This says what kind of data a JSON line from a node script contains.
     ///
-    /// It is optional because throwing a decoding error for an object without a kind is slower than
-    /// the decoding itself.
+    /// It is optional because throwing a decoding error for a line without it is slower than the
+    /// decoding itself.
     var record: String?
   }
 
-  /// At most this many objects are parsed, and longer output counts as truncated.
+  /// At most this many JSON lines of a node script's output are parsed, and longer output counts as
+  /// truncated.
   ///
   /// A large node prints a few hundred.
   static let objectLimit = 20_000
@@ -101,7 +102,8 @@ package struct NodeReport: Sendable {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     guard let data = try? encoder.encode(record) else { return "" }
-    // The kind is prepended by hand, because sorting the keys would not put it first.
+    // The `record` field is prepended by hand, because it must come first and sorting the keys
+    // would not put it there.
     return #"{"record":"\#(kind)","# + String(decoding: data.dropFirst(), as: UTF8.self) + "\n"
   }
 

@@ -9,9 +9,9 @@ package final class Blueprint: Sendable {
   package let wanted: WantedCluster
   package let request: Request
   package let replacement: Replacement
-  /// This is the request for running `dcos_generate_config.sh`.
+  /// These are the parameters for running `dcos_generate_config.sh` on the bootstrap node.
   package let generation: GenerateRequest
-  /// The identity has the names and UUIDs that depend only on the cluster's name.
+  /// This provides the libvirt names and UUIDs that depend only on the cluster's name.
   package let identity: ClusterIdentity
   /// These are the settings recorded in VM metadata that are the same for all VMs, such as the
   /// image and the network.
@@ -275,14 +275,13 @@ package enum MachineTransition: Hashable, Sendable {
   case keep
   /// The VM must be created.
   ///
-  /// Either none exists, or it was defined over an earlier VM's disks with assumed settings that
-  /// the cluster file has since corrected.
+  /// Either none exists, or the existing one was defined over an earlier VM's disks with unverified
+  /// settings, which the operator has since corrected in the cluster file.
   case create
-  /// The cluster's own VM must be created again, for the given reason.
+  /// The cluster's own VM must be created again, and the string gives the reason.
   ///
-  /// Either its system disk has nothing of value, because its first boot was interrupted or it was
-  /// used only to build a prepared disk image, or it is an agent that gets a new system disk and
-  /// keeps its data disks.
+  /// This happens if its first boot was interrupted, if it only served to build a prepared disk
+  /// image, or if it is an agent that gets a new system disk and keeps its data disks.
   case remake(DomainRecord, String)
   /// The cluster's own VM is off, paused or disconnected, and must be started.
   ///
@@ -345,14 +344,18 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// This is true if a VM that is created again must keep its domain defined throughout, because
-  /// data disks without a domain are assumed to contain data.
+  /// This is true if the node's libvirt domain must stay defined while its VM is recreated.
+  ///
+  /// Otherwise, a killed run could leave data disks without a domain, which are assumed to contain
+  /// data.
   package var keepsDomainDefined: Bool {
     guard case .remake(let record, _) = self, let metadata = record.metadata else { return false }
     return metadata.isReimaging || !metadata.dataDisks.isEmpty
   }
 
-  /// A start or restart applies these changes, and the list is empty for every other transition.
+  /// These are the changes to the VM's settings that take effect when it is started or restarted.
+  ///
+  /// The list is empty if the transition does neither.
   package var appliedChanges: [MachineChange] {
     switch self {
     case .start(_, let changes), .restart(let changes): changes
@@ -360,7 +363,8 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// This is true if the transition opens a system disk that is backed by the base image.
+  /// This is true if the base image must be available, because a VM whose system disk is backed by
+  /// it will be created or started.
   var needsImage: Bool { if case .start = self { true } else { createsVM } }
 }
 

@@ -78,8 +78,8 @@ extension SecretScanner {
     if bytes[index] == UInt8(ascii: "\\") { return true }
     guard extent != .text, Self.betweenValues.contains(bytes[index]) else { return false }
     if extent == .word, Self.blanks.contains(bytes[index]) { return true }
-    // A password may contain this delimiter too, so the value continues if a word follows that is
-    // not another key.
+    // The delimiter may be part of a password. It ends the value only if no word follows it, or if
+    // that word is the next key.
     let stop = endOfName(from: index + 1)
     return stop == index + 1 || stop < end && Self.signs.contains(bytes[stop])
   }
@@ -93,8 +93,8 @@ extension SecretScanner {
     let wrapper = Self.wrappers.first { has($0, at: value) }
     guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
     let first = value + (wrapper?.utf8.count ?? 0)
-    // `own` is the number of closing parentheses that belong to a wrapper such as `EnvVarString(`.
-    // `closing` adds the one of the enclosing map or pair.
+    // `own` is the number of closing parentheses after the value that belong to a wrapper such as
+    // `EnvVarString(`. `closing` also counts the parenthesis that closes the enclosing map or pair.
     let (own, closing) = wrapper == nil ? (0, 1) : (1, 2)
     var index = first
     while index < end {
@@ -155,7 +155,8 @@ extension SecretScanner {
         index += 1
         continue
       }
-      // Each level of nested quoting doubles the backslashes, and adds one before the quote.
+      // Count the backslashes before the quote that belong to the string itself. Each level of
+      // nested quoting doubles them, and adds one more to escape the quote.
       let own = index - slashes - depth
       if own < 0 { return slashes }
       if own.isMultiple(of: 2 * (depth + 1)) {
@@ -172,7 +173,8 @@ extension SecretScanner {
   /// Returns the length in bytes of an escaped quote, as in `'it''s'`, `'it'\''s'` and
   /// `'it'"'"'s'`.
   ///
-  /// Returns 0 if the quote at `index` closes the string.
+  /// Returns 0 if the quote at `index` closes the string. `depth` is the number of backslashes
+  /// before the string's opening quote, and `own` the number of further ones before this quote.
   private func lengthOfEscape(at index: Int, _ depth: Int, _ own: Int) -> Int {
     guard index + 1 < end else { return 0 }
     let quote = bytes[index]
@@ -183,7 +185,8 @@ extension SecretScanner {
       if rest.starts(with: [UInt8(ascii: "\\"), quote, quote]) { return 4 }
       if rest.starts(with: "\"'\"'".utf8) { return 5 }
     }
-    // Python doubles each backslash, but may leave a quote unescaped.
+    // In a Python string, each backslash is doubled, but a quote may be unescaped. A quote that a
+    // letter or digit follows therefore does not end the string.
     return next.isLetter || next.isDigit || own > 0 && next == UInt8(ascii: "\\") ? 1 : 0
   }
 

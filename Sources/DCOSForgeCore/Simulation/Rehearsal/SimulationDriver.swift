@@ -15,7 +15,8 @@ struct HealthyCluster: Sendable {
   let knowledge: InvariantState
 }
 
-/// The driver runs the commands of one scenario, one after another, against one simulated world.
+/// Runs the dcosforge commands of one test scenario, one after another, against one simulated
+/// cluster.
 struct SimulationDriver {
   let rehearsal: Rehearsal
   let cluster: SimulatedCluster
@@ -45,9 +46,9 @@ struct SimulationDriver {
     return max(.seconds(2 * 3600), oneByOne / nodesAtOnce)
   }
 
-  /// A command that exceeds these limits counts as never finishing.
+  /// A simulated command that exceeds these limits counts as never finishing.
   ///
-  /// They grow with the cluster, because a large one takes days of virtual time.
+  /// The limits grow with the number of nodes, because a large cluster takes days of virtual time.
   private var limits: Simulation.Limits {
     var limits = Simulation.Limits.standard
     limits.virtualTime = max(limits.virtualTime, bound)
@@ -85,8 +86,9 @@ struct SimulationDriver {
     began = cluster.virtualClock.now
   }
 
-  /// This is the current state of the cluster, or nil if the cluster is not healthy or an invariant
-  /// was violated.
+  /// This is a copy of the simulated cluster's state, from which other scenarios can start.
+  ///
+  /// It is nil if the cluster is not healthy or an invariant was violated.
   var healthyCluster: HealthyCluster? {
     isUp && simulationRun.violation == nil
       ? HealthyCluster(world: cluster.state, knowledge: invariants.knowledge) : nil
@@ -94,7 +96,9 @@ struct SimulationDriver {
 
   // MARK: scenarios
 
-  /// Runs `up` with the scenario's interruption, and then runs `up` again.
+  /// Runs `up`, interrupting it if the scenario says so, and then runs `up` again.
+  ///
+  /// If the first run left the cluster healthy, the second must change no node.
   mutating func runUpTwice() {
     up(interruptedBy: simulationRun.scenario.interruption)
     up(changing: isUp ? [] : nil)
@@ -117,7 +121,8 @@ struct SimulationDriver {
     close()
   }
 
-  /// Runs the scenario's first command, without the `up` and `destroy` that normally follow it.
+  /// Runs only the command that the scenario tests, without the `up` and `destroy` that normally
+  /// follow it.
   mutating func runScenarioCommand() {
     act()
     close()
@@ -172,7 +177,9 @@ struct SimulationDriver {
     simulationRun.checks = invariants.checks
   }
 
-  /// Diagnoses the simulated cluster in its current state.
+  /// Runs `diagnose` on the simulated cluster.
+  ///
+  /// `edited`, if given, replaces the scenario's cluster file and SSH keys.
   func diagnose(_ edited: WantedCluster? = nil) throws -> Diagnosis {
     let spec = edited?.spec ?? rehearsal.spec
     let keys = edited?.keys ?? self.keys.current
@@ -203,9 +210,9 @@ struct SimulationDriver {
       invariants: invariants, renew: keys.renewal(on: cluster), restore: keys.restore)
   }
 
-  /// Runs `up --yes`.
+  /// Runs `up --yes` on the simulated cluster.
   ///
-  /// If `changing` is not nil, the command must succeed and may change only those nodes.
+  /// If `changing` is not nil, `up` must succeed and may change only the nodes in that set.
   mutating func up(
     changing: Set<NodeName>? = nil, interruptedBy interruption: Scenario.Interruption? = nil
   ) {
@@ -271,7 +278,7 @@ struct SimulationDriver {
     }
   }
 
-  /// Wipes the nodes with the scenario's interruption.
+  /// Runs `wipe` on the nodes, and interrupts it if the scenario says so.
   ///
   /// Without faults or an interruption, the wipe must succeed unless it would remove the only
   /// master. The wipe and the following `up` must not change any other node.

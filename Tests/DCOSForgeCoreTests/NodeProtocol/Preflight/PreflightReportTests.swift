@@ -49,7 +49,7 @@ import Testing
     #expect(report.findings[8].check == "port 53 (dcos-net)")
   }
 
-  @Test func parserIgnoresColorEscapeSequences() throws {
+  @Test func parserIgnoresColorEscapeSequencesInPreflightOutput() throws {
     let text = SampleOutput.preflight.replacing("PASS", with: "\u{1b}[1mPASS") + "\u{1b}[0m\r\n"
     #expect(try read(output(text: text)).findings.map(\.check).count == 11)
     #expect(try read(output(text: text)).failures.isEmpty)
@@ -68,7 +68,9 @@ import Testing
     ("Checking if port 9990 (required by cosmos) is in use: FAIL ", "ss -lntup"),
     (#"Checking if /var/lib is mounted with "ftype=1": FAIL (ftype=0)"#, "mkfs.xfs -n ftype=1"),
   ])
-  func failedCheckIncludesASpecificFix(_ line: String, _ fix: String) throws {
+  func failedPreflightCheckIsReportedWithAFixSpecificToThatCheck(_ line: String, _ fix: String)
+    throws
+  {
     let found = try failures(of: SampleOutput.preflight + line + "\n", status: 1)
     #expect(found.count == 1)
     #expect(found.first?.fix.contains(fix) == true, "\(found)")
@@ -83,15 +85,14 @@ import Testing
     #expect(found.first?.fix.contains("overlay2") == true)
   }
 
-  @Test func dockerVersionFailureSuggestsInstallingDockerIfTheReleaseReadsVersionsCorrectly() throws
-  {
+  @Test func oldDockerVersionFailureOnDCOS1Dot11Dot12SuggestsInstallingDocker18Dot09() throws {
     let line = "Checking docker version requirement (>= 1.6): FAIL (0.19.0)\n"
     let found = try failures(
       of: SampleOutput.preflight + line, status: 1, version: DCOSVersion(1, 11, 12))
     #expect(found.first?.fix == "install Docker 18.09")
   }
 
-  @Test func selinuxFixMentionsTargetedPolicyFromRelease1Dot12() throws {
+  @Test func selinuxFailureOnDCOS1Dot12SuggestsTheTargetedPolicy() throws {
     let line =
       "FAIL Is SELinux in disabled mode, permissive mode or "
       + "in enforcing mode with the targeted policy loaded?\n"
@@ -110,14 +111,14 @@ import Testing
     #expect(report.findings.last?.check == "kernel module raid1 is loaded")
   }
 
-  @Test func invalidRoleIsAFailure() throws {
+  @Test func installersInvalidRoleMessageIsReportedAsAFailedCheck() throws {
     let found = try failures(
       of: SampleOutput.preflight + "FAIL Invalid role slave master. Role must\n", status: 1)
     #expect(found.map(\.check) == ["Invalid role slave master. Role must"])
   }
 
-  /// In releases that call `docker version --format`, the script aborts on an unset variable if the
-  /// Docker daemon is not running.
+  /// In DC/OS releases that call `docker version --format`, `dcos_install.sh` aborts on an unset
+  /// variable if the Docker daemon is not running.
   @Test func preflightScriptThatExitsEarlyIsAFailure() throws {
     let text = """
       Running preflight checks
@@ -130,7 +131,8 @@ import Testing
     #expect(found.map(\.check) == ["docker version requirement (>= 1.6)", "preflight"])
     #expect(found.last?.detail.contains("unbound variable") == true)
     #expect(found.last?.fix == PreflightFinding.startDocker)
-    // Incomplete output is a failure even if no line says FAIL and the status is 0.
+    // Incomplete output of DC/OS's preflight is a failure, even if no line says FAIL and the exit
+    // status is 0.
     let short = "Running preflight checks\nPASS Is SELinux disabled?\n"
     #expect(try failures(of: short, status: 0).map(\.check) == ["preflight"])
     #expect(try failures(of: "", status: 0).map(\.check) == ["preflight"])
@@ -154,7 +156,8 @@ import Testing
       ])
     #expect(found[0].detail == "in use: udp 127.0.0.1:53 by dnsmasq")
     #expect(found[0].fix == "stop and disable dnsmasq; dcos-net serves DNS on every node")
-    // dcosforge's finding replaces the installer's PASS line for the same port.
+    // The number of findings stays the same, because dcosforge's finding about a port in use
+    // replaces the installer's PASS line for that port.
     #expect(try read(output(sockets: sockets)).findings.count == 12)
     let agent = try read(
       output(sockets: sockets), Samples.installation(DCOSVersion(1, 11, 2), .agent))
@@ -179,7 +182,7 @@ import Testing
     #expect(report.failures.map(\.fix) == [PreflightFinding.wipe])
   }
 
-  @Test func leftoversWrongRoleAndNoexecMountAreFailures() throws {
+  @Test func earlierInstallationWrongRoleAndNoexecMountEachFailThePreflight() throws {
     let text =
       "Checking if DC/OS is already installed: FAIL (Currently installed)\n\nFound an existing\n"
     let traces = InstallationRecord(state: "broken", detail: "left over: /opt/mesosphere")
@@ -197,8 +200,8 @@ import Testing
     #expect(paths.map(\.check) == ["/var/lib/dcos", "mount of /tmp"])
   }
 
-  /// An installer that differs from the bootstrap node's copy is an error regardless of what the
-  /// node reports next, even if the script ran it.
+  /// If the `dcos_install.sh` that a node downloaded differs from the bootstrap node's copy, that
+  /// is an error even if the node ran its preflight checks.
   @Test func installerChecksumMismatchIsAnError() throws {
     let other = SHA256Sum(hashing: [1])
     let installer = FetchedInstaller(url: Self.url, sum: other.description)
@@ -210,7 +213,7 @@ import Testing
     #expect(error.advice.contains("modified in transit"))
   }
 
-  @Test func failedInstallerDownloadOrTruncatedOutputIsAnError() throws {
+  @Test func failedInstallerDownloadOrTruncatedPreflightOutputIsAnError() throws {
     let installer = FetchedInstaller(url: Self.url, sum: "", status: 7, http: 0)
     let error = try #require(throws: ForgeError.self) { try read(output(installer: installer)) }
     #expect(error.disposition == .retry)

@@ -23,7 +23,7 @@ import Testing
     .failure(ForgeError(category, "x"))
   }
 
-  @Test func exitStatusIsThatOfTheWorstNodeResult() {
+  @Test func execExitsWithTheStatusOfTheMostSevereFailureAmongTheNodes() {
     func status(_ results: Outcome...) -> ForgeModel.ExitStatus {
       Execute.exitStatus(of: results)
     }
@@ -36,8 +36,10 @@ import Testing
     #expect(status(Self.failed(.configuration)) == .configuration)
   }
 
-  /// Runs `command` on the three simulated agents, and returns the output lines, each node's result
-  /// and the elapsed virtual time.
+  /// Runs `command` on three simulated agents, and returns the output lines, each node's result and
+  /// the elapsed virtual time.
+  ///
+  /// The node named by `off` is powered off first.
   private func run(
     _ command: String, atOnce: Int = .max, off: String? = nil
   ) throws -> (lines: [String], results: [Outcome], took: Duration) {
@@ -83,7 +85,7 @@ import Testing
     #expect(try run("sleep 20", atOnce: 1).results.count == 3)
   }
 
-  @Test func jsonRecordRepresentsExitSignalAndUnreachableOutcomes() throws {
+  @Test func jsonOutputDistinguishesExitCodeSignalAndUnreachableNode() throws {
     let nodes = Samples.spec.nodes(.agent)
     let record = ExecRecord(
       "c", nodes,
@@ -108,7 +110,7 @@ import Testing
     return lines.map { String(decoding: $0, as: UTF8.self) }
   }
 
-  @Test func linesAreReassembledRegardlessOfChunkBoundaries() {
+  @Test func outputLinesAreReassembledRegardlessOfChunkBoundaries() {
     let text = "one\n\ntwo\r\nthr\ree\nfour"
     for size in 1...text.utf8.count {
       let bytes = Array(text.utf8)
@@ -120,7 +122,7 @@ import Testing
     #expect(lines([]).isEmpty && lines(["x\n"]) == ["x"])
   }
 
-  @Test func lineOverTheLimitIsSplitIntoPieces() {
+  @Test func outputLineLongerThan64KiBIsSplitIntoPieces() {
     let long = String(repeating: "x", count: 3 * LineBuffer.limit + 5)
     #expect(lines([long, "\n"]).map(\.count) == [65536, 65536, 65536, 5])
   }

@@ -203,8 +203,9 @@ import Testing
     }
   }
 
-  /// This is the control for the redaction test, and shows that the test would fail without
-  /// redaction.
+  /// This is the control for the test that a diagnostic bundle contains no secrets.
+  ///
+  /// It shows that the nodes' output contains the secret before redaction.
   @Test func unredactedNodeOutputContainsTheInjectedSecret() throws {
     let cluster = try Self.up(56)
     cluster.log(Samples.name("lxzk01"), unit: "dcos-marathon.service", "password=hunter2")
@@ -219,8 +220,9 @@ import Testing
     #expect(result.standardOutput.contains("hunter2"))
   }
 
-  /// A node chooses the names of its files, so one file must not be able to overwrite another.
-  @Test func filesWithTheSameNameGetNumberedSuffixes() async throws {
+  /// The nodes choose the names of the files in a diagnostic bundle, so one file must not be able
+  /// to overwrite another.
+  @Test func bundleFilesWithTheSamePathGetNumberedSuffixes() async throws {
     var bundle = EvidenceBundle(of: "c", at: 0, occasion: "a test", redaction: Self.redaction)
     for (path, text) in [
       ("n/a.txt", "1"), ("n/a-2.txt", "2"), ("n/a.txt", "3"), ("n/a.txt", "4"), ("n/b", "5"),
@@ -283,7 +285,7 @@ import Testing
     }
   }
 
-  @Test func diagnosticBundleTakesOnlyTheLastRunFromTheJournal() async throws {
+  @Test func diagnosticBundleIncludesOnlyTheLastRunFromDcosforgesJournal() async throws {
     try await inDirectory { root in
       let directory = try StateDirectory(root: root, cluster: "c")
       #expect(throws: ForgeError.self) { try directory.lastRun().get() }

@@ -29,7 +29,7 @@ import Testing
     #expect(Doctor.confinement(of: "/var/lib/libvirt/images/a", .selinux).map(\.state) == [.warn])
   }
 
-  @Test func upKeepsAnExistingPoolAtItsPath() throws {
+  @Test func upKeepsAnExistingPoolsDirectoryWhenItsPathIsRemovedFromTheClusterFile() throws {
     let path = "/var/lib/libvirt/images/dcosforge-dcos_gsi"
     var bench = Bench(seed: 1)
     bench.spec.hypervisors[0].poolPath = path
@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test(arguments: [nil, "/data/pool"])
-  func underSELinuxOnlyTheDefaultPoolHasConsoleLogs(_ path: String?) throws {
+  func underSELinuxVMConsolesAreLoggedOnlyIfThePoolIsAtItsDefaultPath(_ path: String?) throws {
     var bench = Bench(seed: 1)
     bench.spec.hypervisors[0].poolPath = path
     bench.cluster.change { $0.host.confinement = .selinux }
@@ -91,7 +91,9 @@ import Testing
     ("ssh: {port: 2222}", "ssh-port"),
     ("packages: {repositories: [{id: a, baseurl: 'http://h/'}]}", "no-gpgkey"),
   ])
-  func settingsThatAStockImageCannotSupportProduceAWarning(_ line: String, _ id: String) {
+  func clusterFileSettingThatAnUnmodifiedCloudImageCannotSupportProducesAWarning(
+    _ line: String, _ id: String
+  ) {
     let findings = readClusterFile("version: 1\n" + line).findings
     #expect(findings.map(\.id) == [id] && findings.first?.severity == .warning)
   }

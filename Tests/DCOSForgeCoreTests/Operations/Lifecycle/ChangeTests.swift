@@ -55,7 +55,7 @@ import Testing
       "a disk cannot shrink"
     ),
   ])
-  func upRefusesASmallerDiskUntilTheNodeIsReimaged(_ size: MachineSize, _ text: String) throws {
+  func upRefusesToShrinkADiskUntilTheNodeIsWiped(_ size: MachineSize, _ text: String) throws {
     var bench = try Bench.installed()
     bench.spec.nodes[4].size = size
     do {
@@ -65,12 +65,12 @@ import Testing
       #expect(error.category == .refused)
       #expect(error.observed.contains(text), "\(error.observed)")
     }
-    // After a reimage, the node has the size given in the cluster file.
+    // A wipe recreates the node with the size given in the cluster file.
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     #expect(try !bench.up().plan.hasChanges)
   }
 
-  @Test func changingAMastersMACAddressRequiresAReimage() throws {
+  @Test func planRefusesAChangedMACAddressOfAMasterUntilThatMasterIsWiped() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[1].mac = MACAddress(for: Samples.address("10.1.1.200"))
     #expect(try bench.plan().refusals.first?.observed.contains("needs a reimage") == true)
@@ -86,7 +86,7 @@ import Testing
     #expect(try bench.metadata("lxb001").parts[.memory] == "12GiB")
   }
 
-  @Test func destroyRemovesEverythingExceptUnmanagedDomainsAndOnRequestTheBaseImage() throws {
+  @Test func destroyKeepsUnmanagedDomainsAndOptionallyTheBaseImageAndRemovesTheRest() throws {
     let bench = Bench(seed: 36)
     let foreign = DomainRecord(name: "foreign", uuid: "f", state: .running, metadata: nil)
     bench.cluster.plantForeign(domain: foreign)
@@ -171,7 +171,8 @@ import Testing
       let seed = Blueprint(bench.wanted).volumes(bench.spec.nodes[2]).seed
       bench.cluster.change {
         $0.domains[uuid] = nil
-        // The seed image can be recreated, unlike the disk, so deleting it must do no harm.
+        // Deleting the cloud-init seed image as well must do no harm, because dcosforge can
+        // recreate it.
         if generation == 2 {
           $0.pools[Blueprint(bench.wanted).identity.pool(on: HypervisorSpec()).uuid]?.volumes[
             seed] = nil
@@ -188,7 +189,7 @@ import Testing
     }
   }
 
-  @Test func upRefusesARenamedAgentWhoseAddressIsStillInUse() throws {
+  @Test func upRefusesARenamedAgentWhileItsOldVMStillHasTheAddress() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[6] = NodeSpec(
       name: Samples.name("lxb009"), role: .agent, address: bench.spec.nodes[6].address)
@@ -197,7 +198,7 @@ import Testing
     #expect(bench.cluster.state.changes == before)
   }
 
-  @Test func planOffersToReimageAPartiallyInstalledNode() throws {
+  @Test func planOffersANewVMForANodeWithABrokenPartialInstallation() throws {
     let agent = Samples.name("lxb002")
     let bench = Bench(seed: 37, faults: [.installBreaks(agent)])
     #expect(try bench.up().status == .step)
@@ -209,7 +210,7 @@ import Testing
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success)
   }
 
-  /// Changing the SSH user makes every node need a reimage.
+  /// A changed SSH user can be applied only by recreating every node.
   ///
   /// The plan advises wiping the masters one at a time.
   @Test func changedSSHUserIsAppliedByWipingNodesOneAtATime() throws {
@@ -226,8 +227,8 @@ import Testing
   }
 
   /// If the node could not rejoin the cluster afterward, the wipe must be refused before it
-  /// increments the node's generation number.
-  @Test func refusedWipeDoesNotIncrementTheGeneration() throws {
+  /// increments the node's wipe counter (its generation).
+  @Test func refusedWipeDoesNotIncrementTheNodesWipeCounter() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[6].role = .publicAgent
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
@@ -235,7 +236,7 @@ import Testing
     #expect(bench.ring.all.hosts[Samples.name("lxb001")]?.generation == 1)
   }
 
-  @Test func wipeFromAnOutdatedStateDirectoryContinuesFromTheVMsGeneration() throws {
+  @Test func wipeIncrementsTheVMsWipeCounterEvenIfTheStateDirectoryHasAnOlderValue() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(try bench.wipe(["lxb001"]).status == .success)

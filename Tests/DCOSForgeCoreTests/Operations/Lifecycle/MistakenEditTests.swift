@@ -53,7 +53,7 @@ import Testing
     #expect(bench.cluster.state.domains.values.count == Self.fiveMasters.nodes.count)
   }
 
-  @Test func removingTheFirstAgentOfANodeSetAdvisesRaisingTheSetsAddress() throws {
+  @Test func removingTheFirstAgentOfANameRangeIsRefusedWithAdviceToRaiseTheStartAddress() throws {
     var wanted = Samples.wanted()
     for index in [5, 6] { wanted.spec.nodes[index].address = Samples.spec.nodes[index - 1].address }
     wanted.spec.nodes.remove(at: 4)
@@ -63,7 +63,9 @@ import Testing
   }
 
   @Test(arguments: [(3, 0, true), (3, 1, false), (1, 0, false)])
-  func planNeedsConfirmationOnlyToRetireAllOfSeveralAgents(before: Int, after: Int, asks: Bool) {
+  func removingAgentsNeedsConfirmationOnlyIfThereAreSeveralAndNoneRemains(
+    before: Int, after: Int, asks: Bool
+  ) {
     var wanted = Samples.wanted()
     wanted.spec.nodes.removeLast(3 - before)
     let observed = Samples.complete(wanted)
@@ -72,7 +74,7 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", true), ("lxzk01", false)])
-  func agentCanRevertToItsFormerSystemDiskButOneOfSeveralMastersCannot(name: String, can: Bool) {
+  func formerSystemDiskIsOfferedForAnAgentButNotForOneOfSeveralMasters(name: String, can: Bool) {
     let identity = ClusterIdentity(Samples.spec)
     var wanted = Samples.wanted()
     wanted.keys.hosts[Samples.name(name)]?.generation = 2
@@ -84,9 +86,9 @@ import Testing
     #expect(former?.id.name == (can ? Samples.volumes(name)[0] : nil))
   }
 
-  /// The test starts from the state that remains after a node's replacement VM has been undefined
-  /// and that VM's disks have been deleted.
-  @Test func adoptRevertsANodeWithoutAVMToTheGenerationOfItsLatestRemainingDisks() throws {
+  /// The test starts as if a wipe had created a new VM for the node, and someone had then deleted
+  /// that VM and its disks.
+  @Test func adoptReturnsANodeWhoseReplacementVMWasDeletedToItsPreviousDisks() throws {
     let bench = try AdoptionBench(seed: 3)
     let agent = Samples.name("lxb001")
     let directory = try bench.stateDirectory("state")

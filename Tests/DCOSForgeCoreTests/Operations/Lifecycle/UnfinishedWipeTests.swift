@@ -80,7 +80,7 @@ import Testing
   enum NextCommand: CaseIterable, Sendable { case undo, up, repair }
 
   @Test(arguments: [("lxb001", false), ("lxb001", true), ("lxzk02", false)], NextCommand.allCases)
-  func afterAKilledWipeNoOtherCommandErasesDisksAndUndoSucceeds(
+  func afterAKilledWipeOtherCommandsEraseNoDisksAndWipeUndoSucceeds(
     wiped: (name: String, draining: Bool), next: NextCommand
   ) throws {
     let name = wiped.name
@@ -113,8 +113,8 @@ import Testing
       #expect(bench.cluster.state.machines[old.disk]?.isGone == wasGone)
       guard left.contains(old.disk.fileName) else { continue }
       let advice = try unfinishedWipes(bench).flatMap(\.error.next).map(\.command)
-      // libvirt cannot replace a volume, so the kill may come after the old metadata volume is
-      // deleted and before the new one exists.
+      // The wipe may be killed after it deletes the old metadata volume and before it creates the
+      // new one, because libvirt cannot replace a volume atomically.
       let metadataVolume = ClusterIdentity(bench.spec).volumes(of: old.name, generation: 1)
         .metadataVolume
       let hasMetadata = bench.volumes.contains(metadataVolume)
@@ -137,7 +137,7 @@ import Testing
     #expect(pointsWithoutAdvice <= 1)
   }
 
-  @Test func killedUndoFinishesWhenRepeated() throws {
+  @Test func wipeUndoThatWasKilledRestoresTheOldDiskWhenRunAgain() throws {
     func reinstalled() throws -> Bench {
       let bench = try installed(draining: true)
       kill(wipe("lxb001"), on: bench, after: .remove)
@@ -163,7 +163,7 @@ import Testing
   // MARK: finishing
 
   @Test(arguments: [StepKind.drain, .remove, .reachable, .health])
-  func repeatedWipeErasesTheDisksThatAKilledWipeLeft(after step: StepKind) throws {
+  func wipeRunAgainAfterAKillErasesTheNodesOldDisks(after step: StepKind) throws {
     let bench = try installed()
     let disk = try bench.node("lxb001").disk
     kill(wipe("lxb001"), on: bench, after: step)
@@ -211,7 +211,7 @@ import Testing
     #expect(finish.hasPrefix("dcosforge disks delete lxb001-2-") && !finish.contains("lxb001-1-"))
   }
 
-  @Test func undoRefusesToEraseAPersistentVolumeOfTheNewVM() throws {
+  @Test func wipeUndoRefusesToEraseAPersistentVolumeOnTheReplacementVM() throws {
     let bench = try installed()
     kill(wipe("lxb001"), on: bench, after: .remove)
     try bench.up().check()
@@ -273,7 +273,7 @@ import Testing
     #expect(oldDisks(of: "lxzk01", bench).count == 1)
   }
 
-  @Test func upAdvisesUndoingTheWipeOfTheLastMasterWithData() throws {
+  @Test func upAdvisesUndoingAWipeWhenAllOtherMastersHaveLostTheirDisks() throws {
     let bench = try installed()
     bench.commitWipe(Samples.name("lxzk01"))
     for name in ["lxzk02", "lxzk03"] {
@@ -298,7 +298,9 @@ import Testing
   // MARK: the old VM
 
   @Test(arguments: [true, false])
-  func statusReportsAnUnfinishedWipeAndReachesTheOldVMOnlyIfAllowed(reachesOldVMs: Bool) throws {
+  func statusReportsAnUnfinishedWipeAndConnectsToTheOldVMOnlyIfItsShellAllowsIt(reachesOldVMs: Bool)
+    throws
+  {
     let bench = try installed()
     bench.commitWipe(Samples.name("lxb001"))
     let wanted = bench.wanted
@@ -328,7 +330,7 @@ import Testing
 
   // MARK: --keep-data-disks
 
-  @Test func reimageKilledBeforeErasingNeedsConfirmationAndCanBeUndone() throws {
+  @Test func systemDiskWipeKilledBeforeErasingNeedsConfirmationAndCanBeUndone() throws {
     func reimage(killAt point: Int?) throws -> Bench {
       let bench = try installed(draining: true)
       let wanted = bench.wanted
@@ -352,8 +354,8 @@ import Testing
     where try bench.metadata("lxb001").isReimaging {
       #expect(try bench.plan().needsConfirmation)
       try bench.undoWipe(["lxb001"]).check()
-      // The time step may make a change, because a VM that has just booted has not synchronized its
-      // clock yet.
+      // Only the step that synchronizes the clock may make a change, because the VM has just
+      // booted.
       #expect(try bench.up().plan.steps.allSatisfy { !$0.changes || $0.id.kind == .time })
       #expect(try bench.metadata("lxb001").pending == [])
       #expect(!bench.objects(of: "delete-volume").contains { $0.hasSuffix(".qcow2") })

@@ -20,7 +20,9 @@ struct AdvisedOperator {
   var acceptsErasures = false
   var cluster: SimulatedCluster { driver.cluster }
 
-  /// Each incident may need four remedies: a command, a diagnosis, an action outside dcosforge, and
+  /// The simulated operator follows at most this many pieces of advice.
+  ///
+  /// Each injected incident may need four: a command, a diagnosis, an action outside dcosforge, and
   /// a repair.
   private var remedyLimit: Int { 2 + 4 * max(1, incidents.count) }
 
@@ -100,9 +102,9 @@ struct AdvisedOperator {
     }
   }
 
-  /// Runs a command after five simulated minutes.
+  /// Waits five simulated minutes, and then runs the dcosforge command `line`.
   ///
-  /// Returns the remedies that it advises, or nil if it succeeds.
+  /// Returns the remedies that the command advises, or nil if it succeeds.
   mutating func run(_ line: String, interruptedBy: Scenario.Interruption? = nil) throws -> [Remedy]?
   {
     var edited = driver.wanted
@@ -110,7 +112,8 @@ struct AdvisedOperator {
     let wanted = edited
     let delegate = driver.delegate
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
-    // Noting any accident makes the invariants allow `start` to change the network and the pool.
+    // Report an operator or host mistake to the invariants, because only then do they allow `start`
+    // to change the libvirt network and pool.
     driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: driver.cluster)
     _ = try Simulation.run(on: driver.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
     if line == "diagnose" {

@@ -41,7 +41,8 @@ enum ReleasedOutput {
     let members = json as? [String: Any] ?? [:]
     return Set(
       members.flatMap { name, value -> [String] in
-        // In the JSON Schema, only the keys of the cluster file are compared.
+        // In the cluster file's JSON Schema, skip the keywords that describe a key, so that only
+        // the key names are compared between releases.
         let isKeyword = path.hasPrefix(".properties") && !path.hasSuffix(".properties")
         if isKeyword, ["anyOf", "default", "description"].contains(name) { return [] }
         let id = name == "id" ? (value as? String).map { ["\(path).id=\($0)"] } ?? [] : []

@@ -171,8 +171,8 @@ package enum OpenSSH {
     let words = (endpoint.login?.arguments ?? []).filter { $0 != "--" }
     let ssh = "`ssh \(words.joined(separator: " ")) true`"
     let causes = causes(in: said)
-    // If the connection was dropped, the node never responded, so the message is about the jump
-    // host.
+    // If the connection was dropped before the node responded, the error message must name the jump
+    // host instead of the node.
     let place = isConnectionDrop(said) ? "the jump host of \(endpoint.place)" : endpoint.place
     var error = SSHErrors.unreachable(
       endpoint.node, "cannot connect to \(endpoint.place)",

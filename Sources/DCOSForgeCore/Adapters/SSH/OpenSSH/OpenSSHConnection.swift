@@ -148,12 +148,14 @@ final class OpenSSHConnection: CommandChannel {
     return command
   }
 
-  /// Represents a slot that one login occupies in the ``LoginQueue``.
+  /// Represents the place that one SSH login occupies among the limited number of logins that may
+  /// run concurrently.
   private struct Slot {
     private let queue: LoginQueue
-    /// This is the longest time for which the slot may be kept.
+    /// This is the longest time for which the login may occupy its place among the limited number
+    /// of concurrent logins.
     ///
-    /// It is nil once the slot has been released.
+    /// It is nil once that place has been released.
     private(set) var slotTimeout: Duration?
     let taken = ContinuousClock.now
 
@@ -168,7 +170,9 @@ final class OpenSSHConnection: CommandChannel {
   }
 
   private enum Event: Sendable {
-    /// The stream's reader pauses until `resume` is signaled, which keeps memory use bounded.
+    /// `ssh` has printed a chunk of output.
+    ///
+    /// Reading pauses until `resume` is signaled, which keeps memory use bounded.
     case printed(OutputChunk, resume: AsyncStream<Void>.Continuation)
     case streamEnded, needsInput, loginIsSlow, loginTimedOut, timedOut
   }
@@ -180,8 +184,8 @@ final class OpenSSHConnection: CommandChannel {
   ) async {
     let (events, sink) = AsyncStream<Event>.makeStream()
     let timeout = command.request.timeout
-    // If the login is already established, a late start only means that the node is busy, so allow
-    // the command's full timeout.
+    // If `ssh` has already logged in, a command that starts late only means that the node is busy.
+    // It may then take its full timeout to start.
     let loginTimeout =
       command.request.isControl
       ? timeout : max(connectTimeout, state.withLock(\.hasLoggedIn) ? timeout : .zero)

@@ -15,7 +15,7 @@ extension ClusterPage {
   /// Returns the most recent run that changed something or failed, because a run without changes is
   /// of little interest.
   ///
-  /// If there is none, it returns the most recent run.
+  /// If there is no such run, returns the most recent run of all.
   private var lastRun: PastRun? {
     history.runs.last { $0.changes > 0 || $0.status != .success } ?? history.runs.last
   }

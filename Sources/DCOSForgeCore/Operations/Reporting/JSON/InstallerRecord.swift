@@ -14,12 +14,13 @@ package struct InstallerRecord: Encodable, Sendable {
   var node: String
   var comparedWith: String?
   var packages: [String]
-  /// These package files differ between the source node and the node that it was compared with, or
-  /// were modified on both.
+  /// These package files differ between the node that supplied the installer's packages and a
+  /// second node that was used for comparison, or were modified on both.
   ///
   /// Each entry has the form `PACKAGE/PATH`.
   var changed: [String]
-  /// These files were omitted from the installer, because the node generated them for itself.
+  /// These package files were left out of the rebuilt installer, because the node that supplied the
+  /// packages had generated them for itself.
   var leftOut: [String]
 
   package init(cluster: String, _ outcome: RecoverInstaller.Outcome) {

@@ -14,14 +14,15 @@ package struct HistoryRecord: Codable, Sendable {
     package var cluster: String
     /// The start time is in ISO 8601 format, in UTC.
     package var began: String
-    /// The value is `ended`, `running` or `killed`.
+    /// This says how the run ended: `ended` if it exited by itself, `killed`, or `running` if it
+    /// has not ended yet.
     package var end: String
     /// This is the exit code.
     ///
     /// The field is absent if the run was killed or is still running.
     package var exit: Int32?
     package var elapsedMilliseconds: Int64
-    /// This is the number of steps that were planned.
+    /// This is the number of steps in the run's plan.
     package var steps: Int
     /// This is the number of steps that changed something.
     package var changes: Int
@@ -51,7 +52,8 @@ package struct HistoryRecord: Codable, Sendable {
 
   package var schema = 1
   package var runs: [Run]
-  /// Each entry describes a part of the journal of runs that could not be read.
+  /// Each entry describes an unreadable part of the journal file in which dcosforge records its
+  /// runs.
   package var gaps: [String]
 
   package init(_ history: RunHistory) {
@@ -67,18 +69,20 @@ package struct TimelineRecord: Codable, Sendable {
   /// Other steps are omitted from the timeline.
   package struct Step: Codable, Sendable {
     package var step: String
-    /// The field is absent for a cluster-wide step.
+    /// This names the node that the step applies to, and is absent for a cluster-wide step.
     package var node: String?
-    /// The field is present only if the step applies to one of several hypervisors.
+    /// This names the hypervisor that the step applies to, and is present only if the cluster has
+    /// several.
     package var hypervisor: String?
-    /// The value is `changed`, `unchanged`, `failed` or `stopped`.
+    /// This is the step's result: `changed`, `unchanged`, `failed` or `stopped`.
     package var outcome: String
     /// The start and end times are measured from the start of the run.
     package var startedMilliseconds: Int64
     package var endedMilliseconds: Int64
     /// This is how much later the step could have finished without delaying the end of the run.
     package var slackMilliseconds: Int64
-    /// This is true if the step is on the critical path.
+    /// This is true if the step is on the run's critical path, which is the chain of steps that
+    /// determined the run's duration.
     package var critical: Bool
     /// This is how much longer the step took than in the run chosen for comparison.
     ///

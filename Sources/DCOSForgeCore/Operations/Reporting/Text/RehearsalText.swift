@@ -194,11 +194,11 @@ package struct SeedSummaryText: Sendable {
 }
 
 extension SeedSummaryText {
-  /// Returns a line with percentiles of the time until the simulated cluster was healthy, including
-  /// any reruns of dcosforge.
+  /// Returns a line with the median, 95th percentile and maximum of the time that the simulated
+  /// cluster took to become healthy, including any reruns of dcosforge.
   ///
-  /// Returns nil if no such time was measured in the simulations whose initial state was
-  /// `beginning`.
+  /// Only simulations with the initial state `beginning` count. Returns nil if none of them has
+  /// such a time.
   private func healthy(_ head: String, from beginning: Scenario.Beginning) -> String? {
     let times = [50, 95, 100].compactMap { percent in
       summary.timeToHealthy(percentile: percent, from: beginning).map { time in
@@ -227,7 +227,6 @@ extension SimulationRun.CommandRun {
 }
 
 extension Scenario.Beginning {
-  /// Describes the scenario's initial state for the operator.
   var phrase: String {
     switch self {
     case .nothing: "from scratch"
@@ -237,7 +236,6 @@ extension Scenario.Beginning {
 }
 
 extension Scenario.Interruption {
-  /// Describes the interruption for the operator.
   var phrase: String {
     switch self {
     case .killAtChange(let number): "dcosforge is killed at change \(number)"
@@ -250,7 +248,6 @@ extension Scenario.Interruption {
 }
 
 extension Fault {
-  /// Describes the injected fault for the operator.
   var phrase: String {
     switch self {
     case .hypervisorSilent(let name): "hypervisor \(name) does not respond"

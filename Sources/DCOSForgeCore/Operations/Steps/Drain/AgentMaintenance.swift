@@ -29,9 +29,10 @@ struct AgentMaintenance {
     }
   }
 
-  /// Runs an ``AgentTransition`` with `limits.join` as its timeout.
+  /// Polls the Mesos leader's entry for the agent, and acts on it as `decide` says, for at most
+  /// `limits.join`.
   ///
-  /// `decide` is called only while the Mesos leader lists the agent.
+  /// `decide` is called only while the leader lists the agent.
   private func transition(
     failure: String, _ context: StepContext,
     decide: (AgentsReport.Agent) async -> AgentTransition.Action

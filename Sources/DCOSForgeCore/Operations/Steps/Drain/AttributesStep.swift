@@ -42,8 +42,8 @@ struct AttributesStep: Step {
     do throws(ForgeError) {
       state = try await registeredState(context)
     } catch {
-      // The step continues with an unregistered agent only if an earlier attribute change broke
-      // that agent. Any other unregistered agent may have been marked gone.
+      // Continue with an unregistered agent only if an unfinished attribute change explains why it
+      // is not registered. Otherwise, Mesos may have marked the agent as gone.
       guard error.category == .timeout, update.isPartlyApplied,
         update.target(nil) != update.configured
       else { throw error }

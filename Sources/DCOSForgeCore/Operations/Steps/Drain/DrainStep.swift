@@ -36,7 +36,8 @@ struct DrainStep: Step {
           outcome = .unchanged("not drained, because it has persistent volumes")
           return .finish
         }
-        // A disconnected agent cannot stop its tasks gracefully.
+        // Request the drain only if the agent is connected and has no drain yet, because a
+        // disconnected agent cannot stop its tasks gracefully.
         let isDue = listed.drain == nil && (listed.isActive || listed.isDeactivated)
         let isDrained = isDue || listed.drain != nil
         outcome = isDrained ? .changed("drained") : .unchanged("disconnected")
@@ -50,8 +51,11 @@ struct DrainStep: Step {
     return try await MarkGoneStep(node: agent, agents: former).run(context)
   }
 
-  /// Runs an ``AgentTransition`` for an agent that is leaving the cluster, and that Mesos may
-  /// already have forgotten.
+  /// Polls the Mesos leader's entry for an agent that is leaving the cluster, and acts on it as
+  /// `decide` says.
+  ///
+  /// `decide` receives nil if Mesos has already forgotten the agent. `options` are the `wipe`
+  /// options that an error suggests for skipping the drain.
   func runTransition(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: String = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action

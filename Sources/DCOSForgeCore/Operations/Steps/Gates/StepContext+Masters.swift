@@ -67,8 +67,8 @@ extension StepContext {
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
-      // Only the nodes that the `status` text names are watched for failures, because the master
-      // that is about to be repaired or restarted is allowed to be unhealthy.
+      // Watch for failures only on the nodes that are named in `status`, the reason for waiting.
+      // The master that is about to be repaired or restarted is allowed to be unhealthy.
       let failing = health.causes.filter { status.contains("\($0.node): ") }
       return await watch.pending(status, timeout(status, health.ignoreAdvice()), failing: failing)
     }

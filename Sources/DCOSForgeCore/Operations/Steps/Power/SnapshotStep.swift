@@ -53,8 +53,8 @@ struct SnapshotStep: Step {
       // that were added after the snapshot, which reverting detaches.
       try await context.machines.recordDataPools(of: vm.metadata, on: vm.record.hypervisor)
       try await context.gate.revert(vm.record, to: name)
-      // The revocations are recorded again, because the restored metadata does not list the SSH
-      // keys that were revoked after the snapshot was taken.
+      // Record the revoked SSH keys in the VM's metadata again, because the restored metadata lacks
+      // those that were revoked after the snapshot was taken.
       let revocations = context.blueprint.wanted.revocations
       guard !revocations.revoked.isEmpty, let node = context.spec.node(vm.metadata.node) else {
         return

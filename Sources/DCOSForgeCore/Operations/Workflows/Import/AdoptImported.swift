@@ -17,11 +17,13 @@ package struct AdoptImported: Sendable {
   private let context: ForgeContext
   private let connections: NodeConnections
   private let genconf: GenconfFiles?
-  /// This is the DC/OS configuration that the last `import` found.
+  /// This is the text of the DC/OS configuration that the last `import` found on the cluster.
   package var base: String?
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
+  /// Creates the `adopt` command for an imported cluster.
+  ///
   /// If `genconf` is nil, the DC/OS configuration recorded on a node is never updated to include a
   /// change that was made there by hand.
   package init(
@@ -85,8 +87,8 @@ package struct AdoptImported: Sendable {
 
   /// Throws if the DC/OS configuration on most masters has changed since the import.
   ///
-  /// If `adopt` recorded the changed configuration, the difference would look like an edit of the
-  /// `genconf/` files, and `up` would undo the change.
+  /// If `adopt` recorded the changed configuration, `up` would mistake the difference for an edit
+  /// of `genconf/`, and would undo the change.
   private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
     guard let base, let genconf, !masters.contains(where: \.about.hasRecord) else { return }
     let files = GenerationInputs(spec.dcos.version, installer: nil, genconf)
@@ -152,11 +154,11 @@ package struct AdoptImported: Sendable {
     return try GenerationInputs(own.active, of: "\(node.name)").text
   }
 
-  /// Returns the DC/OS configuration to record on the node, or an empty string if the existing
-  /// record needs no update.
+  /// Returns the DC/OS configuration that `adopt` must record on the node, or an empty string if
+  /// the recorded one is current.
   ///
-  /// Throws if the `genconf/` files lack a change that was made on the node, because only the old
-  /// record keeps `up` from undoing that change.
+  /// Throws if the `genconf/` files lack a change that was made on the node by hand, because `up`
+  /// would undo that change once it was recorded.
   private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
   {
     guard own.dcos.isFinished else { return "" }
@@ -172,8 +174,8 @@ package struct AdoptImported: Sendable {
           "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
             + "undo it"))
     }
-    // The record is also rewritten if it contains JSON, which dcosforge up to commit f3c29dd stored
-    // in clear text, secrets included.
+    // Also rewrite the DC/OS configuration recorded on the node if it contains JSON. dcosforge up
+    // to commit f3c29dd stored such values in clear text, including secrets.
     let hasClearText = own.active.record.inputs.contains("{") && !drift.inputs.text.contains("{")
     return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
   }

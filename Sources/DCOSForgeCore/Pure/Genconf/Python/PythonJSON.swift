@@ -2,13 +2,17 @@
 /// and repeated keys.
 package struct PythonJSON {
   enum ParseError: Error {
+    /// The text is not valid JSON.
+    ///
     /// Python raises `ValueError`, which DC/OS reports as a validation error.
     case malformed
     /// The nesting exceeds Python's recursion limit.
     case tooDeep
   }
 
-  /// Python's recursion limit is 1000, and the calling code has already used a few levels.
+  /// This is the deepest JSON nesting that is accepted.
+  ///
+  /// Python's recursion limit is 1000, and DC/OS's calling code has already used a few levels.
   static let maximumDepth = 980
 
   private let bytes: [UInt8]
@@ -161,7 +165,7 @@ package struct PythonJSON {
     }
     index = start
     // A Swift string cannot contain a lone surrogate. The replacement character is a safe
-    // substitute, because no rule distinguishes the two.
+    // substitute, because no check of a DC/OS parameter distinguishes the two.
     return Character(Unicode.Scalar(high) ?? "\u{FFFD}")
   }
 

@@ -41,7 +41,7 @@ extension GenconfRule {
     }
   }
 
-  /// Validates a mapping from check names to their definitions.
+  /// Validates a mapping from the names of DC/OS health checks to their definitions.
   ///
   /// The mapping must contain at least one check.
   private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {

@@ -169,7 +169,8 @@ struct LeaderView {
     return failures
   }
 
-  /// Warns if task launch failures point to the agent instead of an app.
+  /// Warns if tasks fail to launch on an agent in a way that suggests a fault of the agent, not of
+  /// an app.
   ///
   /// Failures of a single app may be due to its own image, URI or executor. They therefore count
   /// only if Mesos's built-in executor exited, which Mesos does not count as a launch error

@@ -4,8 +4,9 @@
 /// the operator repeats the command that advised it.
 package struct Remedy: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
-    /// The operator runs this dcosforge command line, which omits the program name and the options
-    /// that select the cluster.
+    /// The operator runs dcosforge with these arguments.
+    ///
+    /// They exclude the options that select the cluster, such as `-c`.
     case run(String)
     /// The operator repeats the same command with these options added.
     case retry(options: String)

@@ -8,8 +8,8 @@ extension VMMetadata {
       case .role, .address: return true
       case .disk: return shrinks
       case .dataDisks:
-        // Compare the wanted disks whose mount point is at or below that of an existing disk, which
-        // includes new disks that would hide one of its directories.
+        // Compare only the wanted disks that are mounted at or below an existing disk's mount
+        // point. This includes a new disk that would hide a directory of an existing one.
         let affected = wanted.dataDisks.filter { new in
           dataDisks.contains { $0.containsPath(new.mount) }
         }

@@ -6,8 +6,8 @@ package import ForgeNodeProtocol
 package struct Restoration: Hashable, Sendable {
   package var backup: BackupArchive
   package var stores: [BackupStore]
-  /// If true, the restore accepts a backup with a different cluster ID, and replaces the IAM
-  /// database even if its current content cannot be saved beforehand.
+  /// If true, the restore accepts a backup with a different cluster ID, and replaces DC/OS's IAM
+  /// database even if that database cannot be saved first.
   package var force = false
   /// If true, the restore may destroy persistent volumes that the backup does not know.
   package var destroysVolumes = false

@@ -12,7 +12,7 @@ struct NodeStorage {
 
   struct Disk {
     let id: VolumeID
-    /// This describes the data disk, and is nil if the disk is the system disk.
+    /// This is the data disk's specification, or nil for the system disk.
     let data: DataDisk?
     let presence: Presence
 
@@ -20,9 +20,9 @@ struct NodeStorage {
   }
 
   enum Outcome {
-    /// No disk is known to be missing.
+    /// None of the node's disks is known to be missing.
     ///
-    /// If the domain is missing, a new one is defined over the disks.
+    /// If its libvirt domain is missing, a new domain is defined with these disks.
     case intact
     /// A disk was deleted, and its only remaining copy is the file that the running QEMU process
     /// has open.
@@ -43,7 +43,8 @@ struct NodeStorage {
   let data: [Disk]
   /// This is the domain's metadata or, without a domain, the copy stored with the disks.
   let metadata: VMMetadata?
-  /// This is true if an interrupted reimage left the agent's checkpoint in the pool, but no domain.
+  /// This is true if the pool contains a saved Mesos agent checkpoint but the node has no domain,
+  /// because replacing its system disk was interrupted.
   var hasCheckpoint = false
   /// These backing files were deleted, but a running VM still has them open.
   var missingBacking: [(path: String, of: VolumeID)] = []
@@ -88,8 +89,9 @@ struct NodeStorage {
     return left.filter { metadata.keptSerials.contains($0.serial) }
   }
 
-  /// These disks contain a master's ZooKeeper data, which is taken as representative of all its
-  /// databases.
+  /// These disks contain a master's ZooKeeper snapshots and transaction logs.
+  ///
+  /// Their state is taken to stand for all of the master's databases.
   private var zooKeeperDisks: [Disk] {
     ["snapshot", "transactions"].map { disk(holding: "/var/lib/dcos/exhibitor/zookeeper/" + $0) }
   }

@@ -12,20 +12,22 @@ struct InstallPlanner {
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// Up to this many agents on newly created VMs are installed without first trying one as a
-  /// canary, because waiting for the canary would take longer than reimaging them all.
+  /// Up to this many agents on new VMs are installed without first trying one as a canary, because
+  /// waiting for the canary would take longer than wiping them all after a failure.
   private static let maxAgentsWithoutCanary = 5
 
   var packagesForLayers: LayerPlanner.Packages {
-    // An upgrade generates the packages only after its health check, which waits for every new VM.
-    // The prepared disk images for those VMs therefore cannot wait for the packages.
+    // During an upgrade, the disk images for new VMs are prepared without DC/OS's packages. Waiting
+    // would deadlock, because the packages are generated only after a health check that needs those
+    // VMs.
     guard upgrade.nodes.isEmpty, !defersUpgrade,
       let bootstrap = nodeStates.first(where: { $0.node.role == .bootstrap }),
       !bootstrap.isAssumedInstalled
     else { return .unavailable }
     guard let serve = bootstrapSteps(bootstrap).last else { return .served }
-    // With several hypervisors, waiting for the packages would deadlock: the masters would wait in
-    // `reach-peers` for an agent that is waiting for its prepared disk image.
+    // With several hypervisors, disk images are prepared without waiting for DC/OS's packages.
+    // Waiting would deadlock, because the masters' `reach-peers` step waits for an agent, which
+    // waits for its disk image.
     return blueprint.request.extent.lastStage < .bootstrap || spansHosts
       ? .unavailable : .servedBy(serve.id)
   }
@@ -82,8 +84,9 @@ struct InstallPlanner {
   private func bootstrapSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node.name
     let current = nodeState.facts?.generated == blueprint.generation.inputs
-    // If an upgrade is due but this run cannot perform it, `dcos_generate_config.sh` must not run,
-    // because later runs take the generated files as evidence that the upgrade's backup exists.
+    // Do not run `dcos_generate_config.sh` if an upgrade is due but this run cannot perform it.
+    // Later runs would take the generated files as proof that the backup before the upgrade has
+    // been made.
     guard current || !defersUpgrade else { return [] }
     var steps: [PlannedStep] = []
     if !current || !upgrade.nodes.isEmpty {
@@ -115,7 +118,6 @@ struct InstallPlanner {
     let masters = due.filter { $0.node.role == .master }
     let agents =
       due.filter { $0.node.role == .agent } + due.filter { $0.node.role == .publicAgent }
-    // Every node is checked before DC/OS is installed on it.
     var steps = due.flatMap { nodeState in
       [StepKind.fetch, .preflight].map {
         step($0, nodeState.node.name, reason: nodeState.installReason ?? "")
@@ -179,10 +181,11 @@ struct InstallPlanner {
     }
   }
 
-  /// An installer that was rebuilt from a node's packages must reproduce the configuration of these
-  /// few nodes, which may already run DC/OS.
+  /// These nodes may already run DC/OS, and serve to verify an installer that was rebuilt from a
+  /// node's packages.
   ///
-  /// The list is empty for any other installer.
+  /// That installer must reproduce their DC/OS configuration. The list is empty for any other
+  /// installer.
   private var referenceNodes: [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }
     let staying = nodeStates.filter {

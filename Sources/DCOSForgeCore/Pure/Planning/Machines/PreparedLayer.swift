@@ -1,18 +1,18 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A prepared layer is a sealed disk that replaces the base image as the backing file of new system
-/// disks.
+/// A prepared layer is a disk image with DC/OS's prerequisites installed, which replaces the base
+/// image as the backing file of new system disks.
 ///
-/// It contains the prerequisites, and optionally DC/OS's unpacked packages. It consists of two
-/// volumes in the cluster's pool: the disk, and an empty marker that is created after the disk is
-/// sealed and its builder VM is removed. A disk without the marker is left over from an interrupted
-/// run, and is never used as a backing file.
+/// It may also contain DC/OS's unpacked packages. It consists of two volumes in the cluster's pool:
+/// the disk, and an empty marker (the seal). The marker is created after the builder VM's identity
+/// has been erased from the disk and that VM has been removed. A disk without the marker is left
+/// over from an interrupted run, and is never used as a backing file.
 package struct PreparedLayer: Hashable, Sendable {
-  /// The layer's disk is itself backed by the base image.
+  /// This is the prepared disk image, which is itself backed by the base image.
   package var disk: VolumeDefinition
-  /// The existence of this empty volume records that the layer's disk is complete and may be used
-  /// as a backing file.
+  /// The existence of this empty volume records that the prepared disk image is complete and may be
+  /// used as a backing file.
   package var seal: VolumeDefinition
 
   private static let prefix = "prepared-"
@@ -25,13 +25,15 @@ package struct PreparedLayer: Hashable, Sendable {
     seal = VolumeDefinition(name: names[1], capacity: ByteCount(bytes: 0), format: .raw)
   }
 
-  /// Returns true if the pool's `volumes` contain both the layer's disk and its seal.
+  /// Returns true if the pool's `volumes` contain both this prepared disk image and the empty
+  /// volume that marks it as complete.
   package func isSealed(among volumes: some Collection<String>) -> Bool {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
-  /// Returns the definition of the VM that builds the layer, which differs from the node's `domain`
-  /// only in its system disk and metadata.
+  /// Returns the definition of the VM that builds this prepared disk image.
+  ///
+  /// It differs from the node's `domain` only in its system disk and metadata.
   package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
@@ -39,19 +41,20 @@ package struct PreparedLayer: Hashable, Sendable {
     return domain
   }
 
-  /// Returns the names of the disk and the seal of the layer that `volume` belongs to.
+  /// Given either volume of a prepared disk image, returns the names of both: the disk, and the
+  /// empty volume that marks the disk as complete.
   package static func volumes(of volume: String) -> [String] {
     suffixes.map { String(volume.prefix { $0 != "." }) + $0 }
   }
 
-  /// Returns true if `volume` belongs to a layer whose disk and seal are both among the pool's
-  /// `volumes`.
+  /// Returns true if `volume` is part of a prepared disk image whose disk and completion marker are
+  /// both among the pool's `volumes`.
   package static func isSealed(_ volume: String, among volumes: some Collection<String>) -> Bool {
     owns(volume) && Self.volumes(of: volume).allSatisfy(volumes.contains)
   }
 
-  /// Returns true if a volume of the cluster's pool is named like part of a prepared layer, even of
-  /// one that was built for an earlier cluster file.
+  /// Returns true if the volume has the name of a prepared disk image or of its completion marker,
+  /// even of one that was built for an earlier cluster file.
   package static func owns(_ volume: String) -> Bool {
     suffixes.contains { ending in
       guard volume.hasPrefix(prefix), volume.hasSuffix(ending) else { return false }
@@ -72,14 +75,16 @@ extension Blueprint {
       && !wanted.spec.site.scripts.contains { $0.phase == .beforePrerequisites }
   }
 
-  /// Returns the prepared layer for a node.
+  /// Returns the disk image, with the prerequisites preinstalled, that can back this node's system
+  /// disk.
   ///
-  /// The layer's name contains a digest of all its inputs, so any change to them selects a new
-  /// layer. All nodes except the bootstrap node have the same prerequisites, and share a layer.
+  /// The image's name contains a digest of all its inputs, so any change to them selects a new
+  /// image. All nodes except the bootstrap node have the same prerequisites, and share an image. If
+  /// `staged` is true, the image also contains DC/OS's unpacked packages.
   ///
   /// The disk size is an input because cloud-init grows the file system to it. The login, resolvers
   /// and domain are inputs because they remain on the disk. DC/OS's configuration is not an input,
-  /// because the staged packages contain none of it.
+  /// because the unpacked packages contain none of it.
   package func layer(_ node: NodeSpec, staged: Bool = false) -> PreparedLayer {
     let made = metadata(node).parts
     let parts = [.image, .boot, .disk, .range, .resolvers, .domain, .login].map { made[$0] ?? "" }
@@ -91,9 +96,9 @@ extension Blueprint {
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
   }
 
-  /// Returns the layers that a node can start from, in order of preference.
+  /// Returns the prepared disk images that can back a node's system disk, in order of preference.
   ///
-  /// The bootstrap node can also use an agent's layer, because an agent's prerequisites include
+  /// The bootstrap node can also use an agent's image, because an agent's prerequisites include
   /// those of the bootstrap node.
   func layers(_ node: NodeSpec) -> [PreparedLayer] {
     var agent = node
@@ -102,8 +107,8 @@ extension Blueprint {
       + (spec.dcos.stagesPackages ? [layer(agent, staged: true)] : []) + [layer(agent)]
   }
 
-  /// Returns the node's system disk, backed by a sealed prepared layer if the pool's `volumes`
-  /// contain a suitable one, and otherwise by the base image.
+  /// Returns the node's system disk, backed by a complete prepared disk image if the pool's
+  /// `volumes` contain a suitable one, and otherwise by the base image.
   package func diskVolume(_ node: NodeSpec, among volumes: some Collection<String>)
     -> VolumeDefinition
   {
@@ -119,12 +124,15 @@ extension Blueprint {
 }
 
 extension NodeSpec {
-  /// This is false for a node with data disks, because in a prepared layer Docker would start
-  /// before the data disks are mounted.
+  /// This is true if the node's system disk may be based on a disk image with the prerequisites
+  /// preinstalled.
+  ///
+  /// It is false for a node with data disks, because Docker would start before those disks are
+  /// mounted.
   var canUsePreparedLayer: Bool { size.dataDisks.isEmpty }
 }
 
-/// This is a completed prepared layer that no disk in its pool uses as a backing file.
+/// Describes a complete prepared disk image that no disk in its pool uses as a backing file.
 ///
 /// Only `disks delete` and `destroy` erase it.
 package struct UnusedLayer: Hashable, Sendable {
@@ -133,10 +141,11 @@ package struct UnusedLayer: Hashable, Sendable {
 }
 
 extension ClusterIdentity {
-  /// Returns the sealed layers on the hypervisor that back no disk.
+  /// Returns the complete prepared disk images on the hypervisor that no disk uses as a backing
+  /// file.
   ///
-  /// `found` must include the volumes' backing files, which are read when the hypervisor is
-  /// observed for a removal.
+  /// `found` must include the volumes' backing files, which are read only when a removal is
+  /// planned.
   package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
     guard let pool = found.poolContents else { return [] }
     let usage = DiskUsage(self, domains: found.domains, pools: found.pools, files: found.files)

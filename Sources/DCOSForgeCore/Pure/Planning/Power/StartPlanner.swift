@@ -15,8 +15,9 @@ struct StartPlanner {
     var reachable = step(
       .reachable, name,
       reason: isUnreachable ? nodeState.missingFactsReason ?? "" : "already installed")
-    // This step does not count against the `parallel.preparations` limit. Otherwise the first
-    // master could use up the limit while it waits for a quorum with masters that cannot boot.
+    // This step does not count against `parallel.preparations`, the limit on nodes that are being
+    // set up at once. Otherwise, the first master could use up the limit while it waits for a
+    // quorum with masters that cannot boot.
     reachable.usesPreparationSlot = false
     reachable.arguments = .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)
     guard case .start = nodeState.transition else { return [reachable] + stepsAfterBoot(nodeState) }
@@ -89,8 +90,8 @@ struct StartPlanner {
 }
 
 extension Blueprint {
-  /// Describes how a node that was assumed to be installed differs from the cluster file, or
-  /// returns nil if it matches.
+  /// Describes how a node that was assumed to have DC/OS installed differs from the cluster file,
+  /// or returns nil if it matches.
   package func difference(on node: NodeSpec, _ reported: FactsReport) -> String? {
     let observed = ObservedCluster(hypervisors: [:], nodes: [node.name: .facts(reported)])
     guard case .facts(let facts)? = observed.translated(for: self).nodes[node.name] else {

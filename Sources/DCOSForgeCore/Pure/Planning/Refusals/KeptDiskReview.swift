@@ -10,8 +10,8 @@ struct KeptDiskReview {
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
-  /// Returns the disks of the node's current generation that are left without a VM, on all
-  /// hypervisors.
+  /// Returns the disks, on all hypervisors, that the node has used since its latest wipe and that
+  /// no longer have a VM.
   private func disks(of node: NodeSpec) -> [KeptDisk] {
     inventory.keptDisksByNode[node.name, default: []].filter {
       $0.generation == blueprint.generation(node)
@@ -27,8 +27,8 @@ struct KeptDiskReview {
     var metadata = blueprint.metadata(node)
     metadata.parts[.address] = "\(seed.address)"
     metadata.parts[.mac] = seed.mac
-    // The seed's user key is used only if the host key differs too, because `adopt` may have
-    // authorized a later user key and recovered the host key.
+    // Take the SSH keys from the seed image only if its host key differs from the current one. If
+    // the host keys match, `adopt` may have recovered that key and authorized a newer user key.
     if metadata.parts[.hostKey] != HostKey.line(of: seed.hostKey) {
       metadata.parts[.hostKey] = HostKey.line(of: seed.hostKey)
       metadata.parts[.userKey] = Blueprint.userKeyPart(seed.userPublicLine)
@@ -41,7 +41,8 @@ struct KeptDiskReview {
   /// The metadata names only the SSH keys that the system disk is known to have.
   func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
     var metadata = blueprint.metadata(node)
-    // The disk has completed its first boot, and a master on it may already belong to the ensemble.
+    // The reused system disk has already booted once. If it is a master's disk, that master may
+    // already belong to the ZooKeeper ensemble.
     metadata.hasCompletedFirstBoot = true
     metadata.awaitsQuorumVerification = current?.awaitsQuorumVerification ?? false
     let former = current ?? formerMetadata(of: node)
@@ -53,14 +54,15 @@ struct KeptDiskReview {
       metadata.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
       metadata.keptSerials = former.keptSerials
     }
-    // The pending installation is cleared here, because `wipe --undo` ends before the health check
-    // that would clear it.
+    // When a wipe is undone, remove the metadata's mark that the installation is unfinished. A
+    // health check normally removes it, but `wipe --undo` runs none.
     if let former, former.isPendingReplacement, !former.pending.contains(.installation) {
       metadata.pending.remove(.installation)
     }
     if let former { metadata.preserveLiveSettings(of: former) }
     if current == nil, disks(of: node).allSatisfy({ $0.metadata == nil }) {
-      // The authorized keys and resolvers on the disk are unknown until their steps have run.
+      // Without stored metadata, the disk's authorized keys and DNS resolvers are unknown until
+      // dcosforge has set them again.
       metadata.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
       metadata.parts[.resolvers] = nil
       metadata.keyLabels = []
@@ -69,12 +71,11 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// Returns the differences between the disks of the node's former VM and the cluster file that
-  /// only a reimage could apply.
+  /// Returns the differences between the node's former VM and the cluster file that can be applied
+  /// only by giving the node new disks.
   private func changesRequiringReimage(of node: NodeSpec) -> [MachineChange] {
     guard var former = formerMetadata(of: node) else { return [] }
-    // A data disk that was deleted and removed from the cluster file does not count as a
-    // difference.
+    // Ignore a data disk that was both deleted and removed from the cluster file.
     let pools = inventory.hypervisors[inventory.placement[node.name]]?.dataPools ?? [:]
     former.parts[.dataDisks] = DataDisk.text(
       former.dataDisks.filter { disk in
@@ -87,10 +88,10 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns true if a node may return with the disks of its former VM although this change is not
-  /// applied.
+  /// Returns true if a node may be restored from the disks of its former VM although those disks
+  /// lack this change from the cluster file.
   ///
-  /// The node works with its old value, and the other nodes may already have the new value.
+  /// The node still works with the old setting, and the other nodes may already have the new one.
   private func isTolerated(_ change: MachineChange) -> Bool {
     change.part == .disk || change.part == .image
       || change.part == .login
@@ -113,8 +114,8 @@ struct KeptDiskReview {
         $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
       }
     }
-    // Duplicate copies of a disk need no check here, because the existing VM shows which copy is
-    // the node's.
+    // There is no need to check for duplicate copies of the node's disk, because the existing VM
+    // shows which copy is in use.
     if case .remake = nodeState.transition { return overlaid.first }
     if let refusal = duplicateDiskRefusal(node) ?? supersededRefusal(disks(of: node))
       ?? overlaid.first
@@ -213,8 +214,8 @@ struct KeptDiskReview {
     )
   }
 
-  /// Returns a loss if a previously installed node would start with an empty system disk, although
-  /// the request does not wipe it.
+  /// Returns the data loss to show to the operator if a previously installed node would start with
+  /// an empty system disk, although no wipe was requested.
   func missingSystemDiskLoss(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
     guard !inventory.replacement.nodes.contains(node.name),
       spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),
@@ -222,8 +223,8 @@ struct KeptDiskReview {
         ?? (inventory.hasInstalledMember ? [] : nil),
       blueprint.keptVolumes(of: node, among: names) == nil
     else { return nil }
-    // The missing disk is expected if the disks without a VM show an unfinished wipe, or a retired
-    // agent that Mesos still lists at this address.
+    // A missing system disk is expected if the disks that have no VM show an unfinished wipe of
+    // this node, or belong to a retired agent that Mesos still lists at this node's address.
     let isExplained =
       inventory.keptDisksByNode[node.name, default: []].contains {
         $0.metadata?.isPendingReplacement == true

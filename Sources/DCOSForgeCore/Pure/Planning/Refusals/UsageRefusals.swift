@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// These refusals detect changes made with virsh or virt-manager, such as clones, external
-/// snapshots and migrations, that make a VM or disk unsafe to use.
+/// Detects changes made with virsh or virt-manager, such as clones, external snapshots and
+/// migrations, that make a VM or disk unsafe to use.
 struct UsageRefusals {
   let inventory: ClusterInventory
 
@@ -92,8 +92,8 @@ struct UsageRefusals {
       }
       let node = Set([loss.key.node.flatMap(inventory.vm)?.record.uuid].compactMap(\.self))
       let own = (own ?? node).union(copies.contains(disk) ? node : [])
-      // All hypervisors are checked, because they may share a pool and a digest in the volume's
-      // name identifies it on any of them.
+      // Check every hypervisor for users of the disk, because hypervisors may share a pool. The
+      // digest in the volume's name identifies the disk on any of them.
       let hosts =
         inventory.blueprint.identity.owner(of: disk.name) == nil
         ? [disk.hypervisor] : inventory.diskUsage.keys.sorted()

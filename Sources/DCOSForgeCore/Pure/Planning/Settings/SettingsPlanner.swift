@@ -3,7 +3,7 @@ package import ForgeNodeProtocol
 
 /// This planner updates the authorized SSH keys and the DNS resolvers inside running VMs.
 ///
-/// Existing machines keep the keys and resolvers that their owner configured.
+/// Machines that dcosforge did not create keep the keys and resolvers that their owner configured.
 struct SettingsPlanner {
   let blueprint: Blueprint
   let owned: [VM]
@@ -11,8 +11,8 @@ struct SettingsPlanner {
   let step: StepFactory
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
-    // If a node does not respond and is about to restart, the `restart` step applies the settings
-    // itself.
+    // Plan nothing for an unresponsive node that is about to restart, because its `restart` step
+    // updates the SSH keys and resolvers itself.
     guard !nodeState.needsRollingRestart || nodeState.facts != nil else { return [] }
     let isSeeded =
       nodeState.transition.createsVM && !nodeState.reusesSystemDisk
@@ -138,7 +138,8 @@ extension Blueprint {
       && MachineChange(part, made: made, wanted: wanted, role: metadata.role).need == .live
   }
 
-  /// Records in the VM's metadata that the step for `part` has applied the wanted value.
+  /// Records in the VM's metadata that the setting `part`, such as the authorized keys or the
+  /// resolvers, now has the value from the cluster file.
   package func record(_ part: MachinePart, in metadata: inout VMMetadata) {
     guard isDue(part, in: metadata) else { return }
     metadata.parts[part] = commonParts[part]
@@ -158,8 +159,10 @@ extension Blueprint {
     return servers.map(\.description).joined(separator: ", ")
   }
 
-  /// Describes the resolver or key change that a node needs although its metadata is up to date, or
-  /// returns nil if it needs none.
+  /// Describes how the DNS resolvers or authorized keys on a node must change although its VM's
+  /// metadata records them as current.
+  ///
+  /// Returns nil if they need no such change.
   package func unplannedSetting(_ facts: FactsReport, metadata: VMMetadata) -> String? {
     if !isDue(.resolvers, in: metadata), facts.resolvers?.isManaged == true,
       otherResolvers(facts.resolvers) != nil

@@ -8,7 +8,9 @@ import ForgeSupport
 extension SimulatedWorld {
   // MARK: quorum
 
-  /// This contains every input of a quorum report, so it can serve as the report's cache key.
+  /// This is the cache key for the simulated output of the script that reads the ZooKeeper quorum.
+  ///
+  /// It contains everything that this output depends on.
   private struct QuorumView: Hashable {
     var observer: QuorumReport.ObserverRecord
     var servers: [ZooKeeperResponse.Record]

@@ -24,7 +24,6 @@ package enum Fault: Hashable, Sendable {
   case connectionDropped(NodeName, atCommand: Int)
   /// The node reboots during its first task of the given kind.
   case reboot(NodeName, during: TaskKind)
-  /// The node's first boot takes longer by the given duration.
   case slowBoot(NodeName, by: Duration)
   /// The node loses power at the given time after the start of the simulation.
   case powersOff(NodeName, at: Duration)
@@ -84,7 +83,8 @@ package enum Fault: Hashable, Sendable {
   case installBreaks(NodeName)
   /// The node's DC/OS upgrade fails once in the given way, and the next run can resume it.
   case upgradeFails(NodeName, UpgradeFault = .exchange)
-  /// The installer that is used for an upgrade has a different version than the cluster file.
+  /// The installer for an upgrade contains a different DC/OS version than the cluster file
+  /// specifies.
   case wrongInstaller
   /// Marathon's deployment of the app never finishes.
   case deploys(app: String)
@@ -94,9 +94,10 @@ package enum Fault: Hashable, Sendable {
   case neverHealthy(NodeName)
   /// A component of the node fails, so its units stop and its ports refuse connections.
   case componentFails(NodeName, HealthComponent)
-  /// The node's health report contains `json` instead of its own record of that kind.
+  /// In the output of the node's health script, `json` replaces the line whose `record` field has
+  /// the given value.
   ///
-  /// Empty JSON omits the record, as a hanging check does.
+  /// If `json` is empty, the line is omitted, as when a check hangs.
   case reports(NodeName, record: String, json: String)
   /// The node prints only the given number of health records before the query times out.
   case answersSlowly(NodeName, records: Int)
@@ -119,13 +120,13 @@ package enum Fault: Hashable, Sendable {
 
 /// These are the ways in which the upgrade of DC/OS can fail on a node.
 package enum UpgradeFault: CaseIterable, Sendable {
-  /// The download of the new packages fails.
+  /// The node fails to download the new DC/OS version's packages.
   case fetch
-  /// Replacing the old packages with the new ones fails.
+  /// Replacing the node's old DC/OS packages with the new ones fails.
   case exchange
   /// Mesos does not start after the upgrade until the fault is removed.
   case start
-  /// The agent registers with a new ID after the upgrade.
+  /// After a DC/OS upgrade, the agent registers with a new Mesos agent ID.
   case identity
   /// Docker restarts during the upgrade, which kills the agent's tasks.
   case tasks
@@ -135,13 +136,13 @@ package enum UpgradeFault: CaseIterable, Sendable {
 
 /// This enum mirrors the cases of ``NodeTask`` without their associated values.
 package enum TaskKind: String, CaseIterable, Sendable {
-  /// The task runs a command that the operator supplied.
+  /// The node runs a shell command that the operator supplied.
   case shell
   case awaitCloudInit = "await-cloud-init"
   case facts
   case configureTime = "configure-time"
   case clock
-  /// The task installs the node's prerequisites.
+  /// This node script installs DC/OS's prerequisites.
   case prepare
   case detectIP = "detect-ip"
   case reachPeers = "reach-peers"
@@ -165,19 +166,19 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case setAttributes = "set-attributes"
   case readQuorum = "read-quorum"
   case listAgents = "list-agents"
-  /// The task makes a change through the operator API of the leading Mesos master.
+  /// This node script makes a change through the operator API of the leading Mesos master.
   case callMesos = "call-mesos"
   case trial
   case readHealth = "read-health"
   case readLogs = "read-logs"
   case collectEvidence = "collect-evidence"
-  /// The task queries the cluster's HTTP APIs, such as those of Mesos and Marathon.
+  /// This node script queries the cluster's HTTP APIs, such as those of Mesos and Marathon.
   case ask
-  /// The task removes the VM's identity from its disk, so that the disk can serve as the base of
-  /// new VMs.
+  /// This node script removes the VM's identity from its disk, so that the disk can serve as the
+  /// base of new VMs.
   case seal
   case runScript = "run-script"
-  /// The task authorizes an SSH key on the node.
+  /// This node script authorizes an SSH key on the node.
   case authorize
   case setKeys = "set-keys"
   case setResolvers = "set-resolvers"
@@ -234,7 +235,8 @@ extension NodeTask {
 
 /// A fault plan lists the faults to inject into one simulated world.
 package struct FaultPlan: Hashable, Sendable, ExpressibleByArrayLiteral {
-  /// This contains the faults that have not been triggered yet, and the faults that persist.
+  /// These are the faults that have not been triggered yet, and those that stay in effect once
+  /// triggered.
   package var faults: [Fault]
 
   package init(_ faults: [Fault]) { self.faults = faults }

@@ -19,14 +19,14 @@ package final class Invariants: Sendable {
     case up(changing: Set<NodeName>?)
     /// The run wipes and recreates these nodes.
     case wipe(Set<NodeName>)
-    /// The run replaces the system disks of these agents.
+    /// The run gives these agents new system disks, and keeps their data disks.
     case reimage(Set<NodeName>)
     /// The run stops, starts or restarts these nodes.
     case power(PowerAction, Set<NodeName>)
     case destroy
 
-    /// This is true if the run's final health check may ignore the nodes that the command did not
-    /// select.
+    /// This is true if the run's final health check may ignore the nodes that the operator did not
+    /// name on the command line.
     var isPartial: Bool {
       switch self {
       case .power, .reimage: true
@@ -51,19 +51,21 @@ package final class Invariants: Sendable {
     self.state = Locked(state)
   }
 
-  /// This is everything that the invariants have recorded so far, from which another simulation can
-  /// continue.
+  /// This is everything that the invariants have recorded about the simulation so far, from which
+  /// another simulation can continue.
   package var knowledge: InvariantState { state.withLock(\.self) }
 
-  /// Records all objects that exist in the world as foreign, and starts checking the world's
-  /// events.
+  /// Records that the libvirt objects which already exist do not belong to the cluster and must not
+  /// change.
+  ///
+  /// Then starts checking the simulated world's events against the invariants.
   package func watch(_ cluster: SimulatedCluster) {
     let world = cluster.state
     state.withLock { $0.foreign = ForeignObjects(world) }
     evaluate(cluster)
   }
 
-  /// Starts checking every later event of the world.
+  /// Starts checking every later event of the simulated world against the invariants.
   package func evaluate(_ cluster: SimulatedCluster) {
     cluster.observe { [state] event, world in
       state.withLock { $0.evaluate(event, world) }
@@ -115,28 +117,28 @@ package final class Invariants: Sendable {
     cluster.read { world in state.withLock { $0.checkLeaseReleased(in: world) } }
   }
 
-  /// Returns a violation if a foreign object has changed.
+  /// Returns a violation if a libvirt object that does not belong to the cluster has changed.
   ///
   /// Call it between two runs.
   package func inspect(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.inspect(world) } }
   }
 
-  /// Returns a violation if any object of the cluster remains on the hypervisors, or if a foreign
-  /// object has changed.
+  /// Returns a violation if any libvirt object of the cluster remains on the hypervisors, or if an
+  /// object that does not belong to the cluster has changed.
   package func leftovers(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.leftovers(world) } }
   }
 
   /// This is true if an injected power cut happened after the last health check started, so that
-  /// the check may have missed it.
+  /// the check may have missed the outage.
   package var hasLatePowerCut: Bool { state.withLock { $0.hasLatePowerCut } }
 
-  /// This counts the invariant checks that were made.
   package var checks: Int { state.withLock { $0.checks } }
 }
 
-/// This is the history that the invariants need to judge later events of a simulation.
+/// Records what has happened in a simulation so far, which the invariants need to judge later
+/// events.
 package struct InvariantState: Sendable {
   let spec: ClusterSpec
   let identity: ClusterIdentity
@@ -149,14 +151,15 @@ package struct InvariantState: Sendable {
   private(set) var act = Invariants.Act.up(changing: nil)
   /// A wipe has begun to recreate these nodes.
   ///
-  /// They stay in the set until the cluster is healthy, because the next `up` resumes the wipe.
+  /// They stay in the set until the cluster is healthy, because the next `up` resumes an unfinished
+  /// wipe.
   private(set) var wipingNodes: Set<NodeName> = []
-  /// `wipe --keep-data-disks` has begun to reimage these agents.
+  /// `wipe --keep-data-disks` has begun to replace the system disks of these agents.
   ///
   /// They stay in the set until the cluster is healthy.
   private(set) var reimaging: Set<NodeName> = []
-  /// This maps each reimaged agent to the number in the Mesos agent ID that it had when its VM
-  /// stopped.
+  /// For each agent whose system disk is being replaced, this is the number in the Mesos agent ID
+  /// that it had when its VM stopped.
   var agentNumbers: [NodeName: Int] = [:]
   /// The current run must hold the leases with these UUIDs whenever it makes a change.
   var leases: Set<String> = []
@@ -164,7 +167,8 @@ package struct InvariantState: Sendable {
   var hypervisor = ""
   var foreign = ForeignObjects()
   var checks = 0
-  /// This is the world's count of changes at the previous event.
+  /// This is the number of changes that had been made to the simulated world when the previous
+  /// event occurred.
   var changes = 0
   /// This records the metadata of every domain that was defined for each node.
   var defined: [NodeName: Set<VMMetadata>] = [:]
@@ -183,21 +187,21 @@ package struct InvariantState: Sendable {
   var wasComplete = false
   /// At this moment, a VM last booted or powered off, or a fault last occurred.
   var lastDisturbance = Moment(sinceStart: .zero)
-  /// The most recent injected fault occurred at this moment.
   var lastFault = Moment(sinceStart: .zero)
   var lastMasterPowerCut: Moment?
   var hasLatePowerCut = false
   /// These domains were asked to shut down, and have not been started since.
   var shuttingDown: Set<String> = []
   var runBegan = Moment(sinceStart: .zero)
-  /// The agents on these disks lost tasks during an upgrade, and no run has reported that yet.
+  /// These are the system disks of agents that lost tasks during an upgrade, for as long as no run
+  /// has reported that loss.
   var losses: Set<String> = []
-  /// The operator has agreed to these losses in the current run.
+  /// The operator has agreed to these data losses and service interruptions in the current run.
   var agreed: Set<Loss.Key> = []
-  /// This contains each volume that stores a node's data, under the volume's key in the simulated
-  /// world.
+  /// This contains each volume that stores a node's data, indexed by the string that identifies the
+  /// volume in the simulated world.
   var dataVolumes: [String: VolumeID] = [:]
-  /// These are the keys of the volumes that were lost by accident.
+  /// These strings identify the simulated volumes that an injected accident has destroyed.
   var lostVolumes: Set<String> = []
   /// This maps each domain's name to the devices that were attached to it by hand.
   var devices: [String: [String]] = [:]
@@ -250,8 +254,8 @@ package struct InvariantState: Sendable {
     world.domains.named("\(spec.name)-\(node)")
   }
 
-  /// Returns the object's name without its `hypervisor:` prefix, and stores that hypervisor in
-  /// ``hypervisor``.
+  /// Splits a name of the form `HYPERVISOR:OBJECT`, stores the first part in ``hypervisor``, and
+  /// returns the second.
   mutating func splittingOffHypervisor(_ object: String) -> String {
     let colon = object.utf8.firstIndex(of: UInt8(ascii: ":"))
     hypervisor = colon.map { String(object[..<$0]) } ?? ""
@@ -319,7 +323,8 @@ package struct InvariantState: Sendable {
     }
   }
 
-  /// Updates the recorded history that later events are checked against.
+  /// Records what this event changed in the simulated world, so that the invariants can judge later
+  /// events.
   private mutating func note(_ event: WorldEvent, _ world: SimulatedWorld) {
     changes = world.changes
     switch event.kind {
@@ -335,7 +340,7 @@ package struct InvariantState: Sendable {
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
-      // The devices of a domain that was undefined between two runs are forgotten.
+      // Forget the manually attached devices of any domain that was undefined between two runs.
       devices = devices.filter { world.domains.named($0.key) != nil }
       running = [:]
       proof = nil
@@ -371,7 +376,7 @@ package struct InvariantState: Sendable {
     wasComplete = world.ensemble.isComplete
   }
 
-  /// Returns a violation if a foreign object has changed.
+  /// Returns a violation if a libvirt object that does not belong to the cluster has changed.
   mutating func inspect(_ world: SimulatedWorld) -> String? {
     checks += 1
     return foreign.violation(in: world)

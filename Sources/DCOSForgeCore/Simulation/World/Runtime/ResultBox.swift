@@ -1,6 +1,7 @@
 import ForgeSupport
 
-/// This box passes the result of a run's root task to the simulation's driver.
+/// This box passes the result of a simulated run's top-level task to the code that drives the
+/// simulation.
 final class ResultBox<Value: Sendable>: Sendable {
   private let result = Locked<Result<Value, any Error>?>(nil)
   private let hasResult = Locked(false)

@@ -110,7 +110,7 @@ extension JSONValue {
     if case .string(let text) = self { text } else { nil }
   }
 
-  /// This collects the string values at every nesting depth.
+  /// This collects all strings in the JSON value, at any nesting depth.
   fileprivate var texts: [String] {
     if let text { return [text] }
     let children: [JSONValue] = items ?? members.map(\.value)

@@ -13,27 +13,29 @@ package struct FetchReport: Hashable, Sendable {
   /// dcos-download aborts a transfer that is slower than this many bytes per second.
   package static let minimumBytesPerSecond = 100_000.0
 
-  /// The `served` record, which the script prints for each file that it requests.
+  /// The result of requesting one file from the bootstrap URL, as a node reports it in a JSON line
+  /// of kind `served`.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "served"
 
-    /// The name is `script`, `latest`, `archive` (only the archive's HTTP headers) or `sample` (the
-    /// start of the archive).
+    /// This says what was requested: `script` (`dcos_install.sh`), `latest` (`bootstrap.latest`),
+    /// `archive` (only the bootstrap archive's HTTP headers) or `sample` (the start of that
+    /// archive).
     package var name: String
     /// The path is relative to the bootstrap URL.
     package var path: String
     @InRange<NodeNumbers.Size> package var bytes: Int64
-    /// This is the exit status of `curl`.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     @InRange<NodeNumbers.HTTPStatus> package var http: Int
     @InRange<NodeNumbers.Seconds> package var seconds: Double
-    /// This is the body for `latest`, and the HTTP headers for `archive`.
+    /// This is the response body when `bootstrap.latest` was requested, and the HTTP headers when
+    /// the bootstrap archive's headers were requested.
     package var text: String
     /// This is the error message from `curl`.
     package var error: String
     package var url: String
 
-    /// Creates a record that defaults to a successful response.
+    /// Creates the result of one download, which by default is a success with HTTP status 200.
     package init(
       name: String, path: String, bytes: Int64, status: Int = 0, http: Int = 200,
       seconds: Double = 0.01, text: String = "", error: String = "", url: String = ""
@@ -54,11 +56,12 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// The `burnt` record, which lists the bootstrap URLs that are hardcoded in `dcos_install.sh`.
+  /// The bootstrap URLs that are hardcoded in `dcos_install.sh`, as a node reports them in a JSON
+  /// line of kind `burnt`.
   package struct URLsRecord: Codable, Hashable, Sendable {
     static let kind = "burnt"
 
-    /// Each line is one URL, including the archive's file name.
+    /// This text has one URL per line, and each URL includes the bootstrap archive's file name.
     package var text: String
 
     package init(text: String) { self.text = text }
@@ -114,13 +117,14 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that the node script would print for these records.
+  /// Returns the output that a node would print after test downloads from the bootstrap URL with
+  /// these results.
   package static func text(_ files: [Record], _ urls: URLsRecord) -> String {
     files.map { NodeReport.line(Record.kind, $0) }.joined()
       + NodeReport.line(URLsRecord.kind, urls) + NodeReport.end
   }
 
-  /// This one-line summary is written to the journal of the dcosforge run.
+  /// This one-line summary of the test download is written to the journal of the dcosforge run.
   package var summary: String {
     "dcos_install.sh \(installerBytes) bytes, bootstrap \(bootstrapID)"
       + (archiveBytes.map { " \($0) bytes" } ?? "") + ", \(Int(bytesPerSecond / 1000)) kB/s"

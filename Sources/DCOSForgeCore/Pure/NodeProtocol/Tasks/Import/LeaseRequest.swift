@@ -37,7 +37,8 @@ extension Lease {
     return ([uuid] + numbers + names + [origin]).joined(separator: " ")
   }
 
-  /// Parses a ``line``, and returns nil if it is empty.
+  /// Parses a lease from the one-line format that a master stores, and returns nil if the line is
+  /// empty.
   ///
   /// A damaged line yields a lease that is never renewed.
   package init?(line: String, of cluster: String) {

@@ -8,7 +8,7 @@ package struct DCOSBuild: Hashable, Sendable {
   private struct Record: Codable {
     static let kind = "build"
     var isExchanging: Bool
-    /// This is the content of `dcos-version.json`.
+    /// This is the content of the node's `dcos-version.json`.
     var about: String
     /// This is the line of `expanded.config.json` that contains `package_ids`.
     var packages: String
@@ -17,15 +17,19 @@ package struct DCOSBuild: Hashable, Sendable {
   /// These packages are not counted as part of the build, because `dcos_generate_config.sh` creates
   /// them for each cluster, and they contain that cluster's secrets and check programs.
   private static let generated = ["dcos-config", "dcos-metadata", "custom-check-bins"]
-  /// This limit leaves ample room, because DC/OS has about 90 packages.
+  /// A node may report at most this many packages.
+  ///
+  /// DC/OS has about 90.
   private static let packageLimit = 200
 
   package let version: DCOSVersion
   package let commit: String
   package let bootstrapID: String
-  /// The packages are in the installer's order.
+  /// These are the DC/OS packages, in the order in which the installer lists them.
   package let packages: [PackageID]
 
+  /// Parses the output of the script that reads a node's DC/OS version and package list.
+  ///
   /// Throws a `refused` error if the node is in the middle of an upgrade, and a `step` error for
   /// any other failure.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
@@ -61,7 +65,8 @@ package struct DCOSBuild: Hashable, Sendable {
     packages = ids.filter { !Self.generated.contains($0.name) }
   }
 
-  /// Returns the output that the node script would print for these packages.
+  /// Returns the output that a node with this DC/OS release and these packages would print when
+  /// asked for its build.
   package static func text(release: String, packages: [String]) -> String {
     let about = #"{"version": "\#(release)", "dcos-image-commit": "c0", "bootstrap-id": "b0"}"#
     let list = packages.map { #"\"\#($0)\""# }.joined(separator: ", ")

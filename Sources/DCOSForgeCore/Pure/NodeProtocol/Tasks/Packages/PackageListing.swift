@@ -7,14 +7,16 @@ package struct PackageListing: Sendable {
   private struct Record: Decodable {
     static let kind = "package"
     var info: Data
-    /// Each entry has three NUL-terminated fields: `WRITTEN TYPE MODE SIZE`, the path, and the link
-    /// target.
+    /// This lists the package's files, each as three NUL-terminated fields: `WRITTEN TYPE MODE
+    /// SIZE`, the path, and the link target.
+    ///
+    /// `WRITTEN` shows whether the file was modified after the package was unpacked.
     var entries: Data
-    /// This is the output of sha256sum.
+    /// This is the output of `sha256sum` for the package's files.
     var sums: Data
   }
 
-  /// The content of `pkginfo.json`.
+  /// The content of a DC/OS package's `pkginfo.json`.
   struct Info: Decodable {
     /// A package dependency, written as a name, an ID, or an object with a name and a variant
     /// (`expand_require` in pkgpanda).
@@ -42,11 +44,13 @@ package struct PackageListing: Sendable {
     var content: String?
     var isDirectory: Bool
     var size: Int64
-    /// This is true if the file was modified after the package was unpacked.
+    /// This is true if the file was modified after its DC/OS package was unpacked on the node.
     var isWritten: Bool
   }
 
-  /// This limit exceeds the size of any DC/OS file, yet is small enough that summing sizes cannot
+  /// A node may report a file size of at most this many bytes.
+  ///
+  /// The limit exceeds the size of any DC/OS file, yet is small enough that summing sizes cannot
   /// overflow.
   private static let sizeLimit: Int64 = 1 << 36
 
@@ -54,6 +58,8 @@ package struct PackageListing: Sendable {
   /// The entries are keyed by their path within the package.
   private(set) var entries: [String: Entry] = [:]
 
+  /// Parses the output of the script that lists one package's files on a node.
+  ///
   /// Throws a `refused` error if the node lacks the package, and a `step` error for any other
   /// failure.
   package init(_ result: CommandResult, of id: PackageID, on node: NodeName) throws(ForgeError) {

@@ -5,18 +5,18 @@ package import ForgeModel
 package struct PreflightFinding: Hashable, Sendable {
   package enum State: String, Sendable {
     case passed
-    /// The result is worth knowing, but the installation continues.
+    /// The check found something worth knowing, but the installation of DC/OS continues.
     case warning
-    /// The installation would fail or be broken.
+    /// The check failed, so installing DC/OS would fail or leave a broken node.
     case failed
   }
 
   /// This names the check, such as `port 53 (dcos-net)` or `docker is installed and in PATH`.
   package var check: String
   package var state: State
-  /// This is the value that was observed.
+  /// This is the value that the preflight check found on the node.
   package var detail: String
-  /// The fix is empty if none is needed or known.
+  /// This says how to fix the problem, and is empty if no fix is needed or known.
   package var fix: String
   /// This code classifies the problem.
   ///
@@ -39,17 +39,19 @@ package struct PreflightFinding: Hashable, Sendable {
 package struct PreflightReport: Hashable, Sendable {
   /// The installer's findings come first, in its order, followed by dcosforge's own.
   package var findings: [PreflightFinding]
-  /// This is true if DC/OS is already installed or being installed for the role, so that the checks
-  /// for a fresh node do not apply.
+  /// This is true if DC/OS is already installed or being installed on the node with the wanted
+  /// role, so that the checks for a fresh node do not apply.
   package var isInstalled: Bool
 
   package var failures: [PreflightFinding] { findings.filter { $0.state == .failed } }
 
-  /// The `preflight` record, which has the result of `dcos_install.sh --preflight-only`.
+  /// The result of `dcos_install.sh --preflight-only`, as a node reports it in a JSON line of kind
+  /// `preflight`.
   package struct RunRecord: Codable, Hashable, Sendable {
     static let kind = "preflight"
 
-    /// The exit status is the number of failed checks, or 1 for a check that aborts the preflight.
+    /// This is the exit status of DC/OS's preflight, which is the number of failed checks, or 1 if
+    /// a check aborted it.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     package var text: String
     package var error: String
@@ -61,7 +63,7 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The `sockets` record, which has the output of `ss -lntup`.
+  /// The output of `ss -lntup`, as a node reports it in a JSON line of kind `sockets`.
   package struct SocketsRecord: Codable, Hashable, Sendable {
     static let kind = "sockets"
 
@@ -70,7 +72,8 @@ package struct PreflightReport: Hashable, Sendable {
     package init(text: String) { self.text = text }
   }
 
-  /// The `path` record, which names a path that would break the installation.
+  /// A path that would break the installation of DC/OS, as a node reports it in a JSON line of kind
+  /// `path`.
   package struct PathRecord: Codable, Hashable, Sendable {
     static let kind = "path"
 
@@ -85,7 +88,8 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The script prints the ``InstallationRecord`` under this record kind.
+  /// The preflight script prints the state of the node's DC/OS installation in a JSON line of this
+  /// kind.
   private static let installation = "installation"
 
   /// Parses the output of ``NodeTask/preflight(_:)``.
@@ -146,7 +150,7 @@ package struct PreflightReport: Hashable, Sendable {
     self.isInstalled = isInstalled
   }
 
-  /// Returns the output that the node script would print for these records.
+  /// Returns the output that the preflight script would print on a node for these results.
   ///
   /// The script prints only `state` if DC/OS is installed, and runs no checks if the installer
   /// download failed.

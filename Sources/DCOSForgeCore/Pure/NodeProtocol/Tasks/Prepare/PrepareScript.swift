@@ -14,7 +14,8 @@ extension NodeScript {
 }
 
 extension Preparation {
-  /// The scripts that check and fix prerequisites read these variables.
+  /// These shell variables are passed to the node scripts that check and install DC/OS's
+  /// prerequisites.
   var variables: [(name: String, value: NodeScript.Value)] {
     let needed = Prerequisites.packages(for: self)
     let repositories = packages.repositories
@@ -36,7 +37,8 @@ extension Preparation {
 }
 
 extension ProxySpec {
-  /// Returns the variables that `proxy.sh` and `site.sh` read.
+  /// Returns the shell variables that pass the proxy URL and its exceptions to the node scripts
+  /// `proxy.sh` and `site.sh`.
   static func variables(_ proxy: ProxySpec?) -> [(name: String, value: NodeScript.Value)] {
     [
       ("proxy_url", .text(proxy?.url ?? "")),
@@ -46,7 +48,9 @@ extension ProxySpec {
 }
 
 extension PackageSpec {
-  /// Returns the packages that make up Docker, whose client is a separate package since 18.09.
+  /// Returns the names of the RPM packages for a Docker version.
+  ///
+  /// Starting with 18.09, the client is a separate package.
   func dockerPackages(of version: String) -> [String] {
     dockerPackage == "docker-ce" && Self.isFrom1809(rpmVersion(version)) == true
       ? [dockerPackage, "docker-ce-cli"] : [dockerPackage]

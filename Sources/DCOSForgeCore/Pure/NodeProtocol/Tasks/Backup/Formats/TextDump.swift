@@ -1,6 +1,6 @@
 /// Checks that a SQL or JSON dump, which has no checksum of its own, is not truncated.
 package struct TextDump {
-  /// This checks the output of `cockroach dump`.
+  /// This value checks that the output of `cockroach dump` is not truncated.
   package static var sql: Self { Self(opening: "CREATE ", closing: UInt8(ascii: ";")) }
   package static var json: Self { Self(opening: "{", closing: UInt8(ascii: "}")) }
 
