@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func writeErrorOverridesTheCommandsOwnFailureExitCode() async throws {
+  @Test func failureToWriteOutputOverridesTheCommandsOwnFailureExitCode() async throws {
     try await Executable.inDirectory { program in
       try program.write("version: 1\nclustr: x\n", to: "bad.yaml")
       let result = try await program.runInShell("validate -c bad.yaml -o json >/dev/full")
@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func brokenPipeDoesNotChangeTheExitCode() async throws {
+  @Test func brokenPipeOnOutputDoesNotChangeTheCommandsExitCode() async throws {
     try await Executable.inDirectory { program in
       let result = try await program.runInShell("config schema | head -n 1")
       #expect(result.succeeded)
@@ -103,7 +103,7 @@ import Testing
     #expect(queue.finish() == 0)
   }
 
-  @Test func outputQueueFinishTimesOutWhenNothingIsRead() throws {
+  @Test func flushingTheOutputQueueTimesOutWhenNothingReadsThePipe() throws {
     let pipe = try Pipe()
     let queue = OutputQueue()
     queue.write([UInt8](repeating: 7, count: 1_000_000), to: pipe.input)

@@ -26,7 +26,7 @@ import Testing
 
   private struct Outcome {
     var status: CommandResult.Status
-    /// These are the reported findings that have one of the IDs that the test asked for.
+    /// These are the errors and warnings from `validate` whose IDs the test asked for.
     var findings: [Finding]
     /// This is what `validate` prints to standard output in text format.
     var summary: String

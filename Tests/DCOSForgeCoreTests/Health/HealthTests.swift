@@ -19,7 +19,8 @@ import Testing
   /// The node's health report is cut off after each line in turn.
   ///
   /// Completed checks keep their results, the rest are unknown, and none is reported as failed.
-  @Test(arguments: ["lxzk02", "lxb001"]) func truncatedOutputOfSlowNodeLeavesRemainingChecksUnknown(
+  @Test(arguments: ["lxzk02", "lxb001"])
+  func slowNodesTruncatedHealthOutputLeavesItsRemainingChecksUnknown(
     _ name: String
   )
     throws
@@ -45,7 +46,8 @@ import Testing
           part.evidence == "slow: \(known.count) of \(parts.count) checks completed within 3s")
       }
     }
-    // The counts exclude the name server check, for which the sample has no data.
+    // // The expected numbers of checks exclude the name server check, for which the sample has no
+    // data.
     #expect(last == (name == "lxzk02" ? 15 : 11))
   }
 
@@ -54,7 +56,7 @@ import Testing
     HealthProbe.Kind.exhibitor, .mesosMaster, .mesosDNS, .leaderName, .marathon, .jobs,
     .adminRouter, .cosmos,
   ])
-  func unreachableEndpointIsReportedAsTheRootCause(_ kind: HealthProbe.Kind) {
+  func masterServiceThatRefusesConnectionsIsReportedAsTheRootCause(_ kind: HealthProbe.Kind) {
     var sample = HealthSample()
     sample.answer("lxzk02", kind) {
       $0.status = 7
@@ -77,7 +79,9 @@ import Testing
     (.mesosMaster, "busy"), (.leaderName, #"[{"host":"leader.mesos.","ip":""}]"#),
     (.leaderName, "[]"), (.marathon, "{}"), (.adminRouter, "<html>"),
   ])
-  func successfulHTTPStatusWithBadBodyFailsTheComponent(_ kind: HealthProbe.Kind, _ text: String) {
+  func serviceThatReturnsHTTPSuccessWithABadBodyFailsItsHealthCheck(
+    _ kind: HealthProbe.Kind, _ text: String
+  ) {
     var sample = HealthSample()
     sample.answer("lxzk02", kind) { $0.text = text }
     #expect(sample.health.firstCause?.component == kind.component)
@@ -142,8 +146,8 @@ import Testing
 
   @Test func rootCauseIsTheEarliestFailureInTroubleshootingOrder() {
     var sample = HealthSample()
-    // Mesos-DNS and every later component fail on one master. One more master and an agent also
-    // have a failure.
+    // // The scenario has Mesos-DNS and the services that are checked after it fail on one master.
+    // Another master and an agent also have one failure each.
     for kind in [HealthProbe.Kind.marathon, .jobs, .adminRouter, .leaderName] {
       sample.answer("lxzk03", kind) { $0.http = 502 }
     }
@@ -194,8 +198,8 @@ import Testing
     for name in ["lxzk02", "lxzk03"] { sample.change(name) { $0.zooKeeper = .notServing } }
     #expect(sample.health.verdict == .down)
     #expect(sample.health.firstCause?.description == "exhibitor on lxzk02")
-    // When two servers are stopped, the third is not the cause, because it only waits for a
-    // majority.
+    // // When two of three ZooKeeper servers are stopped, the third is not the root cause, because
+    // it only waits for a majority.
     var stopped = HealthSample()
     for name in ["lxzk02", "lxzk03"] {
       stopped.change(name) { $0.zooKeeper = .unreachable("connection refused") }
@@ -204,7 +208,7 @@ import Testing
     #expect(stopped.health.firstCause?.description == "exhibitor on lxzk02")
     #expect(stopped.health.nodes[0][.exhibitor]?.waitsOn == stopped.health.firstCause)
     #expect(stopped.health.nodes[2][.exhibitor]?.waitsOn == nil)
-    // The quorum survives the loss of one server of three.
+    // // The quorum survives the loss of one ZooKeeper server of three.
     var one = HealthSample()
     one.change("lxzk02") { $0.zooKeeper = .notServing }
     #expect(one.health.verdict == .degraded)
@@ -262,14 +266,14 @@ import Testing
     #expect(agent.health.verdict == .degraded)
   }
 
-  @Test func verdictsMapToTheExitCodesOfStatus() {
+  @Test func statusHasItsOwnExitCodeForHealthyDegradedDownAndUnknown() {
     #expect(ClusterHealth.Verdict.healthy.exitStatus == .success)
     #expect(ClusterHealth.Verdict.degraded.exitStatus == .degraded)
     #expect(ClusterHealth.Verdict.down.exitStatus == .down)
     #expect(ClusterHealth.Verdict.unknown.exitStatus == .unknown)
   }
 
-  @Test func unitHealthDependsOnWhetherItIsADaemonOnDemandOrConditional() {
+  @Test func inactiveSystemdUnitIsAFailureForADaemonButNotForAnOnDemandUnit() {
     let daemon = DCOSUnit("dcos-net.service")
     let triggered = DCOSUnit("dcos-signal.service", .onDemand)
     func state(
@@ -341,7 +345,7 @@ import Testing
     #expect(sample.health.summary.contains("DC/OS is not installed"))
   }
 
-  @Test func reportWithoutRequiredRecordsIsRejectedButMissingProbeIsUnknown() {
+  @Test func nodeHealthOutputLackingRequiredLinesIsRejectedButAMissingServiceProbeIsUnknown() {
     let node = Samples.spec.nodes(.master)[0]
     let output = HealthSample.output(node, DCOSVersion(1, 11, 2), leads: true)
     for record in ["installation", "end"] {
@@ -360,7 +364,7 @@ import Testing
     #expect(sample.health.verdict == .degraded)
   }
 
-  /// A record is missing from the report when its check did not finish in time.
+  /// A check that did not finish in time leaves no result in the node's health output.
   @Test(arguments: [
     ("units", HealthComponent.otherUnits), ("disk", .disk), ("clock", .clock), ("time", .clock),
     ("dns", .dnsForwarder),

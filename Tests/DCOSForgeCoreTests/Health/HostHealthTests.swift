@@ -26,7 +26,7 @@ import Testing
     (NodeObservation.Machine.domain(.shutoff), "shut off"), (.domain(.paused), "paused"),
     (.domain(.crashed), "crashed"), (.absent, "does not exist"),
   ])
-  func stoppedOrMissingVMIsTheCauseOfAllOtherChecksBeingUnknown(
+  func stoppedOrMissingVMIsTheRootCauseAndMakesTheNodesOtherChecksUnknown(
     _ state: NodeObservation.Machine, _ word: String
   ) throws {
     let health = off(state).health
@@ -44,7 +44,8 @@ import Testing
     sample.kill("lxzk03")
     sample.seen[Samples.name("lxzk03")]?.machine = .absent
     #expect(sample.health.verdict == .down)
-    // Masters that are only unreachable may still be serving.
+    // // With two masters unreachable, the cluster's health is unknown rather than down, because
+    // they may still be serving.
     var unread = HealthSample()
     unread.kill("lxzk02")
     unread.kill("lxzk03")
@@ -57,7 +58,7 @@ import Testing
     #expect(sample.health.verdict == .degraded && sample.health.firstCause == nil)
   }
 
-  @Test func summaryIncludesTheOutputOfAFailedProbe() {
+  @Test func healthSummaryIncludesTheOutputOfAFailedProbe() {
     var sample = HealthSample()
     sample.seen[Samples.name("lxb001")]?.reading = .failure(
       ForgeError(.step, "checking health failed", observed: "sudo: a password is required"))
@@ -76,13 +77,14 @@ import Testing
     for component in [HealthComponent.machine, .ssh] {
       #expect(part(health, "lxb001", component)?.waitsOn == health.firstCause, "\(component)")
     }
-    // Masters that are only unreachable may still be serving.
+    // // With a second master down on an unreachable hypervisor, the cluster's health is unknown,
+    // because that master may still be serving.
     sample.kill("lxzk03")
     sample.seen[Samples.name("lxzk03")]?.machine = .unknown("hypervisor hv2: no route")
     #expect(sample.health.verdict == .unknown)
   }
 
-  @Test func unmanagedDomainInPlaceOfANodesVMIsTheRootCause() {
+  @Test func foreignVMInPlaceOfANodesOwnVMIsReportedAsTheRootCause() {
     var sample = HealthSample()
     sample.seen[Samples.name("lxb001")]?.machine = .foreign
     #expect(sample.health.firstCause?.description == "machine on lxb001")
@@ -155,7 +157,7 @@ import Testing
     #expect(sample.health.summary.contains(seen), "\(sample.health.summary)")
   }
 
-  @Test func unexpectedAddressInGuestOrExhibitorIsReported() {
+  @Test func healthReportsAGuestOrAnExhibitorServerListThatLacksTheNodesPlannedAddress() {
     var guest = HealthSample()
     guest.change("lxb001") { $0.addresses = [Samples.address("10.1.1.99")] }
     #expect(guest.health.summary.contains("no interface has 10.1.1.13"))
@@ -268,7 +270,8 @@ import Testing
     #expect(stuck.health.summary.contains("timed out"))
     stuck.change("lxb001") { $0.docker = nil }
     #expect(part(stuck.health, "lxb001", .docker)?.state == .unknown)
-    // Status 127 means that the node has no curl, so the state of the systemd unit decides.
+    // // Exit status 127 of the Docker probe means that the node has no curl, so Docker's health is
+    // judged by its systemd unit alone.
     stuck.change("lxb001") { $0.docker = .init(status: 127) }
     #expect(stuck.health.verdict == .healthy)
   }
@@ -322,7 +325,7 @@ import Testing
 
   /// For example, a full disk does not explain a firewall failure, and a failure on one agent does
   /// not explain one on another.
-  @Test func failureIsTheCauseOnlyOfComponentsThatDependOnIt() {
+  @Test func failedCheckIsBlamedOnlyForFailuresOfTheChecksThatDependOnIt() {
     #expect(HealthComponent.disk.explains(.docker) && !HealthComponent.disk.explains(.firewall))
     #expect(HealthComponent.clock.explains(.exhibitor) && !HealthComponent.clock.explains(.disk))
     #expect(HealthComponent.docker.explains(.mesosAgent))

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestHypervisors
 
 @Suite(.limited(.io)) struct KVMProofTests {
-  @Test func kvmIsOfferedOnlyIfDomainCapabilitiesNameKVM() {
+  @Test func hostCountsAsOfferingKVMOnlyIfItsDomainCapabilitiesNameKVM() {
     func capabilities(_ type: String) -> String {
       """
       <domainCapabilities><path>/usr/bin/qemu-system-x86_64</path><domain>\(type)</domain>

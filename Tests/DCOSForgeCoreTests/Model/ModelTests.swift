@@ -46,7 +46,8 @@ import Testing
     ("/var/lib/libvirt/dcosforge/lab", true), ("/var/lib/libvirt/images/dcosforge-lab", true),
     ("/var/lib/libvirt/images", false), ("/var/lib/libvirt/dcosforge", false),
   ])
-  func destroyRemovesOnlyPoolDirectoriesThatDcosforgeChose(directory: String, isRemoved: Bool) {
+  func destroyRemovesAPoolsDirectoryOnlyIfDcosforgeChoseItsPath(directory: String, isRemoved: Bool)
+  {
     #expect(PoolDefinition.isManaged(directory: directory, of: "dcosforge-lab") == isRemoved)
   }
 }

@@ -28,7 +28,7 @@ import Testing
   /// This is ``controlCharacters`` escaped twice, for JSON that is embedded in a JSON string.
   private static let nested = escaped.replacing("\\", with: #"\\"#)
 
-  /// Describes text to insert at a byte offset of the output.
+  /// Describes text to insert at a byte offset of a node's output.
   private struct Place {
     var offset: Int
     var text: String
@@ -113,7 +113,7 @@ import Testing
       + events.map { EventRecord($0).json.escaped } + boardLines(plan, events)
   }
 
-  /// Returns the lines of the live board after each event.
+  /// Returns the lines that the terminal's live progress display shows after each event.
   private static func boardLines(_ plan: Plan, _ events: [Event]) -> [String] {
     var board = LiveBoard(Samples.spec, plan: plan)
     return events.flatMap { event in
@@ -170,8 +170,9 @@ import Testing
       let step = max(1, places.count * 20 / max(700, HostileNumberTests.count))
       let numbers = stride(from: 0, to: places.count, by: step)
       let sampled = TestSize.every(6, of: numbers)
-      // The sampled positions may miss every string that a task displays. For such a task, more
-      // positions are tested until the inserted characters reach a displayed string.
+      // // Control characters are inserted only at a sample of positions in a node script's output,
+      // which may miss every string that is shown to the operator. In that case, more positions are
+      // tested until the characters reach a displayed string.
       for number in numbers
       where sampled.contains(number) || quoting.subtracting(reached).contains(sample.task.kind) {
         for chosen in [places[number...number], places[number...]] {

@@ -97,13 +97,13 @@ import Testing
   }
 
   /// The `shell` and `checksum` tasks are excluded because they are command lines, not scripts.
-  @Test func syntaxCheckCoversEveryKindOfTask() {
+  @Test func everyKindOfNodeScriptIsIncludedInTheSyntaxCheck() {
     let kinds = Set(TaskKind.allCases).subtracting([.shell, .checksum])
     #expect(Set(Self.tasks.map(\.task.kind)) == kinds)
   }
 
   @Test(arguments: tasks.map(\.name))
-  func renderedScriptPassesBashSyntaxCheck(_ name: String) async throws {
+  func everyNodeScriptPassesTheBashSyntaxCheck(_ name: String) async throws {
     let task = try #require(Self.tasks.first { $0.name == name }?.task)
     if let directory = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_SCRIPTS"] {
       try Data(task.script.utf8).write(to: URL(fileURLWithPath: directory + "/" + name))

@@ -12,7 +12,8 @@ import Testing
 
 /// These tests run whole scenarios on the simulated cluster while all invariants are checked.
 @Suite(.limited(.cpu)) struct RehearsalTests {
-  /// A failure prints the command that reproduces its seed.
+  /// If a simulated run violates an invariant, the test prints the `dcosforge rehearse --seed`
+  /// command that reproduces it.
   @Test func randomRunsKeepEveryInvariant() async throws {
     let count = TestSize.seeds(default: 12)
     let summary = await Simulated.rehearsal.simulate(seeds: 1...UInt64(count))
@@ -32,9 +33,9 @@ import Testing
     #expect(simulationRun.commandRuns.last?.changes == 0)
   }
 
-  /// The digest must not depend on hash seeds, threads or the time of day, so it is also compared
-  /// with that of another process.
-  @Test func sameSeedProducesTheSameSimulationDigestInEveryProcess() async throws {
+  /// The hash of a simulation's events must not depend on Swift's hash seeds, threads or the time
+  /// of day, so it is also compared with that of another process.
+  @Test func sameSeedProducesTheSameSimulatedEventsInEveryProcess() async throws {
     let simulationRun = Simulated.rehearsal.simulate(seed: 4711)
     #expect(Simulated.rehearsal.simulate(seed: 4711).digest == simulationRun.digest)
     #expect(Simulated.rehearsal.simulate(seed: 4712).digest != simulationRun.digest)
@@ -122,7 +123,7 @@ import Testing
     #expect(error.summary.contains("waiting for SSH") == when.hasSuffix("@20s"))
   }
 
-  @Test func secondUpFinishesAKilledRun() throws {
+  @Test func secondUpCompletesTheClusterAfterTheFirstUpWasKilled() throws {
     let simulationRun = Simulated.rehearsal.trial(
       Scenario(seed: 1, interruption: .killAtChange(60)))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
@@ -143,7 +144,7 @@ import Testing
       "\(driver.simulationRun.violation ?? "")")
   }
 
-  @Test func faultSyntaxParsesValidFaultsAndRejectsMalformedOnes() throws {
+  @Test func rehearseParsesValidFaultArgumentsAndRejectsMalformedOnes() throws {
     let name = Samples.name("lxzk02")
     let cases: [(String, Fault)] = [
       ("powers-off=lxzk02@9m", .powersOff(name, at: .seconds(540))),

@@ -52,9 +52,10 @@ import Testing
     #expect(path.text.contains("wait for a slot ("))
   }
 
-  /// The number of nodes that are prepared at once is limited, as it is for emulated VMs.
+  /// This test compares the duration of `up` with that of random orders of the same steps.
   ///
-  /// All other parallelism limits have their defaults.
+  /// The number of nodes that are set up at once is limited, as it is for emulated VMs. All other
+  /// parallelism limits have their defaults.
   ///
   /// With `DCOSFORGE_TEST_LARGE`, the test tries 200 step orders for each cluster, and clusters of
   /// up to 200 nodes.
@@ -77,11 +78,12 @@ import Testing
     #expect(report.elapsed <= best * 1.1, "\(report.elapsed), best \(best)")
   }
 
-  /// The bootstrap node is prepared first.
+  /// Without KVM, the hypervisor's processor count limits how many nodes are booted and set up at
+  /// once, and the bootstrap node goes first.
   ///
-  /// The only steps that may exceed the limit are generating the configuration, serving it, and
-  /// booting masters from a prepared disk image.
-  @Test func withoutKVMNoMoreNodesArePreparedAtOnceThanTheHypervisorHasProcessors() throws {
+  /// Only generating DC/OS's configuration, serving it, and booting masters from a preinstalled
+  /// disk image may exceed that limit.
+  @Test func withoutKVMNoMoreNodesAreSetUpAtOnceThanTheHypervisorHasProcessors() throws {
     let host = HostFacts(
       name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)
     let report = try Simulated.up(on: SimulatedCluster(seed: 1, host: host)).report

@@ -10,7 +10,7 @@ import Testing
     id: "unknown-key", "no key \"b\"", hint: "did you mean \"c\"?",
     at: SourcePosition(file: "f.yaml", line: 12, column: 4), sourceLine: "\ta: b")
 
-  @Test func findingShowsPositionSourceLineCaretAndHint() {
+  @Test func validationErrorShowsItsPositionSourceLineCaretAndHint() {
     #expect(
       FindingText(usesColor: false).render([finding]) == """
         f.yaml:12:4: error: no key "b" [unknown-key]
@@ -28,7 +28,7 @@ import Testing
     #expect(text.contains("\u{1B}[1;31m^\u{1B}[0m"))
   }
 
-  @Test func lastLineCountsErrorsAndWarnings() {
+  @Test func lastLineOfValidationOutputCountsErrorsAndWarnings() {
     var warning = finding
     warning.severity = .warning
     let text = FindingText(usesColor: false)
@@ -53,7 +53,7 @@ import Testing
     #expect(lines[2].content == "    | " + String(repeating: " ", count: cells) + "^")
   }
 
-  @Test func findingsRoundTripThroughJSON() throws {
+  @Test func validationErrorsAndWarningsAreUnchangedAfterEncodingAndDecodingAsJSON() throws {
     let data = try JSONEncoder().encode([finding])
     #expect(try JSONDecoder().decode([Finding].self, from: data) == [finding])
   }

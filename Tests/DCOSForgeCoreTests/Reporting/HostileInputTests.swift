@@ -38,7 +38,7 @@ import Testing
     keys.flatMap { [$0.name, "\($0.name): "] + keyNames(of: $0.children) }
   }
 
-  @Test func readerHandlesRandomSequencesOfYAMLTokens() {
+  @Test func randomSequenceOfYAMLTokensYieldsEitherAClusterOrAnError() {
     var generator = SeededGenerator(seed: 1)
     for number in 0..<Self.count {
       var text = ""
@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func readerHandlesARandomlyCorruptedDefaultClusterFile() {
+  @Test func randomlyCorruptedClusterFileYieldsEitherAClusterOrAnError() {
     var generator = SeededGenerator(seed: 2)
     let starter = Array(ClusterFileText.yaml(Self.defaults).utf8)
     for number in 0..<Self.count / 40 {
@@ -75,7 +75,7 @@ import Testing
   private static let count = min(20_000, TestSize.fuzzInputs(default: 1500))
   private static let defaults = readClusterFile("version: 1").settings ?? .object([])
 
-  @Test func readerHandlesRandomBytes() {
+  @Test func randomBytesAsAClusterFileYieldEitherAClusterOrAnError() {
     var generator = SeededGenerator(seed: 3)
     for number in 0..<Self.count / 10 {
       let bytes = (0..<generator.index(below: 60)).map { _ in
@@ -92,15 +92,15 @@ import Testing
     "%TAG !a! b\n",
     "&a ", "*a ", "!a ", "|\n", "é", "\u{2028}", "---\n", "a", "${env:A}", "\u{FEFF}",
   ])
-  func readerHandlesPathologicalRepetitions(_ unit: String) {
+  func clusterFileThatRepeatsOneTokenThousandsOfTimesIsReadWithoutCrashing(_ unit: String) {
     for head in ["", "version: 1\nnodes:\n", "cluster: "] {
       let count = ((TestSize.isLarge ? 60_000 : 10_000) - head.utf8.count) / unit.utf8.count
       #expect(readsSafely(Array((head + String(repeating: unit, count: count)).utf8)))
     }
   }
 
-  /// The expanded size is counted during substitution, both within one value and across many
-  /// values.
+  /// The text that `${env:NAME}` references in a cluster file expand to counts toward one size
+  /// limit, whether they are in one value or in many.
   @Test(arguments: [("cluster: '", ""), ("nodes:\n", "- names: '")])
   func environmentVariableExpansionsShareOneSizeLimit(_ head: String, _ item: String) {
     let reader = ClusterFileReader(environment: ["A": String(repeating: "x", count: 1000)])
@@ -116,7 +116,7 @@ import Testing
     #expect(findings(400).contains { $0.id == "yaml-limit" })
   }
 
-  @Test func readerHandlesHugeNodeNameRanges() {
+  @Test func clusterFileWithHugeNodeNameRangesIsReadWithoutCrashing() {
     let entries = (0..<5000).map {
       "- {names: 'n\($0)x[1-4000]', role: agent, address: 10.1.1.9}\n"
     }

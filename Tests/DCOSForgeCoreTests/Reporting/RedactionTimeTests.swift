@@ -9,7 +9,8 @@ import Testing
 
 /// These tests redact long, adversarial texts, because anyone may write to a log.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
-  @Test(arguments: RedactionWorstCases.all.indices) func secretBeforeALongAdversarialTextIsRedacted(
+  @Test(arguments: RedactionWorstCases.all.indices)
+  func secretIsRedactedWhenFollowedByLongTextDesignedToSlowTheScanner(
     _ index: Int
   )
     throws

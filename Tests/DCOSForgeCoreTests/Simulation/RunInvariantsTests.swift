@@ -80,7 +80,7 @@ import Testing
         == "limits: 2 preparations at once, 1 are allowed")
   }
 
-  @Test func retryDoesNotCountAsASecondConcurrentStep() throws {
+  @Test func retriedStepDoesNotCountTwiceTowardTheLimitOnConcurrentSteps() throws {
     var spec = Samples.spec
     spec.parallel.steps = 1
     let again = (
@@ -189,7 +189,7 @@ import Testing
     }
   }
 
-  /// Returns the violation that ends `body`.
+  /// Runs `body`, and returns the message of the invariant violation that aborts it.
   ///
   /// Any other outcome fails the test.
   private func violation(of body: () throws -> Void) throws -> String {
@@ -214,7 +214,7 @@ import Testing
     #expect(try violation(Samples.spec, .up(changing: nil), [], { _, _ in }) == nil)
   }
 
-  @Test func mutatingWithoutTheClusterLeaseOrNotReleasingTheLeaseIsAViolation() throws {
+  @Test func changingTheClusterWithoutItsLockOrNotReleasingTheLockIsAViolation() throws {
     let cluster = SimulatedCluster(seed: 6)
     let invariants = Invariants(Samples.spec, secret: Self.secret)
     invariants.watch(cluster)

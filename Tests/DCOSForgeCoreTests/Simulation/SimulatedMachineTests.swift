@@ -21,12 +21,12 @@ import Testing
     #expect(cluster.state.changes == 3 + 4 * 4)
   }
 
-  @Test func simulationDigestIsStableForOneSeedAndDiffersBetweenSeeds() throws {
+  @Test func simulatedEventsAreIdenticalForOneSeedAndDifferBetweenSeeds() throws {
     #expect(try SmallWorld.digest(seed: 1) == SmallWorld.digest(seed: 1))
     #expect(try SmallWorld.digest(seed: 1) != SmallWorld.digest(seed: 2))
   }
 
-  @Test func simulatedStateSurvivesWhenTheRunIsKilledAfterAnyMutation() throws {
+  @Test func killingARunAfterEachHypervisorChangeInTurnLeavesExactlyTheChangesMadeSoFar() throws {
     for changes in 1...18 {
       let cluster = SimulatedCluster(seed: 4)
       let failure = #expect(throws: Simulation.Failure.self) {
@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func wrongHostKeyIsANonRetryableError() throws {
+  @Test func sshToASimulatedNodeWithTheWrongHostKeyFailsWithoutRetry() throws {
     let cluster = SimulatedCluster(seed: 2, faults: [.wrongHostKey(one.name)])
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: cluster) { try await SmallWorld.up($0, count: 1) }
@@ -86,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func violationReportedByAnObserverEndsTheRun() throws {
+  @Test func simulationAbortsWhenAnEventObserverReportsAViolation() throws {
     let cluster = SimulatedCluster(seed: 2)
     cluster.observe { event, world in
       if case .booting = event.kind, world.runningDomains.count > 1 { "two machines" } else { nil }
@@ -102,7 +102,7 @@ import Testing
     #expect(failure?.lastEvents.last?.contains("boots") == true)
   }
 
-  @Test func everySeedProducesADifferentSimulationDigest() throws {
+  @Test func differentSeedsProduceDifferentSimulatedEventSequences() throws {
     let digests = try TestSize.every(10, of: 1...100).map { try SmallWorld.digest(seed: $0) }
     #expect(Set(digests).count == digests.count)
   }

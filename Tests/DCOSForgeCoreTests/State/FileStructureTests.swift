@@ -66,7 +66,9 @@ import Testing
     #expect(found.damage?.summary == "the node image is \(text)")
   }
 
-  @Test func installerVersionEditionAndTruncationAreDetected() async throws {
+  @Test func installerFileRevealsItsVersionAndEditionAndIsReportedAsDamagedIfTruncated()
+    async throws
+  {
     let script = "#!/bin/bash\n# variant: ee\n: dcos-genconf.98026513dca295f990-0.tar\n#EOF#\n"
     let installer = Array(script.utf8) + (try await archive())
     let found = try await fetch(installer, as: .installer)
@@ -80,7 +82,8 @@ import Testing
   }
 
   @Test(arguments: ["-cf", "-czf"])
-  func nginxArchiveIsCheckedForTheConfiguredImageAndForTruncation(options: String) async throws {
+  func nginxArchiveIsRejectedIfItLacksTheConfiguredImageOrIsTruncated(options: String) async throws
+  {
     let bytes = try await archive(options)
     var spec = Samples.spec
     for (image, isThere) in [("nginx", true), ("nginx:1.25", false), ("sha256:00", true)] {
@@ -99,7 +102,8 @@ import Testing
     var files = Self.manifest
     files["c.json"] = #"{"architecture": "\#(name)"}"#
     let bytes = try await archive(of: files)
-    // The second fetch uses the cache.
+    // // The archive is fetched twice, so that the second result comes from dcosforge's cache of
+    // files.
     for _ in 1...2 {
       let summary = try await fetch(bytes, as: .nginxArchive).damage?.summary
       #expect(

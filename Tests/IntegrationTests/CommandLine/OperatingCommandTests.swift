@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test(.needs(.namespaces)) func repairWarnsButSucceedsWhenImageIsMissing() async throws {
+  @Test(.needs(.namespaces)) func repairWarnsButSucceedsWhenTheOSImageIsMissing() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let result = try await tool.runWithoutNetwork("repair", "--state-dir", "state")
@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(.needs(.root, .namespaces))
-  func destroyAndDisksDeleteCommandsWorkWhenStateDirectorysFileSystemIsFull() async throws {
+  func destroyAndDisksDeleteSucceedWhenTheStateDirectorysFileSystemIsFull() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let script = """

@@ -35,7 +35,8 @@ import Testing
     return try NodeReport(result, of: "", on: "").record(AttributeRecord.kind, of: "", on: "")
   }
 
-  @Test func replacingAttributesShutsDownAgentAndRemovesItsIDButKeepsItsResources() async throws {
+  @Test func replacingMesosAttributesStopsTheAgentAndRemovesItsIDButKeepsItsResources() async throws
+  {
     let domain = "etc/systemd/system/dcos-mesos-slave.service.d/fault-domain.conf"
     try node.write(domain, #"{"region":{"name":"a"},"zone":{"name":"a"}}"#)
     try node.write("data/meta/resources/resources.info", "volumes")
@@ -60,7 +61,7 @@ import Testing
     #expect(try node.takeCalls() == ["stop", "start"])
   }
 
-  @Test func addingAttributeKeepsAgentIDAndEditsEffectiveEnvironmentFile() async throws {
+  @Test func addingAMesosAttributeKeepsTheAgentIDAndEditsTheEnvironmentFileInEffect() async throws {
     try node.write("etc/mesosphere/mesos/agent.env", "MESOS_ATTRIBUTES=x:1\n")
     #expect(try await run(.extend, "x:1;y:$(reboot)"))
     #expect(try await record().configured == "x:1;y:$(reboot)")
@@ -89,7 +90,9 @@ import Testing
     #expect(try node.takeCalls() == ["stop \(units)", "start --no-block \(units)"])
   }
 
-  @Test func attributeChangeIsReportedAsPendingAfterBeginRequestUntilEndRequest() async throws {
+  @Test func mesosAttributeChangeIsReportedAsPendingFromWhenItBeginsUntilItIsMarkedFinished()
+    async throws
+  {
     var expected = AttributeRecord()
     expected.configured = "rack:r1"
     expected.pending = "rack"
@@ -101,7 +104,9 @@ import Testing
     #expect(try await record() == expected)
   }
 
-  @Test func scriptFailsWithoutStoppingAgentIfCurrentAttributesAreUnparsable() async throws {
+  @Test func attributeChangeFailsWithoutStoppingTheAgentIfItsCurrentAttributesAreUnparsable()
+    async throws
+  {
     try node.write(file, "MESOS_ATTRIBUTES=a:b;\\\nc:d\n")
     #expect(try await !run(.replace, "rack:r2"))
     #expect(try node.takeCalls().isEmpty)

@@ -23,6 +23,8 @@ import Testing
       "usr/local/sbin/df", "echo head; echo /dev/vda1 \(gibibytes << 20) 1 1 1% /")
   }
 
+  /// Runs the script that waits for cloud-init as if on `node`.
+  ///
   /// The default node is the one whose name matches the sandbox's hostname.
   private func wait(
     on node: NodeSpec = Samples.spec.nodes[1], limit: Int = 600, before: String = ""
@@ -39,11 +41,12 @@ import Testing
     try sandbox.write("run/cloud-init/result.json", String(decoding: data, as: UTF8.self))
   }
 
-  /// A failed module marks its stage's systemd unit as failed, but the later stages still run.
-  @Test func scriptKeepsWaitingForResultAfterEarlierStageFails() async throws {
+  /// A failed cloud-init module marks the systemd unit of its boot stage as failed, but cloud-init
+  /// still runs the later stages.
+  @Test func waitForCloudInitContinuesAfterOneOfItsEarlyBootStagesFails() async throws {
     try sandbox.unit("cloud-config", active: "failed")
     let result = #"{"v1": {"errors": []}}"#
-    // The result file appears only after the script has checked for it twice.
+    // // cloud-init's `result.json` appears only after the waiting script has checked for it twice.
     let report = try await wait(
       before: """
         sleep() {
@@ -67,7 +70,7 @@ import Testing
       ])
   }
 
-  @Test func recoverableErrorsAreReportedAsWarnings() async throws {
+  @Test func recoverableCloudInitErrorsAreReportedAsWarnings() async throws {
     try end()
     try sandbox.write(
       "run/cloud-init/status.json",
@@ -80,7 +83,7 @@ import Testing
       try await wait().warnings == ["cloud-init: recoverable error: Running module ntp failed"])
   }
 
-  @Test func hostnameOrGrowpartErrorIsFatalOnlyIfNameOrDiskSizeIsWrong() async throws {
+  @Test func cloudInitHostnameOrGrowpartErrorIsFatalOnlyIfTheNameOrDiskSizeIsWrong() async throws {
     try end(with: "('set-hostname', OSError())", "('growpart', OSError())")
     #expect(try await wait().warnings.count == 2)
     let name = await #expect(throws: ForgeError.self) { try await wait(on: Samples.spec.nodes[2]) }
@@ -96,7 +99,7 @@ import Testing
     #expect(try await wait().warnings.first?.hasSuffix("does the image have growpart?") == true)
   }
 
-  @Test func waitFailsOnTimeoutOrWhenFinalStageFails() async throws {
+  @Test func waitForCloudInitFailsOnTimeoutOrWhenItsFinalBootStageFails() async throws {
     let late = await #expect(throws: ForgeError.self) { try await wait(limit: 1) }
     #expect(late?.observed.contains("did not finish within") == true)
     try sandbox.unit("cloud-final", active: "failed")
@@ -105,7 +108,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func scriptDoesNotWaitWhenCloudInitIsDisabledOrAbsent(isAbsent: Bool) async throws {
+  func waitForCloudInitReturnsAtOnceWhenItIsDisabledOrAbsent(isAbsent: Bool) async throws {
     if isAbsent {
       try sandbox.remove("usr/local/sbin/cloud-init")
     } else {

@@ -31,14 +31,14 @@ import Testing
     try ServeReport(result, serving(), on: Samples.name("lxcm02"))
   }
 
-  /// Returns shell code that runs `script` first, so that its container still exists during the run
-  /// under test.
+  /// Returns shell code that runs `script` as a setup step, so that the nginx container that it
+  /// starts still exists when the script under test runs.
   private func first(_ script: String) throws -> String {
     try sandbox.node.write("var/stub/first", script)
     return "bash /var/stub/first </dev/null >/var/stub/first.out 2>&1 || exit 96\n"
   }
 
-  @Test func serveLoadsImageFromArchiveAndStartsContainer() async throws {
+  @Test func startingNginxLoadsItsImageFromTheArchiveAndRunsTheContainer() async throws {
     let report = try read(await sandbox.node.run(script()))
     #expect(report.reason == "the container does not exist")
     #expect(report.installer == SHA256Sum(hashing: Array("echo install\n".utf8)))
@@ -46,8 +46,8 @@ import Testing
     #expect(calls.contains("docker load -i") && calls.contains("docker run -d"))
   }
 
-  /// The files must not be reachable through the bootstrap node's other networks.
-  @Test func containerListensOnlyOnNodesClusterAddress() async throws {
+  /// DC/OS's installation files must not be reachable through the bootstrap node's other networks.
+  @Test func nginxContainerListensOnlyOnTheBootstrapNodesClusterAddress() async throws {
     let result = try await sandbox.node.run(
       """
       for address in 10.1.1.49 127.0.0.1; do
@@ -57,7 +57,7 @@ import Testing
     #expect(result.standardOutput == "echo install\nstatus 7\n")
   }
 
-  @Test func serveLeavesWorkingContainerUnchanged() async throws {
+  @Test func startingNginxAgainLeavesAWorkingContainerUnchanged() async throws {
     let result = try await sandbox.node.run(
       script(), before: first(script()) + ": >/var/stub/calls")
     #expect(try !read(result).changed)
@@ -87,19 +87,19 @@ import Testing
       "the container is not running"
     ),
   ])
-  func serveRecreatesStoppedOrMisconfiguredContainerAndReportsReason(
+  func stoppedOrMisconfiguredNginxContainerIsRecreatedAndTheReasonIsReported(
     _ change: String, _ reason: String
   ) async throws {
     let result = try await sandbox.node.run(script(), before: first(script()) + change)
     #expect(try read(result).reason == reason)
   }
 
-  @Test func serveRecreatesContainerWhenPortChanges() async throws {
+  @Test func nginxContainerIsRecreatedWhenItsPortChanges() async throws {
     let result = try await sandbox.node.run(script(port: 8001), before: first(script()))
     #expect(try read(result).reason == "the container is published at 10.1.1.49:8000")
   }
 
-  @Test func serveReportsMissingImageBusyPortAndMissingFiles() async throws {
+  @Test func startingNginxReportsAMissingImageABusyPortAndMissingDCOSFiles() async throws {
     func fault(_ script: String, before: String = "") async throws -> ForgeError {
       let result = try await sandbox.node.run(script, before: before)
       return try #require(throws: ForgeError.self) { try read(result) }
@@ -117,8 +117,9 @@ import Testing
     #expect(try await fault(script()).summary == "no generated DC/OS files to serve")
   }
 
-  /// Another server responds on the port, so a successful HTTP status is not enough.
-  @Test func serveFailsWhenPortReturnsDifferentInstallScript() async throws {
+  /// Another web server responds on nginx's port, so a successful HTTP status does not prove that
+  /// the right files are served.
+  @Test func startingNginxFailsWhenItsPortServesADifferentDCOSInstallScript() async throws {
     try sandbox.node.write("tmp/other/dcos_install.sh", "echo other\n")
     let result = try await sandbox.node.run(
       script(),
@@ -145,14 +146,14 @@ import Testing
     try sandbox.node.write("var/stub/served/bootstrap/7120a.bootstrap.tar.xz", "archive")
   }
 
-  @Test func fetchReportsBootstrapIDAndSizesOfServedFiles() async throws {
+  @Test func bootstrapURLCheckReportsTheBootstrapIDAndTheSizesOfTheServedFiles() async throws {
     try release()
     let report = try await fetch(before: InstallSandbox.serve("/var/stub/served"))
     #expect(report.bootstrapID == "7120a" && report.archiveBytes == 7)
     #expect(report.installerBytes == 60)
   }
 
-  @Test func fetchErrorsExplainWrongDocumentRootStoppedServerMissingArchiveAndWrongURL()
+  @Test func bootstrapURLCheckExplainsWrongDocumentRootStoppedServerMissingArchiveAndWrongURL()
     async throws
   {
     try release()

@@ -50,7 +50,7 @@ import Testing
     #expect(sandbox.read("etc/chrony.conf")?.hasPrefix(Self.image) == true)
   }
 
-  @Test func factsReportWhetherTimeServersMatchSettings() async throws {
+  @Test func nodeReportsWhetherItsChronyServersMatchTheConfiguredOnes() async throws {
     let sandbox = try PrepareFixtures.sandbox()
     try sandbox.unit("chronyd", active: "active", file: "enabled")
     let old = TimeSettings(servers: ["10.1.1.8"])
@@ -94,7 +94,7 @@ import Testing
     #expect(text.contains("\nrestrict 10.1.1.0 mask 255.255.255.0 nomodify notrap\n"))
   }
 
-  @Test func scriptInstallsMissingChronyAndFailsIfPackageIsUnavailable() async throws {
+  @Test func timeSetupInstallsMissingChronyAndFailsIfThePackageIsUnavailable() async throws {
     let sandbox = try NodeSandbox()
     #expect(
       try await configure(sandbox, TimeSettings(servers: ["10.1.1.8"])).contains(

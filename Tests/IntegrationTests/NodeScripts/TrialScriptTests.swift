@@ -46,7 +46,8 @@ import Testing
     return try TrialReport(result, on: Samples.name("lxzk01"))
   }
 
-  @Test func launchingAndDeletingMarathonTestAppsIsIdempotent() async throws {
+  @Test func launchingOrDeletingDcosforgesMarathonTestAppsTwiceHasTheSameEffectAsOnce() async throws
+  {
     for _ in 1...2 {
       let report = try await run(.launch([id: "it's"], hasVolumes: false))
       #expect(report.apps?.map(\.id) == [id] && sandbox.node.read(program) != nil)
@@ -57,7 +58,9 @@ import Testing
     }
   }
 
-  @Test func afterRebootCleanupUnitDeletesThisRunsMarathonTestAppsAndNoOthers() async throws {
+  @Test func afterARebootASystemdUnitDeletesTheTestAppsThatDcosforgeLeftInMarathonAndNoOthers()
+    async throws
+  {
     let others = #"{"a": {"id": "/web"}, "b": {"id": "/dcosforge-trial-up-12-0"}}"#
     try sandbox.node.write("var/stub/apps", others)
     let report = try await run(.launch([id: "a"], hasVolumes: true))

@@ -61,7 +61,7 @@ package struct Event: Hashable, Sendable {
 ///
 /// Each record is one line of the journal or of `--output json`.
 package struct EventRecord: Codable, Hashable, Sendable {
-  /// This is the version of the record format.
+  /// This is the version of the JSON format of the journal's records.
   package var schema = 1
   /// The time is in ISO 8601 format, in UTC, with milliseconds.
   package var time: String
@@ -81,13 +81,12 @@ package struct EventRecord: Codable, Hashable, Sendable {
   /// This is the name of the step's hypervisor, and is set only if the cluster has several
   /// hypervisors.
   package var hypervisor: String?
-  /// Attempts are numbered from 1.
+  /// This is the number of the step's attempt, starting at 1.
   package var attempt: Int?
-  /// This is the step's timeout.
   package var limitMilliseconds: Int64?
   /// Lists the steps that this step waited for before it started.
   package var after: [String]?
-  /// The outcome is one of `changed`, `unchanged`, `failed`, `skipped` and `stopped`.
+  /// This is how the step ended: `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
   package var outcome: String?
   /// Describes what the step did, observed or is waiting for.
   package var detail: String?
@@ -107,7 +106,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
   /// Encodes a ``ForgeError`` in a journal record.
   package struct Failure: Codable, Hashable, Sendable {
     package var category: String
-    /// The disposition says whether a retry can succeed.
+    /// This says whether a retry can succeed: `retry`, `replan`, `afterFix` or `final`.
     package var disposition: String
     package var summary: String
     /// Names the node, file or other object that the failed operation acted on.

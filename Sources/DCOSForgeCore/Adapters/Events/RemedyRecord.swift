@@ -6,7 +6,8 @@ import ForgePlanning
 ///
 /// Fields that do not apply to the remedy are omitted.
 package struct RemedyRecord: Codable, Hashable, Sendable {
-  /// The action is one of `run`, `retry`, `revert`, `edit`, `external` and `fix`.
+  /// This is the kind of remedy that is suggested to the operator: `run`, `retry`, `revert`,
+  /// `edit`, `external` or `fix`.
   package var action: String
   /// This ID identifies an action outside dcosforge or an entry in the catalog of known faults, and
   /// can be passed to `dcosforge explain`.

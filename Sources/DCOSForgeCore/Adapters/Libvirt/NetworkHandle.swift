@@ -77,9 +77,9 @@ struct NetworkHandle: ~Copyable {
 
   /// These sections of a running network's definition can be changed without a restart.
   enum Section {
-    /// This section lists the static DHCP addresses.
+    /// This section of a libvirt network's XML lists the static DHCP addresses.
     case dhcpHost
-    /// This section lists the DNS host names.
+    /// This section of a libvirt network's XML lists the DNS host names.
     case dnsHost
 
     fileprivate var number: virNetworkUpdateSection {

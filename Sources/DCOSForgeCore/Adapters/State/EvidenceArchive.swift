@@ -63,7 +63,8 @@ extension StateDirectory {
   /// The diagnostic bundles of this many failed runs are kept.
   static let keptEvidence = 5
 
-  /// The last run is searched for in this many bytes at the end of the journal.
+  /// At most this many bytes at the end of dcosforge's journal are searched for the records of the
+  /// last run.
   private static let lastRunLimit = 16 << 20
 
   /// The diagnostic bundles of failed runs are stored in this directory.

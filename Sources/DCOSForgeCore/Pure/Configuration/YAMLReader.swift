@@ -17,9 +17,9 @@ package struct YAMLReader: Sendable {
     ///
     /// libyaml's running time grows with the square of the depth.
     package var depth = 64
-    /// This limits the number of nodes before aliases are expanded.
+    /// This limits the number of YAML nodes before aliases are expanded.
     package var nodes = 100_000
-    /// This limits the number of nodes after all aliases are expanded.
+    /// This limits the number of YAML nodes after all aliases are expanded.
     package var expandedNodes = 200_000
     /// This limits the total size of scalars and tags after all aliases and tag prefixes are
     /// expanded.

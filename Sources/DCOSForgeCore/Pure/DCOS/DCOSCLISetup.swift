@@ -26,7 +26,7 @@ package struct DCOSCLISetup: Hashable, Sendable {
     return ["dcos", "cluster", "setup", url] + (requiresLogin ? ["--insecure"] : []) + options
   }
 
-  /// Returns the warnings to show to the operator before the command runs.
+  /// Returns the warnings to show to the operator before `dcos cluster setup` runs.
   package var notes: [String] {
     requiresLogin
       ? [

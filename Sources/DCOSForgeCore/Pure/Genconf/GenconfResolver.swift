@@ -24,7 +24,7 @@ struct GenconfResolver {
     var message: String
     /// This text says how to fix the error, and is empty if no fix is known.
     var fix: String
-    /// For a conflict between values, this lists all the parameters involved.
+    /// If the error is a conflict between values, this lists all the parameters involved.
     var shared: [String] = []
   }
 

@@ -73,8 +73,9 @@ extension ShippedGenconf {
     return files
   }
 
-  /// Returns true if a genconf file still has a placeholder or note from ``starter``, which shows
-  /// that `init` wrote it, even if it was edited since.
+  /// Returns true if `init` wrote this genconf file, even if it was edited since.
+  ///
+  /// Such a file still has a placeholder or comment that refers to the cluster file.
   package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
     [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
   }

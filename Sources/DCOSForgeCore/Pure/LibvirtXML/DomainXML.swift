@@ -12,11 +12,8 @@ package enum DomainXML {
   /// Disks are attached as files instead of pool volumes, because libvirt's AppArmor helper does
   /// not resolve volumes and QEMU would be denied access.
   package struct Paths: Hashable, Sendable {
-    /// This is the path of the system disk.
     var disk: String
-    /// This is the path of the cloud-init seed image.
     var seed: String
-    /// This is the path of the serial console's log file.
     var console: String?
     /// The data disk paths are in the order of ``DomainDefinition/dataVolumes``.
     var data: [String]
@@ -245,8 +242,8 @@ package enum DomainXML {
     metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
     let pending = root["pending"]?.split(separator: " ") ?? []
     metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
-    // dcosforge up to 0.3.0 writes the single flag `wipe` for these two states, and erases the
-    // disks of any VM that has that flag.
+    // // dcosforge up to 0.3.0 writes the single flag `wipe` for both `replacement` and `wiping`,
+    // and erases the disks of any VM that has that flag.
     if pending.contains("wipe") { metadata.pending.formUnion([.replacement, .wiping]) }
     return metadata
   }

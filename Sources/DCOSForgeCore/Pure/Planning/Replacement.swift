@@ -5,8 +5,8 @@ package import ForgeModel
 /// It starts with the nodes that `wipe` names. `up` and `repair` add the nodes with broken VMs.
 package struct Replacement: Hashable, Sendable {
   package var nodes: Set<NodeName>
-  /// This becomes true once the replacement has been written to the VMs' metadata and to the state
-  /// directory.
+  /// This becomes true once the decision to replace the nodes' VMs has been written to the VMs'
+  /// metadata and to the state directory.
   package var isCommitted = false
 
   package init(for request: Request) { nodes = Set(request.wiping) }

@@ -32,10 +32,12 @@ struct KnownSecrets: Sendable {
     Int(truncatingIfNeeded: (window &* 0x9E37_79B9_7F4A_7C15) &>> 52)
   }
 
-  /// A known secret consists only of these base64 characters.
+  /// Secrets whose exact text is known, such as the lines of a private key, consist only of these
+  /// base64 characters.
   private static let word = ByteSet(ByteSet.letters + ByteSet.digits + "+/=")
 
-  /// Appends `bytes[part]` to `shown`, with each known secret replaced by the placeholder.
+  /// Appends `bytes[part]` to `shown`, with each of the cluster's own secrets replaced by the
+  /// redaction placeholder.
   func append(_ part: Range<Int>, of bytes: [UInt8], to shown: inout [UInt8]) {
     guard !secrets.isEmpty else {
       shown += bytes[part]

@@ -4,23 +4,25 @@ enum OpenSecret: Sendable {
   ///
   /// They are redacted only for a private key.
   case key(isPrivate: Bool)
-  /// The secret continues on the lines that are indented more deeply than `indent`.
+  /// The secret continues on the following lines that are indented more deeply than `indent`.
   case block(indent: Int)
-  /// The secret continues until the closing triple quote, but for at most `lines` lines.
+  /// The secret is a triple-quoted string that continues until its closing quotes, but for at most
+  /// `lines` lines.
   case text(quote: UInt8, lines: Int)
   /// The whole next line is the secret.
   case line
-  /// The secret is the content of a `value` key within the next `lines` lines.
+  /// A secret's name was seen, and the secret itself is the content of a `value` key within the
+  /// next `lines` lines.
   case value(lines: Int)
 }
 
-/// The extent determines where an unquoted value ends.
+/// This determines where an unquoted secret value ends.
 enum ValueExtent {
-  /// The value ends at whitespace, or where the next value starts.
+  /// The secret value ends at whitespace, or where the next value starts.
   case word
-  /// The value is an item of a list, and ends only where the next value starts.
+  /// The secret value is an item of a list, and ends only where the next item starts.
   case item
-  /// The value extends to the end of the string that encloses it.
+  /// The secret value extends to the end of the string that encloses it.
   case text
   case line
 }
@@ -40,26 +42,29 @@ struct SecretScanner {
   let end: Int
   /// The secrets are sorted by their position in the line.
   private(set) var secrets: [Secret] = []
-  /// This is set if the last secret continues on the following lines.
+  /// This describes how the line's last secret continues on the following lines, or is nil if it
+  /// does not.
   private(set) var open: OpenSecret?
   /// This is true if the line ends a private key that started on an earlier line.
   private(set) var endsKey = false
 
-  /// A private key starts at this index and has not ended yet.
+  /// This is the index in the line at which a private key starts whose end has not been found yet.
   private var keyStart: Int?
-  /// This is the number of lines, including the current one, in which the value of a secret that
-  /// was already named may still appear.
+  /// After a secret's name, such as `password`, this counts the lines in which its value may still
+  /// appear, including the current line.
   private var valueLines: Int
   /// This is true if the next `>` closes the start tag of an XML element that contains a secret.
   private var isInElement = false
-  /// This is true once the rest of the line is known to contain no `<`.
+  /// This is true once the rest of the line is known to contain no `<`, so that it need not be
+  /// searched for XML elements again.
   private var hasNoElements = false
   /// The search for a URL's `@` has already covered the line up to this index.
   private var searchedForAtSignUpTo = 0
-  /// This is the most recently seen program that accepts a secret in a short option.
+  /// This is the last program named on the line that takes a secret in a short option, as `mysql
+  /// -p` does.
   private var program: SecretNames.Meaning?
 
-  /// Scans a line, which must not include its log prefix.
+  /// Finds the secrets in one line, which must not include its log prefix.
   init(_ bytes: [UInt8], _ line: Range<Int>, valueLines: Int) {
     self.bytes = bytes
     start = line.lowerBound
@@ -155,8 +160,8 @@ struct SecretScanner {
     return stop
   }
 
-  /// This is the letter of the short option in which the most recently seen program accepts a
-  /// secret.
+  /// This is the letter of the option that takes a secret in the last program named on the line,
+  /// such as `p` for `mysql`.
   private var secretOption: UInt8? {
     switch program {
     case .login: UInt8(ascii: "p")
@@ -218,7 +223,8 @@ struct SecretScanner {
     isInElement = false
     valueLines = 0
     let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
-    // A name at the start of the line is treated like a key in a configuration file.
+    // // A secret's name at the start of the line is treated like a key in a configuration file,
+    // whose value is the rest of the line.
     let isFirstInLine = bytes[start..<name.lowerBound].last { !Self.lead.contains($0) } == nil
     guard value < end else {
       if isFirstInLine { open = isOption ? .line : .block(indent: indent) }
@@ -340,7 +346,10 @@ struct SecretScanner {
     return host
   }
 
-  /// Records that the start tag of an XML element has the name of a secret.
+  /// Checks whether a secret's name, such as `password`, is the name of an XML start tag, so that
+  /// the element's content can be redacted later.
+  ///
+  /// Returns the index after the name.
   private mutating func readStart(ofElement name: Range<Int>) -> Int {
     let stop = name.upperBound
     if name.lowerBound > start, Self.beforeElement.contains(bytes[name.lowerBound - 1]),

@@ -52,7 +52,8 @@ package final class SimulatedCluster: Sendable {
   // MARK: adapters for operations
 
   package var clock: any ForgeClock { virtualClock }
-  /// This hypervisor connection is valid only during the current run.
+  /// This connection to the simulated hypervisor is valid only until the current dcosforge run
+  /// ends.
   package var hypervisor: any Hypervisor {
     SimulatedHypervisor(cluster: self, run: read { $0.run })
   }
@@ -65,7 +66,8 @@ package final class SimulatedCluster: Sendable {
         ($0.name, SimulatedHypervisor(cluster: self, run: run, name: $0.name))
       })
   }
-  /// This shell can log in to every node, and is valid only during the current run.
+  /// This simulated SSH client can log in to every node, and is valid only during the current
+  /// dcosforge run.
   package var shell: any RemoteShell { SimulatedShell(cluster: self, run: read { $0.run }) }
 
   /// Returns a shell for the current run that can log in only to the nodes that authorize this key.
@@ -122,7 +124,8 @@ package final class SimulatedCluster: Sendable {
     change { $0.domains[record.uuid] = SimulatedWorld.Domain(record: record) }
   }
 
-  /// Boots the existing machines of the cluster file, and authorizes the Ed25519 `keys` on them.
+  /// Boots the machines that the cluster file lists as already existing, and authorizes the Ed25519
+  /// `keys` on them.
   ///
   /// If `areAdopted` is true, the machines already record that they belong to the cluster.
   package func startExistingMachines(

@@ -29,7 +29,7 @@ import Testing
     HTTPResult(url: "http://\(address):5050/master/slaves", text: text)
   }
 
-  @Test func agentHasJoinedWhenTheLeaderListsItAsActive() throws {
+  @Test func agentCountsAsJoinedWhenTheMesosLeaderListsItAsActive() throws {
     let listing = try read(at: leader, slaves: answer(from: leader))
     #expect(listing.agents?.count == 3)
     guard case .joined(let evidence) = listing.standing(of: agent) else {
@@ -84,7 +84,7 @@ import Testing
     #expect(evidence.contains("b-S1"))
   }
 
-  @Test func reportHasNoAgentListWithoutAValidResponseFromTheLeader() throws {
+  @Test func agentListIsUnavailableWithoutAValidResponseFromTheMesosLeader() throws {
     let unled = try read(
       at: follower,
       slaves: HTTPResult(http: 503, url: "http://10.1.1.49:5050/master/slaves"))

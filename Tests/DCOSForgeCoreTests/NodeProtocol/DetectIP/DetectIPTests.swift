@@ -22,7 +22,7 @@ import Testing
     ).findings(planned: planned)
   }
 
-  @Test func scriptThatPrintsTheNodesAddressHasNoFindings() {
+  @Test func ipDetectThatPrintsTheNodesAddressPassesValidation() {
     #expect(findings("10.1.1.49\n") == [])
     #expect(findings("10.1.1.49") == [])
   }
@@ -35,12 +35,14 @@ import Testing
     ("10.1.1.049\n", "not a valid IPv4 address"), ("10.1.1.49/24\n", "not a valid IPv4 address"),
     ("lxzk01\n", "not a valid IPv4 address"), ("fe80::1\n", "not a valid IPv4 address"),
   ])
-  func wrongOutputProducesAFindingThatNamesTheProblem(_ output: String, _ words: String) {
+  func wrongOutputOfIPDetectIsReportedWithAMessageThatNamesTheProblem(
+    _ output: String, _ words: String
+  ) {
     let found = findings(output)
     #expect(found.count == 1 && found[0].contains(words), "\(found)")
   }
 
-  @Test func errorOutputFailureTimeoutAndWrongMasterAddressProduceFindings() {
+  @Test func ipDetectThatWritesToStderrFailsTimesOutOrPrintsAWrongMasterAddressIsReported() {
     #expect(findings("10.1.1.49\n", stderr: "warning\n").first?.contains("standard error") == true)
     #expect(findings("", status: 3).first == "the script exited with status 3")
     #expect(findings("", status: 124, milliseconds: 10_000).first?.contains("timed out") == true)
@@ -52,8 +54,8 @@ import Testing
     #expect(other.first?.contains("master_list") == true)
   }
 
-  /// Status 124 means a timeout, which on a busy node does not show that the script is wrong.
-  @Test func timedOutScriptIsRetried() {
+  /// Exit status 124 means a timeout, which on a busy node does not show that `ip-detect` is wrong.
+  @Test func ipDetectThatOnlyTimesOutProducesARetryableError() {
     func failure(_ statuses: Int...) -> ForgeError? {
       let runs = statuses.map { status in
         DetectIPReport.Record(
@@ -72,7 +74,7 @@ import Testing
     #expect(failure(124, 124, 3)?.disposition == .afterFix)
   }
 
-  @Test func outputThatVariesBetweenRunsIsAFindingButASlowFirstRunIsNot() {
+  @Test func ipDetectWhoseOutputVariesBetweenRunsIsReportedButASlowFirstRunIsNot() {
     let changing = [planned.description, "10.1.1.50"].map {
       DetectIPReport.Record(status: 0, milliseconds: 9, stdout: Array("\($0)\n".utf8))
     }
@@ -93,16 +95,16 @@ import Testing
     ("\u{feff}#!/bin/bash\n", "byte order mark"),
     ("#!/bin/bash\n\0", "NUL"),
   ])
-  func emptyScriptOrBadShebangOrNULByteProducesAFinding(_ text: String, _ words: String) {
+  func ipDetectThatIsEmptyOrHasABadShebangOrANULByteIsReported(_ text: String, _ words: String) {
     #expect(IPDetectScript.findings(Array(text.utf8)).contains { $0.contains(words) })
   }
 
-  @Test func placeholderDetectionIgnoresCommentsAndRedirections() {
+  @Test func unfilledPlaceholderInIPDetectIsFoundButCommentsAndRedirectionsAreIgnored() {
     #expect(IPDetectScript.placeholder(in: Array("ip a s <interface>".utf8)) == "<interface>")
     #expect(IPDetectScript.placeholder(in: Array("cat <in >out # <interface>".utf8)) == nil)
   }
 
-  @Test func invalidUTF8ProducesAFindingAndValidScriptsDoNot() {
+  @Test func ipDetectWithInvalidUTF8IsReportedButValidScriptsAreNot() {
     #expect(
       IPDetectScript.findings(Array("#!/bin/sh\n".utf8) + [0xFF]).contains {
         $0.contains("ASCII")

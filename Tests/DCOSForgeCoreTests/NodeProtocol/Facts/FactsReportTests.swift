@@ -14,7 +14,7 @@ import Testing
     .installed(.publicAgent),
     .broken("left over: /opt/mesosphere"),
   ])
-  func factsRoundTripThroughScriptOutput(_ state: DCOSState) throws {
+  func nodeFactsAreUnchangedAfterBeingPrintedAndParsedAgain(_ state: DCOSState) throws {
     var facts = FactsReport(
       hostname: "lxzk01", prerequisites: [PrerequisiteRecord(item: "docker", state: .missing)],
       clock: ClockRecord(isSynchronised: true, errorMilliseconds: 1.25, source: "chronyd"),
@@ -24,14 +24,14 @@ import Testing
     #expect(try FactsReport(result, on: node) == facts)
   }
 
-  @Test func outputWithMissingRecordsIsRejected() throws {
+  @Test func factsFromANodeAreRejectedIfRequiredLinesAreMissing() throws {
     let clock = ClockRecord(isSynchronised: false, errorMilliseconds: nil, source: "nothing")
     let result = CommandResult(status: .exited(0), standardOutput: ClockRecord.text(clock))
     #expect(throws: ForgeError.self) { try FactsReport(result, on: node) }
     #expect(try ClockRecord(result, on: node) == clock)
   }
 
-  @Test func installationWithoutExactlyOneKnownRoleIsBroken() throws {
+  @Test func dcosInstallationThatDoesNotHaveExactlyOneKnownNodeRoleIsReportedAsBroken() throws {
     for roles in ["", "master slave", "minuteman"] {
       let state = try InstallationRecord(state: "installed", roles: roles).state(on: "lxzk01")
       guard case .broken = state else {

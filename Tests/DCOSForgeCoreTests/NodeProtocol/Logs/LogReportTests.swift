@@ -16,7 +16,7 @@ import Testing
     entries: [LogEntry], reading: LogReport
   ) { LogReport.entries(in: text, of: Self.node, container: container) }
 
-  @Test func entriesReceivedNewestFirstAreReturnedOldestFirst() throws {
+  @Test func logEntriesReceivedNewestFirstAreReturnedOldestFirst() throws {
     let (entries, reading) = read(
       Self.head
         + SampleOutput.entry(
@@ -44,7 +44,7 @@ import Testing
     #expect(read(SampleOutput.entry(5, json)).entries.map(\.message) == [text])
   }
 
-  @Test func entryWithoutMessageOrUnitIsStillParsed() {
+  @Test func journaldEntryWithoutAMessageOrUnitIsStillParsed() {
     let (entries, _) = read(
       #"{"__CURSOR":"c","__REALTIME_TIMESTAMP":"7","SYSLOG_IDENTIFIER":"kernel","_PID":null}"#
         + "\n")
@@ -64,7 +64,7 @@ import Testing
     #expect(read(text).entries.map(\.unit) == ["dcos-net.service"])
   }
 
-  @Test func truncatedAndInvalidLinesAreSkipped() {
+  @Test func truncatedAndInvalidLogLinesAreSkipped() {
     let whole = SampleOutput.entry(2, #""whole""#)
     for torn in [
       String(whole.dropLast(20)) + "\n", "warning: something\n", "{}\n", "{\"MESSAGE\":\"x\"}\n",
@@ -76,7 +76,8 @@ import Testing
     #expect(entries.count == 1 && !reading.isComplete)
   }
 
-  @Test(arguments: [1, 2, 3, 7, 64, 1000]) func parserHandlesInputSplitAtAnyChunkBoundary(
+  @Test(arguments: [1, 2, 3, 7, 64, 1000])
+  func logIsParsedIdenticallyWhereverItsBytesAreSplitIntoChunks(
     _ size: Int
   ) {
     let text =
@@ -91,7 +92,7 @@ import Testing
   }
 
   /// An overlong line must not use more memory than the limit or affect the next entry.
-  @Test func lineOverTheLengthLimitIsDropped() {
+  @Test func logLineOverTheLengthLimitIsDropped() {
     var reading = LogReport(Self.node)
     let chunk = [UInt8](repeating: UInt8(ascii: "x"), count: LogReport.lengthLimit / 2)
     for _ in 1...5 { #expect(reading.feed(chunk).isEmpty) }
@@ -102,7 +103,7 @@ import Testing
   }
 
   @Test(arguments: [(0, false, 0), (141, true, 0), (1, false, 1), (124, false, 1), (127, false, 1)])
-  func exitStatusOfLogSourceIsReportedAsTruncationOrError(
+  func exitStatusOfTheLogCommandMarksTheLogAsTruncatedOrFailed(
     _ status: Int, _ isTruncated: Bool, _ faults: Int
   ) {
     let (_, reading) = read(Self.head + Self.source(status) + NodeReport.end)
@@ -122,9 +123,9 @@ import Testing
     #expect(entries[0].cursor == "2024-01-01T00:00:00.123456789Z")
   }
 
-  /// A logged message cannot forge one of the script's records, because it stays inside the
-  /// journal's JSON object.
-  @Test func messageThatLooksLikeAnEndRecordDoesNotEndTheReport() {
+  /// A logged message cannot forge the marker that ends a node's log output, because it stays
+  /// inside journald's JSON object.
+  @Test func logMessageThatLooksLikeTheEndMarkerDoesNotTruncateTheParsedLog() {
     let (entries, reading) = read(SampleOutput.entry(1, #""{\"record\":\"end\"}""#))
     #expect(entries.count == 1 && !reading.isComplete)
   }

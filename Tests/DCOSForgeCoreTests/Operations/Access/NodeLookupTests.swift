@@ -42,12 +42,12 @@ import Testing
     "", " ,", "and", "10.1.1.8/29", "jo@lxb001", "lxb001.example.com", "lxb001 and 2 more",
     "lxb00[1", "lxb001:lxb002", "ab-S9", "ab-S1",
   ])
-  func unknownOrAmbiguousNodeReferenceIsAnError(_ text: String) async {
+  func nameThatMatchesNoNodeOrSeveralNodesIsAnError(_ text: String) async {
     let error = await #expect(throws: ForgeError.self) { try await names(text) }
     #expect(error?.category == .configuration)
   }
 
-  @Test func destructiveCommandRejectsHostnameThatMeansAllMasters() async {
+  @Test func destructiveCommandRejectsMasterDotMesosBecauseItNamesAllMasters() async {
     await #expect(throws: ForgeError.self) { try await names("master.mesos:5050", erasing: true) }
   }
 

@@ -82,7 +82,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func restoreResumesAfterDcosforgeIsKilledAfterAnyMutation(rebooting: Bool) throws {
+  func restoreResumesAfterDcosforgeIsKilledAtAnyChangeToTheCluster(rebooting: Bool) throws {
     let whole = cluster()
     #expect(try restore(on: whole).status == .success)
     expectRestored(whole)
@@ -208,7 +208,7 @@ import Testing
     ("simulated", true, "S-10.1.1.13", false), ("lost", true, "S-10.1.1.13", true),
     ("lost", true, "of another cluster", false), ("lost", false, "S-10.1.1.13", false),
   ])
-  mutating func overlayNetworkStateIsRestoredOnlyOntoNewMastersThatServeTheOriginalAgents(
+  mutating func overlayNetworkStateIsRestoredOnlyWhenMastersWereReplacedButTheAgentsWereKept(
     id: String, hasOverlay: Bool, agent: String, isRestored: Bool
   ) throws {
     backup.clusterID = id

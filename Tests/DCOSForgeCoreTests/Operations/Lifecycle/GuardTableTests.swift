@@ -14,9 +14,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests plan every kind of request in the situation that each guard protects against.
+/// These tests check which safety checks (guards) refuse which commands, by planning every kind of
+/// request in the dangerous situation that each guard protects against.
 @Suite(.limited(.cpu)) struct GuardTableTests {
-  /// Returns the guards that must apply to `action`.
+  /// Returns the safety checks (guards) that must be able to refuse `action`.
   ///
   /// The switch is exhaustive, so a new kind of request does not compile until it is listed here.
   private func guards(of action: Request.Action) -> Set<Guard> {
@@ -60,9 +61,9 @@ import Testing
       + phases.map { .snapshot($0, name: "a") }
   }
 
-  /// Creates the situation that the guard protects against.
+  /// Creates the dangerous situation that the safety check `kind` protects against.
   ///
-  /// Returns the nodes that the request should name, and a list of phrases. A refusal by this guard
+  /// Returns the nodes that the request should name, and a list of phrases. A refusal by this check
   /// must contain one of those phrases.
   private func setUpHazard(
     _ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster
@@ -110,7 +111,8 @@ import Testing
     }
   }
 
-  @Test(arguments: Guard.allCases) func eachGuardRefusesExactlyTheRequestsListedForIt(_ kind: Guard)
+  @Test(arguments: Guard.allCases)
+  func eachSafetyCheckRefusesExactlyTheKindsOfRequestThatItIsExpectedTo(_ kind: Guard)
     throws
   {
     var spec = Samples.spec(on: 3)

@@ -10,11 +10,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover prepared layers, which are disk images that already contain a node's
+/// These tests cover preinstalled disk images (prepared layers), which already contain DC/OS's
 /// prerequisites.
 ///
-/// A layer is created by `wipe`, or by an `up` that can prepare only a few nodes at a time. Every
-/// VM created later uses it as a backing volume.
+/// Such an image is built by `wipe`, or by an `up` that can set up only a few nodes at a time.
+/// Every VM created later uses it as a backing volume.
 @Suite(.limited(.cpu)) struct PreparedLayerTests {
   private static let agent = Samples.name("lxb001")
 
@@ -36,7 +36,7 @@ import Testing
 
   // MARK: layer names
 
-  @Test func preparedImageNameChangesWithItsContentsButNotWithNodeIdentity() throws {
+  @Test func preinstalledDiskImageNameChangesWithItsContentsButNotWithNodeIdentity() throws {
     let wanted = Samples.wanted()
     let nodes = wanted.spec.nodes
     func key(_ wanted: WantedCluster, _ index: Int = 4) -> String {
@@ -61,7 +61,8 @@ import Testing
       keys.append(key(other))
     }
     #expect(Set(keys).count == changes.count + 1)
-    // A node's address and generation do not affect the name of its prepared image.
+    // // A node's address and wipe counter (`generation`) do not affect the name of its
+    // preinstalled disk image.
     var same = wanted
     same.spec.nodes[4].address = Samples.address("10.1.1.77")
     same.keys.hosts[Self.agent]?.generation = 7
@@ -73,7 +74,8 @@ import Testing
     ("prepared-0123456789abcdef", false), ("prepared-1.qcow2", false),
     ("prepared-0123456789abcdeg.qcow2", false), ("0123456789abcdef.qcow2", false),
   ])
-  func preparedImageVolumesAreRecognizedByName(_ name: String, _ isLayer: Bool) {
+  func preinstalledDiskImagesAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool)
+  {
     #expect(PreparedLayer.owns(name) == isLayer)
   }
 
@@ -95,7 +97,7 @@ import Testing
       .filter { $0.kind == .preparedLayer }
   }
 
-  @Test func wipePlansToBuildEachMissingOrIncompletePreparedImageOnce() {
+  @Test func wipePlansToBuildEachMissingOrIncompletePreinstalledDiskImageOnce() {
     let blueprint = Blueprint(Samples.wanted())
     let layer = blueprint.layer(blueprint.wanted.spec.nodes[4])
     let first = StepID(.preparedLayer, Self.agent)
@@ -109,9 +111,9 @@ import Testing
     }
   }
 
-  /// The VM that began to build the prepared image may still be running on the disk that a new
-  /// build would recreate.
-  @Test func preparedImageIsNotPlannedWhileAnotherVMHasNotFinishedBuildingIt() {
+  /// The VM that began to build the preinstalled disk image may still be running on the disk that a
+  /// new build would recreate.
+  @Test func preinstalledDiskImageIsNotBuiltWhileAnotherVMsBuildOfItIsUnfinished() {
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
@@ -120,14 +122,14 @@ import Testing
     }
   }
 
-  @Test func upPlansNoPreparedImageForASmallInstaller() {
+  @Test func upBuildsNoPreinstalledDiskImageWhenTheDCOSInstallerIsSmall() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
 
   // MARK: simulated runs
 
-  @Test func secondWipeReusesThePreparedImageCreatedByTheFirst() throws {
+  @Test func secondWipeReusesThePreinstalledDiskImageThatTheFirstWipeBuilt() throws {
     let bench = try Bench.installed()
     #expect(layers(bench) == [])
     #expect(try bench.wipe(["lxb001"]).status == .success)
@@ -147,9 +149,9 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// The test compares the simulated durations of a wipe without a prepared image, a wipe that
-  /// creates the image, and a wipe that reuses it.
-  @Test func wipeIsFasterOnceThePreparedImageExists() throws {
+  /// The test compares the simulated durations of a wipe without a preinstalled disk image, a wipe
+  /// that builds the image, and a wipe that reuses it.
+  @Test func wipeIsFasterOnceThePreinstalledDiskImageExists() throws {
     var bench = try Bench.installed()
     bench.usesLayer = false
     func prepared(_ report: RunReport) throws -> Duration {
@@ -168,15 +170,15 @@ import Testing
     #expect(making.elapsed > with.elapsed)
   }
 
-  /// Emulated VMs are prepared only a few at a time, so sharing one prepared image makes them all
-  /// ready sooner.
-  @Test func upCreatesAPreparedImageAndIsFasterWhenFewNodesCanBePreparedAtOnce() throws {
+  /// Emulated VMs are set up only a few at a time, so sharing one disk image with DC/OS's
+  /// prerequisites preinstalled makes them all ready sooner.
+  @Test func upBuildsAPreinstalledDiskImageAndIsFasterWhenFewNodesCanBeSetUpAtOnce() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 2
     var times: [Bool: Duration] = [:]
-    // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
-    // from its disk's name, and a prepared image's name changes with the inputs from which it is
-    // built.
+    // // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
+    // from its disk's name, and a preinstalled disk image's name changes with the inputs from which
+    // it is built.
     for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })
     {
       var bench = Bench(seed: UInt64(seed), spec: spec)
@@ -196,7 +198,7 @@ import Testing
     #expect(with < without * 0.95, "\(with / without)")
   }
 
-  @Test func wipeUsesTheBaseImageWhenPreparedImagesAreDisabled() throws {
+  @Test func wipeUsesTheBaseImageWhenPreinstalledDiskImagesAreDisabled() throws {
     var bench = try Bench.installed()
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
@@ -204,8 +206,9 @@ import Testing
     #expect(try backingVolume(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
   }
 
-  /// Other disks may already use the prepared image as their backing volume.
-  @Test func preparedImageCreatedByAnotherRunAfterPlanningIsNotRecreated() throws {
+  /// The preinstalled disk image must not be built again, because other disks may already use it as
+  /// their backing volume.
+  @Test func preinstalledDiskImageThatAnotherRunBuiltAfterPlanningIsNotBuiltAgain() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let ring = bench.ring
@@ -227,7 +230,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb001") == there && backingVolume(bench, "lxb002") == there)
   }
 
-  @Test func upCreatesANewAgentFromAnExistingPreparedImage() throws {
+  @Test func upCreatesANewAgentFromAnExistingPreinstalledDiskImage() throws {
     var spec = Samples.spec
     let last = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -237,7 +240,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb003") == layers(bench).first)
   }
 
-  @Test func wipingAllNodesCreatesOnePreparedImagePerKindOfNode() throws {
+  @Test func wipingAllNodesBuildsOnePreinstalledDiskImagePerKindOfNode() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
@@ -245,7 +248,7 @@ import Testing
     #expect(layers(bench).count == 4 && bench.volumes.count == 5)
   }
 
-  @Test func failedBuildOfAPreparedImageIsReportedAndTheNodeFallsBackToTheBaseImage() throws {
+  @Test func failedBuildOfAPreinstalledDiskImageIsReportedAndTheNodeUsesTheBaseImage() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.prerequisiteFails(Self.agent, times: nil))
     let report = try bench.wipe(["lxb001"])
@@ -259,7 +262,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func buildingAPreparedImageTimesOutIfTheVMNeverPowersOff() throws {
+  @Test func buildingAPreinstalledDiskImageTimesOutIfTheVMNeverPowersOff() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Self.agent))
     let report = try bench.wipe(["lxb001"])
@@ -269,7 +272,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func fullDiskLeavesNoPartialPreparedImage() throws {
+  @Test func fullDiskLeavesNoIncompletePreinstalledDiskImageBehind() throws {
     let bench = try Bench.installed()
     // The disk fills up at the third volume that the wipe creates, because the first two are copies
     // of the old VM's metadata.
@@ -281,8 +284,9 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// A VM that exists only to build a prepared image must never be mistaken for the node's real VM.
-  @Test func unfinishedPreparedImageIsReportedByRepairAndFixedByUp() throws {
+  /// A temporary VM that only builds a preinstalled disk image must never be mistaken for the
+  /// node's real VM.
+  @Test func vmLeftFromAnUnfinishedDiskImageBuildIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()
     var metadata = try bench.metadata("lxb001")
     metadata.isLayerBuilder = true

@@ -57,7 +57,9 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", StepKind.drain), ("lxzk01", .quorumGuard)])
-  func wipeBlockedByADrainOrTheQuorumGuardCanBeUndone(_ name: String, _ gate: StepKind) throws {
+  func wipeThatFailsAtTheDrainOrTheQuorumCheckCanBeUndoneWithoutLoss(
+    _ name: String, _ gate: StepKind
+  ) throws {
     let bench = try healthy()
     let node = Samples.name(name)
     let report = try run(
@@ -93,7 +95,8 @@ import Testing
     #expect(report.status != .success && report.losses.isEmpty)
   }
 
-  @Test(arguments: erasures) func wipeAndReimageRefuseWhileTheBootstrapNodeIsUnreachable(
+  @Test(arguments: erasures)
+  func wipeWithOrWithoutKeepDataDisksIsRefusedWhileTheBootstrapNodeIsUnreachable(
     _ action: Request.Action
   )
     throws
@@ -103,7 +106,8 @@ import Testing
     #expect(try bench.plan(Request(action)).refusals.first?.observed.hasPrefix("lxcm02") == true)
   }
 
-  @Test(arguments: erasures) func wipeAndReimageSucceedByStartingStoppedMastersFirst(
+  @Test(arguments: erasures)
+  func wipeWithOrWithoutKeepDataDisksStartsStoppedMastersFirstAndSucceeds(
     _ action: Request.Action
   ) throws {
     let bench = try healthy()
@@ -166,7 +170,7 @@ import Testing
     #expect(report.status == .refused && report.losses.isEmpty)
   }
 
-  @Test func masterWhoseFirstInstallFailedCanBeWipedWithoutAReplicatedLog() throws {
+  @Test func masterWhoseFirstInstallFailedCanBeWipedBeforeMesosHasFormedItsReplicatedLog() throws {
     let bench = amongExistingMachines([.installBreaks(masters[0])])
     #expect(try bench.up().status != .success)
     bench.cluster.removeFaults()

@@ -38,7 +38,7 @@ import Testing
     try Simulation.run(on: bench.cluster) { try await body($0.context(of: Self.spec)) }.value
   }
 
-  @Test func startStartsNodesOnReachableHypervisorsAndNamesTheSkippedNodes() throws {
+  @Test func startCommandStartsNodesOnReachableHypervisorsAndNamesTheSkippedNodes() throws {
     try bench.power(.stop)
     bench.cluster.plant(.hypervisorSilent("hv1"))
     #expect(try bench.power(.start, ["lxzk02", "lxzk03"]).status == .success)
@@ -47,7 +47,7 @@ import Testing
     #expect(running == 5)
   }
 
-  @Test func repairPlansOnlyToStartAndReachTheVMsOnReachableHypervisors() throws {
+  @Test func repairOfAStoppedClusterPlansOnlyToStartAndAwaitTheVMsOnReachableHypervisors() throws {
     try bench.power(.stop)
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let plan = try run { [wanted = bench.wanted] in
@@ -57,7 +57,7 @@ import Testing
     #expect(plan.steps.count == 10 && plan.refusals.isEmpty)
   }
 
-  @Test func stopPreservesTheQuorumForNodesOnAnUnreachableHypervisor() throws {
+  @Test func stopOfTwoMastersIsRefusedAndStopsNoVMWhileAHypervisorIsUnreachable() throws {
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let error = #expect(throws: ForgeError.self) {
       try bench.power(.stop, ["lxzk02", "lxzk03", "lxb002", "lxb003"])
@@ -65,14 +65,14 @@ import Testing
     #expect(error?.category == .refused && running == 7)
   }
 
-  @Test func stopRefusesAMasterWhenMostHypervisorsAreUnreachable() throws {
+  @Test func stoppingAMasterIsRefusedWhenMostHypervisorsAreUnreachable() throws {
     bench.cluster.plant(.hypervisorSilent("hv1"), .hypervisorSilent("hv2"))
     let error = #expect(throws: ForgeError.self) { try bench.power(.stop, ["lxzk03"]) }
     #expect(error?.next.first == .startHypervisor && running == 7)
     #expect(try bench.power(.stop, ["lxb003"]).status == .success)
   }
 
-  @Test func startRefusesAShutOffVMWhoseNodeRespondsElsewhere() {
+  @Test func startRefusesAShutOffVMWhoseNodeStillRespondsAndSoMayBeRunningOnAnotherHost() {
     let node = Samples.spec.nodes[0]
     var observed = Samples.complete()
     observed.only.domains[0].state = .shutoff
@@ -81,7 +81,7 @@ import Testing
     #expect(plan.refusals.first?.next == [.startHypervisor])
   }
 
-  @Test func disksDeleteErasesOnlyRetiredAgentsDisksAndMarksNoAgentGone() throws {
+  @Test func disksDeleteWithAHostDownErasesOnlyRemovedAgentsDisksAndMarksNoAgentGone() throws {
     var shrunk = bench.wanted
     shrunk.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let wanted = shrunk
@@ -124,7 +124,8 @@ import Testing
     #expect(error?.subject.contains(".data-") == true)
   }
 
-  @Test func hypervisorSkippedWhenTakingLeasesStaysExcludedAfterItRecovers() throws {
+  @Test func hypervisorThatWasUnreachableWhenLockingTheClusterStaysExcludedAfterItRecovers() throws
+  {
     let wanted = bench.wanted
     let cluster = bench.cluster
     let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "repair", since: 0)

@@ -1,5 +1,4 @@
 extension SampleFiles {
-  /// This cluster file sets keys in every section.
   static let fullCluster = """
     version: 1
     cluster: my_own-1

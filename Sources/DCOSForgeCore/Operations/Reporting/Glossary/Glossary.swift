@@ -35,7 +35,8 @@ package enum Glossary {
     warnings, genconf,
   ].flatMap(\.terms)
 
-  /// Maps a problem ID to the ID of the known fault that `diagnose` reports for the same problem.
+  /// Maps the ID of a problem that `repair` lists to the ID of the known fault that `diagnose`
+  /// reports for the same problem.
   private static let aliases = [
     "machine-stopped": "machine-off", "machine-missing": "machine-gone",
     "half-installed": "leftovers", "foreign-object": "machine-foreign",

@@ -5,7 +5,7 @@ package import ForgeNodeProtocol
 /// Describes the result of `export`, for JSON output.
 package struct ExportRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
-    /// The value is `app`, `pod`, `group` or `job`.
+    /// This is the kind of the exported workload: `app`, `pod`, `group` or `job`.
     package var kind: String
     package var id: String
     /// The path is relative to the export directory.

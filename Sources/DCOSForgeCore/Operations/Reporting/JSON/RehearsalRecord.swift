@@ -12,9 +12,11 @@ package struct RehearsalRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
     /// This is the kind of step, such as `install-master`.
     package var step: String
+    /// This is the name of the step's node.
+    ///
     /// The field is absent for a cluster-wide step.
     package var node: String?
-    /// The value is `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
+    /// This is how the step ended: `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
     package var outcome: String
     /// The start and end times are measured from the start of the run.
     package var startedMilliseconds: Int64
@@ -31,16 +33,16 @@ package struct RehearsalRecord: Codable, Sendable {
   /// Describes one invocation of dcosforge within the simulation.
   package struct Run: Codable, Sendable {
     package var command: String
-    /// The value is `ended`, `failed` or `killed`.
+    /// This says how the simulated dcosforge run ended: `ended`, `failed` or `killed`.
     package var end: String
-    /// This is the exit code.
+    /// This is the exit code of the simulated dcosforge run.
     ///
     /// The field is absent if the run was killed.
     package var exit: Int32?
     package var error: EventRecord.Failure?
     /// The duration is measured in simulated time.
     package var elapsedMilliseconds: Int64
-    /// This is the number of changes that the run made.
+    /// This is the number of changes that this dcosforge run made to the simulated cluster.
     package var changes: Int
     /// This is the number of entries that the run wrote to dcosforge's journal of runs.
     package var records: Int
@@ -60,9 +62,9 @@ package struct RehearsalRecord: Codable, Sendable {
   package var seed: UInt64
   /// This is the initial state of the simulated cluster: `nothing` or `healthy`.
   package var beginning: String
-  /// Each entry describes one injected fault.
+  /// Each entry describes one fault that was injected into the simulated cluster.
   package var faults: [String]
-  /// This describes how the first run is interrupted.
+  /// This describes how the simulation interrupts its first dcosforge run.
   ///
   /// The field is absent if that run is not interrupted.
   package var interruption: String?
@@ -135,7 +137,10 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package struct Broken: Codable, Sendable {
     package var seed: UInt64
     package var invariant: String
-    /// This duplicates `invariant`, for compatibility with the output of commit 96dbb5d.
+    /// This describes the violated invariant.
+    ///
+    /// It duplicates `invariant` for programs that still read the older field name (commit
+    /// 96dbb5d).
     package var law: String
     /// This command line reproduces the simulation run.
     package var `repeat`: String
@@ -144,7 +149,10 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var schema = 1
   package var cluster: String
   package var simulationRuns: Int
-  /// This duplicates `simulationRuns`, for compatibility with the output of commit 96dbb5d.
+  /// This is the number of simulation runs.
+  ///
+  /// It duplicates `simulationRuns` for programs that still read the older field name (commit
+  /// 96dbb5d).
   package var lives: Int
   /// This is the number of simulation runs in which every invariant held.
   package var well: Int
@@ -187,7 +195,6 @@ package struct SeedSummaryRecord: Codable, Sendable {
 }
 
 extension StepOutcome {
-  /// Returns the outcome's name in JSON output.
   var word: String {
     switch self {
     case .changed: "changed"

@@ -7,13 +7,12 @@ import ForgeNodeProtocol
 package struct StatusRecord: Codable, Sendable {
   package struct Component: Codable, Sendable {
     package var name: String
-    /// The value is `ok`, `warn`, `fail` or `unknown`, or `ignored` if the cluster file ignores the
-    /// component.
+    /// This is the component's health: `ok`, `warn`, `fail` or `unknown`, or `ignored` if the
+    /// cluster file ignores the component.
     package var state: String
     package var evidence: String
-    /// This names the failure elsewhere that blocks this component.
-    ///
-    /// The field is absent if the component is not blocked by another one.
+    /// This names the failure elsewhere that keeps this component from working, or is absent if
+    /// there is none.
     package var waitsOn: String?
   }
 
@@ -24,7 +23,7 @@ package struct StatusRecord: Codable, Sendable {
     /// This is the state of the node's VM: `running`, `paused`, `shutoff`, `crashed`, `absent`,
     /// `foreign` or `unknown`.
     package var machine: String
-    /// The value is `leader`, `follower` or `standalone`.
+    /// This is the role of the node's ZooKeeper server: `leader`, `follower` or `standalone`.
     ///
     /// The field is absent on agents, and on masters whose ZooKeeper is not serving.
     package var zookeeper: String?
@@ -32,7 +31,7 @@ package struct StatusRecord: Codable, Sendable {
     ///
     /// The field is absent if they are unknown.
     package var dcos: String?
-    /// This is the node's response time.
+    /// This is how long the node took to respond to the health probe.
     ///
     /// The field is absent if the node did not respond.
     package var seconds: Double?
@@ -61,7 +60,7 @@ package struct StatusRecord: Codable, Sendable {
   package var cluster: String
   /// This is when the status was read, in milliseconds since the Unix epoch.
   package var time: Int64
-  /// The value is `healthy`, `degraded`, `down` or `unknown`.
+  /// This is the cluster's overall health: `healthy`, `degraded`, `down` or `unknown`.
   package var verdict: String
   /// This is the most likely root cause.
   ///

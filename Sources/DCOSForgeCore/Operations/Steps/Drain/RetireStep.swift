@@ -34,8 +34,8 @@ struct RetireStep: Step {
         return .send(.drain(agent: listed.id))
       }
     }
-    // A master is stopped without checking the quorum, because it can be retired only if it has
-    // never been part of the quorum.
+    // // A master is stopped without checking the quorum, because it may be removed from the
+    // cluster only if it has never been part of the quorum.
     let isMember = node.role.isAgent && vm.metadata.hasCompletedFirstBoot
     _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)

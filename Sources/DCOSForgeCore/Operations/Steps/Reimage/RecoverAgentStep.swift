@@ -4,10 +4,12 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Completes a reimage once the agent is active again and has its persistent volumes.
+/// Completes `wipe --keep-data-disks` on an agent, once the agent is active again and has its
+/// persistent volumes.
 struct RecoverAgentStep: Step {
   let agent: NodeSpec
-  /// These are the IDs of the persistent volumes that the agent had before the reimage.
+  /// These are the IDs of the persistent volumes that the agent had before `wipe --keep-data-disks`
+  /// replaced its system disk.
   let volumes: Set<String>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -6,8 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Stops the masters that survived the loss of a majority, and downloads the data of the one with
-/// the newest intact ZooKeeper state.
+/// After a majority of masters is lost, stops the surviving masters and downloads the data of the
+/// one with the newest intact ZooKeeper state.
 struct SaveSurvivorStep: Step {
   let survivors: [NodeSpec]
 
@@ -50,8 +50,11 @@ struct SaveSurvivorStep: Step {
   }
 }
 
-/// Keeps a new master's databases from starting while the masters are rebuilt from a survivor's
-/// data, or marks that rebuild as finished on the master, depending on `part`.
+/// Blocks or unblocks a new master's databases while lost masters are recovered from a surviving
+/// master's data.
+///
+/// Depending on `part`, the step either keeps the databases from starting or marks the recovery as
+/// finished on that master.
 struct RebuildStateStep: Step {
   let master: NodeSpec
   let part: RestoreRequest.Part

@@ -41,7 +41,8 @@ struct LoadDatabaseStep: Step {
       let master = context.spec.nodes(.master)[0]
       return .changed("restored" + (try await context.restore(part, on: master)))
     } catch {
-      // The step is retried, because the database may still be starting.
+      // // A failure to load the backup is marked as retryable, because the database may still be
+      // starting.
       var error = error
       if error.category == .step { error.disposition = .retry }
       throw error
@@ -91,10 +92,10 @@ extension StepContext {
     }
   }
 
-  /// Runs one part of a restore on a node.
+  /// Runs one phase of restoring a backup on a node.
   ///
-  /// Returns a suffix for the step's outcome with the node's note and the location of the previous
-  /// data, if there are any.
+  /// Returns text to append to the step's result message: any note that the node printed, and the
+  /// path to which its previous data was moved.
   func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
     let report = try await report(of: part, on: node)
     return (report.note.isEmpty ? "" : ": \(report.note)")

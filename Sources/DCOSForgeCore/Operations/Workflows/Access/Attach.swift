@@ -8,7 +8,7 @@ package struct Attach: Sendable {
   package enum End: Sendable {
     /// The operator detached by pressing Ctrl-].
     case left
-    /// The VM stopped.
+    /// The console session ended because the VM stopped.
     case stopped
   }
 

@@ -19,7 +19,7 @@ struct GenconfReview {
   ///
   /// It is empty if the installer would crash.
   let values: [String: String]
-  /// DC/OS's own validation already reports these parameters.
+  /// DC/OS's own validation already reports errors for these parameters.
   let reported: Set<String>
   let contents: GenconfContents
   let cluster: ClusterSpec?
@@ -30,7 +30,6 @@ struct GenconfReview {
   /// At most this many findings with the same ID are shown, and the rest are only counted.
   static let maximumFindingsPerID = 100
 
-  /// Runs every check, always in the same order, and returns their findings.
   func findings() -> [GenconfFinding] {
     let all =
       keys() + notationFindings() + cloud() + durations() + names() + bootstrap() + masters()
@@ -224,7 +223,8 @@ struct GenconfReview {
       .compactMap { name in
         guard let text = given[name], !reported.contains(name) else { return nil }
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        // systemd strips trailing whitespace from a value.
+        // // Trailing whitespace after the duration's unit is ignored, because systemd strips it
+        // from a value.
         let unit = String(
           text.dropFirst(number.count).reversed().drop(while: \.isWhitespace).reversed())
         guard Double(number) == nil || !units.contains(unit) else { return nil }

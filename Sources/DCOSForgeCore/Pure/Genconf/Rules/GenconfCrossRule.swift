@@ -7,7 +7,7 @@ import ForgeSupport
 /// functions with several arguments in `gen/calc.py` and `ssh/validate.py`.
 struct GenconfCrossRule: Sendable {
   let id: String
-  /// The rule exists only in these DC/OS versions.
+  /// This validation rule exists only in these DC/OS versions.
   let span: GenconfSpan
   let parameters: [String]
   /// This is true if only DC/OS's SSH installer applies the rule.

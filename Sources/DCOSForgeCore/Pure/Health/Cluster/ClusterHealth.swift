@@ -6,7 +6,7 @@ import ForgeSupport
 /// Summarizes the health of the whole cluster.
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {
-    /// Every component of every node is healthy or ignored.
+    /// Every health check of every node has passed or is ignored.
     case healthy
     /// ZooKeeper and Mesos work, but another component has failed or could not be checked.
     case degraded
@@ -50,8 +50,8 @@ package struct ClusterHealth: Hashable, Sendable {
   ///
   /// Only `status` fills this in.
   package var unlistedAgents: [String] = []
-  /// Explains why the node checks are meaningless, for example because the cluster has no VMs or
-  /// was created with other SSH keys.
+  /// Explains why the nodes' health checks cannot give meaningful results, for example because the
+  /// cluster has no VMs or was created with other SSH keys.
   package var obstacle: ForgeError?
   /// This is the dcosforge run that currently holds the cluster's lock.
   ///
@@ -214,8 +214,8 @@ extension ClusterHealth {
   private var firstUnknown: HealthCause? {
     nodes.lazy.compactMap { node in
       let unknown = node.components.filter { $0.state == .unknown }
-      // Prefer any other check, because the address check gives no reason when a node sent no
-      // report.
+      // // Among the checks with an unknown result, the address check is named last, because it
+      // gives no reason when a node sent no health report.
       return (unknown.first { $0.component != .address } ?? unknown.first).map {
         HealthCause(node: node.node, component: $0.component)
       }

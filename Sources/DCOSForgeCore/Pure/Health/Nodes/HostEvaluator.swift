@@ -126,7 +126,8 @@ struct HostEvaluator {
       Firewall(reading: reading, node: node, release: release, cluster: seen.clusterAddresses)
         .observation
     case .installer: installer(reading)
-    // These checks need the reports of several nodes, so their findings are added later.
+    // // These checks pass for now. They need the health reports of several nodes, so their
+    // failures are added once all nodes have been evaluated.
     case .connectivity: reading.failures[.paths] == nil ? .ok() : reading.timedOut("a TCP probe")
     case .frameworks, .taskLaunch: .ok()
     default: .unknown("was not queried")
@@ -256,7 +257,7 @@ struct Firewall {
 struct FilterRule {
   private enum Target {
     case accept, drop
-    /// The rule jumps to a custom chain, whose effect is unknown.
+    /// The iptables rule jumps to a custom chain, whose effect is unknown.
     case chain
   }
 

@@ -18,7 +18,8 @@ package struct QuorumRound: Hashable, Sendable {
     }
   }
 
-  /// If no master has reported, returns the error of one on which the probe script failed.
+  /// Returns the error of a master on which the quorum probe itself failed, provided that no master
+  /// has reported its state.
   ///
   /// Otherwise the result is nil.
   package var scriptFailure: ForgeError? {
@@ -40,9 +41,10 @@ package struct QuorumRound: Hashable, Sendable {
 package enum QuorumEvaluation: Hashable, Sendable {
   /// Describes one condition for the quorum that is not yet met.
   package struct Reason: Hashable, Sendable, CustomStringConvertible {
-    /// This is the master that the reason concerns, or nil if it concerns the ensemble as a whole.
+    /// This is the master that keeps the quorum from being verified, or nil if the problem concerns
+    /// the ensemble as a whole.
     package var master: NodeName?
-    /// This text describes the most recent observation.
+    /// This describes what was last observed that keeps the quorum from being verified.
     package var seen: String
 
     /// This is the code of the known fault that was observed, or nil if there is none.
@@ -118,12 +120,14 @@ extension QuorumRound {
 /// or the state of each master.
 struct QuorumEvaluator {
   let masters: [NodeSpec]
-  /// ``reasons(_:)`` sets this to the single leader that the masters agree on.
+  /// This is the single ZooKeeper leader that the masters agree on, which ``reasons(_:)``
+  /// determines.
   private(set) var leader: NodeSpec?
 
   init(masters: [NodeSpec]) { self.masters = masters }
 
-  /// Returns the reasons why the round does not verify the quorum, or an empty list if it does.
+  /// Returns the reasons why one round of polling the masters does not verify the quorum, or an
+  /// empty list if it does.
   mutating func reasons(_ round: QuorumRound) -> [QuorumEvaluation.Reason] {
     var reasons: [QuorumEvaluation.Reason] = []
     var readings: [(observer: NodeSpec, reading: QuorumReport)] = []
@@ -304,8 +308,8 @@ package struct QuorumGate: Hashable, Sendable {
   package let needed: Int
   /// This is the number of consecutive polling rounds that have verified the quorum so far.
   package private(set) var good = 0
-  /// All servers must have been serving under the same leader, in every round, for at least this
-  /// long.
+  /// All ZooKeeper servers must have been serving under the same leader, in every polling round,
+  /// for at least this long.
   private let stability: Duration
   private var leader: NodeName?
   private var stableSince = Duration.zero

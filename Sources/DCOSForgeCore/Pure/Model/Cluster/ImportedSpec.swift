@@ -12,7 +12,7 @@ package struct ImportedSpec: Hashable, Sendable {
   package var variant: Variant
   /// The cluster's original bootstrap node serves the installation files at this URL.
   package var bootstrapURL: String?
-  /// All nodes share these login settings, in which the host is left empty.
+  /// All nodes share these SSH login settings, in which the host is left empty.
   package var login: OperatorLogin
 
   /// This placeholder stands in for the cluster ID, which masters do not have until their first

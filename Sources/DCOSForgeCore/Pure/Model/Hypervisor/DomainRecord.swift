@@ -31,7 +31,7 @@ package struct DomainRecord: Hashable, Sendable {
     /// The target is the device name, such as `vda`.
     package var target: String
     package var serial: String?
-    /// The guest writes to the file at this path.
+    /// This is the path of the disk's top image file, which the guest writes to.
     package var path: String
     /// This lists the backing files from the top of the chain down, as far as the chain was read.
     package var backing: [String] = []
@@ -89,12 +89,12 @@ package struct DomainRecord: Hashable, Sendable {
   package var metadata: VMMetadata?
   /// This is the hypervisor's name in the cluster file.
   package var hypervisor = ""
-  /// This is the memory size of a running domain without dcosforge's metadata, which would
-  /// otherwise give the size.
+  /// This is the memory size of a running domain that dcosforge did not create.
+  ///
+  /// For dcosforge's own domains, the size is in their metadata.
   package var unmanagedDomainMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
-  /// If true, the domain starts when its host boots.
   package var autostarts = false
   /// If true, the link state of the network interface is set to down in libvirt.
   package var isLinkDown = false

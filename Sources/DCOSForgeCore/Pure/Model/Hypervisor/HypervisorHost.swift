@@ -4,9 +4,9 @@ import FoundationEssentials
 package struct HypervisorHost: Hashable, Sendable {
   /// The name is passed to `ssh`, and is a host name, an address, or an ssh_config alias.
   package var name: String
-  /// If nil, `ssh` chooses the user.
+  /// This is the SSH user name, or nil to let `ssh` choose it.
   package var user: String?
-  /// If nil, `ssh` chooses the port.
+  /// This is the host's SSH port, or nil to let `ssh` choose it.
   package var port: Int?
   /// This private key comes from the URI's `keyfile` parameter.
   ///
@@ -102,7 +102,8 @@ package struct HypervisorHost: Hashable, Sendable {
 }
 
 extension HypervisorSpec {
-  /// The host is nil for a local hypervisor, and for transports other than SSH.
+  /// This is the remote host that the libvirt URI reaches over SSH, or nil for a local hypervisor
+  /// or another transport.
   package var host: HypervisorHost? { HypervisorHost(uri: uri) }
 
   /// This is true if the URI names no host, so that the hypervisor is the workstation itself.

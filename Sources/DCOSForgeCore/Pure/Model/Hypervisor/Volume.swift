@@ -21,7 +21,6 @@ package struct VolumeRecord: Hashable, Sendable {
   /// This is the time of the last write in seconds since 1970, or nil if libvirt does not report
   /// it.
   package var modified: Int64?
-  /// This is the path of the volume's backing file.
   package var backing: String?
 
   package init(name: String, capacity: ByteCount, allocation: ByteCount, modified: Int64?) {

@@ -29,7 +29,7 @@ package enum ZooKeeperRepair: Hashable, Sendable {
   /// It lists none if the master has snapshots and all of them are damaged too.
   case inspectEpochs
   case repairEpochs
-  /// Moves all of ZooKeeper's data aside.
+  /// Moves all of the master's ZooKeeper data aside, so that ZooKeeper starts without any.
   case reset
   /// Prints, as ``SystemVolumes``, those of the given Mesos persistent volumes that ZooKeeper's
   /// data does not mention.
@@ -50,7 +50,7 @@ package struct MaintenanceReport: Codable, Hashable, Sendable {
     detail = detail.shortened(to: 600)
   }
 
-  /// This is the output that the node script would print for this report.
+  /// This is the text that a node prints to report this result.
   package var text: String { NodeReport.line("done", self) + NodeReport.end }
 }
 

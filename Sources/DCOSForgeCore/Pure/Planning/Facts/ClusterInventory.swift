@@ -34,8 +34,8 @@ final class ClusterInventory: Sendable {
   let diskUsage: [String: DiskUsage]
   let networkUsage: NetworkUsage
   let ownership: ClusterOwnership
-  /// This is true if a master or agent that is not being replaced was installed in a cluster with a
-  /// verified quorum.
+  /// This is true if some master or agent that keeps its VM in this run has DC/OS installed, in a
+  /// cluster whose quorum has been verified.
   let hasInstalledMember: Bool
 
   init(_ blueprint: Blueprint, _ observed: ObservedCluster) {
@@ -127,7 +127,8 @@ final class ClusterInventory: Sendable {
     guard let metadata = vm(of: agent.name)?.metadata, metadata.pending.contains(.installation),
       metadata.agentID == nil, !metadata.isReimaging
     else { return true }
-    // No agent is installed before the cluster's first quorum is verified.
+    // // dcosforge installs no agent before it has first verified the masters' quorum, so none can
+    // have registered until then.
     let awaitsFirstQuorum = spec.nodes(.master).allSatisfy { master in
       vm(of: master.name).map {
         $0.metadata.awaitsQuorumVerification && $0.metadata.generation == 1
@@ -163,6 +164,7 @@ struct DivergedDisk {
   let volume: VolumeID
   /// This describes the data disk, and is nil if the disk is the system disk.
   let data: DataDisk?
-  /// These are the paths of the overlays above the volume, or of the copy that replaced it.
+  /// These are the paths of the qcow2 overlays that were added on top of the disk's original
+  /// volume, or the path of the copy that replaced that volume.
   let files: [String]
 }

@@ -6,7 +6,7 @@ package import ForgeModel
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
     case oldVMExists
-    /// The old VM is undefined, and the new VM is not installed yet.
+    /// The wipe has undefined the old VM, but has not installed the new VM yet.
     case reinstalling
     /// The new VM is installed, but the old disks have not been erased yet.
     case reinstalled
@@ -21,7 +21,8 @@ package struct UnfinishedWipe: Hashable, Sendable {
   ///
   /// It is empty if the wipe was going to erase every disk left by the node's removed VMs.
   private(set) var diskNames: [String] = []
-  /// This is the old VM's host key, and is set only while that VM exists.
+  /// This is the SSH host key of the VM that the wipe replaces, and is set only while that VM
+  /// exists.
   package private(set) var hostKey: [UInt8]?
 
   /// Returns the unfinished wipes that the VMs and the disks of removed VMs reveal, in cluster file

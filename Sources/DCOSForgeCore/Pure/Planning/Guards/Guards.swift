@@ -15,7 +15,8 @@ enum Guard: CaseIterable {
   }
 }
 
-/// Evaluates every ``Guard`` against one plan.
+/// Runs the safety checks that protect a running cluster, such as the quorum check, against one
+/// plan.
 struct Guards {
   let inventory: ClusterInventory
   /// This is the cluster as it was actually observed, without the metadata changes that the plan
@@ -90,7 +91,8 @@ struct Guards {
     }
   }
 
-  /// This refuses work that could conflict with VMs or disks on unreachable hypervisors.
+  /// This is the error that refuses a request that could conflict with VMs or disks on unreachable
+  /// hypervisors, or nil if there is no such risk.
   private var hypervisorRefusal: ForgeError? {
     guard !observed.unreachable.isEmpty else { return nil }
     let hidden = masters(among: unlocated).map(\.description)
@@ -140,8 +142,8 @@ struct Guards {
     let order = observed.masterOrder
     let going = order.filter(selected.contains)
     guard action == .stop else {
-      // Only ZooKeeper and the network paths decide whether a restart may start. Each step then
-      // waits for all of the masters' databases.
+      // // Before a restart of several nodes begins, only ZooKeeper and the network paths are
+      // checked. The masters' other databases are waited for later, by each step of the restart.
       guard order.count > 1, let first = going.first(where: { !unlocated.contains($0) }),
         on.contains(first)
       else { return nil }

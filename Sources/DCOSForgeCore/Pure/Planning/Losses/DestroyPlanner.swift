@@ -128,8 +128,9 @@ extension ClusterIdentity {
     }.map(\.name)
   }
 
-  /// Returns the volumes in the cluster's pool that `destroy` deletes, starting with those whose
-  /// names have no digest.
+  /// Returns the volumes in the cluster's pool that `destroy` deletes.
+  ///
+  /// Volumes whose names contain no content hash come first.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)

@@ -3,11 +3,11 @@ import ForgeModel
 /// This describes the build of a prepared layer (a disk image with the prerequisites installed)
 /// that a node waits for before its VM is created.
 struct LayerBuild: Hashable {
-  /// The temporary VM that builds the layer runs in the place of this node's VM.
+  /// The temporary VM that builds the preinstalled disk image runs in the place of this node's VM.
   var builder: NodeName
   var isStaged: Bool
-  /// This is the step that serves DC/OS's packages, or nil if the build does not have to wait for
-  /// them.
+  /// This is the step that starts serving DC/OS's packages, or nil if the disk image's build does
+  /// not have to wait for them.
   var serve: StepID?
   /// This node builds the same disk image on another hypervisor.
   ///
@@ -18,8 +18,8 @@ struct LayerBuild: Hashable {
 /// This planner chooses which prepared layers (disk images with the prerequisites installed) a run
 /// builds, and which nodes wait for them.
 struct LayerPlanner {
-  /// This says whether, and after which step, the VM that builds a layer can download DC/OS's
-  /// packages.
+  /// This says whether, and after which step, the temporary VM that builds a preinstalled disk
+  /// image can download DC/OS's packages.
   enum Packages: Equatable {
     case unavailable, served
     case servedBy(StepID)
@@ -35,13 +35,14 @@ struct LayerPlanner {
   /// A smaller installer is faster to unpack on each node. DC/OS's own installers have about 1 GB.
   private static let minimumInstallerSizeForStaging: Int64 = 64 << 20
 
-  /// Returns the node states with `layerBuild` set on each node that waits for a prepared layer.
+  /// Decides which nodes wait for a layer (a disk image with DC/OS's prerequisites preinstalled),
+  /// and returns the node states with `layerBuild` set on those nodes.
   ///
   /// Only the nodes for which `eligible` returns true may wait.
   ///
-  /// - If the number of parallel preparations is limited, and at least twice that many nodes need
-  ///   the same layer, they wait for the layer. A VM boots in a third of the time that its
-  ///   preparation takes.
+  /// - If `parallel.preparations` limits how many nodes are set up at once, and at least twice that
+  ///   many nodes need the same layer, they wait for the layer. A VM boots in a third of the time
+  ///   that setting it up takes.
   /// - Otherwise only the node that builds the layer waits, for the benefit of later VMs. This
   ///   applies to a wipe, and to a run that generates DC/OS, where an agent is idle until the
   ///   quorum is verified.
@@ -77,9 +78,9 @@ struct LayerPlanner {
       }
       guard let builder = candidates.first?.name else { continue }
       let previous = lastBuilders.updateValue(builder, forKey: usable[0])
-      // Some nodes install their own prerequisites instead of waiting for the layer. They use the
-      // `parallel.preparations` capacity that would be idle while the layer's builder waits for the
-      // packages and unpacks them.
+      // // Some nodes install their own prerequisites instead of waiting for the preinstalled disk
+      // image. They use the `parallel.preparations` capacity that would be idle while the VM that
+      // builds the image waits for DC/OS's packages and unpacks them.
       let idle = serve == nil ? 0 : (slots ?? 1) - 1
       let others = indices.filter { nodeStates[$0].node.name != builder }
       let independent = Set(isShared ? others.prefix(idle) : others[...])
@@ -102,7 +103,8 @@ struct LayerPlanner {
     if shouldStagePackages, case .servedBy(let step) = packages { step } else { nil }
   }
 
-  /// Nodes with equal values of this key share a prepared layer.
+  /// Nodes with equal values of this key share one disk image that has DC/OS's prerequisites
+  /// preinstalled.
   private struct Group: Hashable {
     let isBootstrap: Bool
     let disk: ByteCount

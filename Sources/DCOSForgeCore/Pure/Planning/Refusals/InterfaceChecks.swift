@@ -30,7 +30,8 @@ struct InterfaceChecks {
     return starting.compactMap { node in
       let isLoopback = node.address.rawValue >> 24 == 127
       guard let holder = holders[node.address], !isLoopback else { return nil }
-      // A running VM is not a conflict, because dcosforge may be running on that node itself.
+      // // A node whose VM is already running may share its address with the workstation, because
+      // dcosforge may be running on that node itself.
       guard inventory.vm(of: node.name)?.record.state != .running else { return nil }
       return ForgeError(
         .refused, "address is in use by a host", on: node.name.description,
@@ -48,8 +49,8 @@ struct InterfaceChecks {
     var check = HostCheck(.network, seen: "nodes use host bridge \(name)")
     guard hypervisor.isLocal, !interfaces.isEmpty else { return check }
     guard let bridge = interfaces[name] else {
-      // This is only a warning, because dcosforge may run in a container whose local libvirt socket
-      // leads to the host.
+      // // A missing bridge is only a warning, because dcosforge may run in a container whose local
+      // libvirt socket leads to the host.
       if startsVMs { check.warnings = ["this machine has no bridge \(name): VMs may not start"] }
       return check
     }

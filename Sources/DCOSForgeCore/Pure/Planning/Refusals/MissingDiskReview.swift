@@ -21,8 +21,10 @@ struct MissingDiskReview {
     storage = inventory.storage(of: vm)
   }
 
-  /// This refusal is set if replacing the missing disks needs the operator's explicit consent, and
-  /// the request lacks it.
+  /// This is the error that refuses to replace a VM's missing disks without the operator's explicit
+  /// consent.
+  ///
+  /// It is nil if consent was given or is not needed.
   var refusal: ForgeError? {
     needsExplicitReplacement && !inventory.request.replacesMissingDisks ? error : nil
   }
@@ -140,7 +142,8 @@ struct MissingDiskReview {
       let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
     else { return nil }
     let unlisted = inventory.attachedDisks(of: vm).first { id, disk in
-      // The disk may have been moved into another pool, which can be listed.
+      // // A disk whose pool cannot be listed is not reported if its path lies in another, active
+      // pool, because it may have been moved there.
       !erased.contains(id) && inventory.presence(of: id) == .unlisted
         && !pools.contains { $0.isActive && $0.containsPath(disk.path) }
     }

@@ -5,9 +5,9 @@ package import ForgeModel
 /// Only `up` authorizes a revoked key again, because other commands often run unattended with an
 /// outdated copy of the cluster file.
 package struct Revocations: Hashable, Sendable {
-  /// These keys stay revoked, or are revoked by this run.
+  /// These are the fingerprints of the SSH keys that stay revoked, or are revoked by this run.
   package fileprivate(set) var revoked: Set<String> = []
-  /// These revoked keys are authorized again by this run.
+  /// These are the fingerprints of the revoked SSH keys that this run authorizes again.
   package fileprivate(set) var reauthorized: Set<String> = []
   fileprivate(set) var warnings: [String] = []
   /// This is true if the cluster file lists a revoked key.
@@ -15,13 +15,15 @@ package struct Revocations: Hashable, Sendable {
   /// Such a file may also lack the key that replaced the revoked one.
   fileprivate var isFileOutdated = false
 
-  /// Returns true if the VM's keys must be left unchanged, because the cluster file is outdated and
+  /// Returns true if the VM's authorized SSH keys must be left unchanged.
+  ///
+  /// That is the case if the cluster file is outdated, because it still lists a revoked key, and
   /// the VM has no revoked key.
   func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
     isFileOutdated && revoked.isDisjoint(with: metadata.keyLabels.map(Self.fingerprint))
   }
 
-  /// Returns the fingerprint at the start of an ``AuthorizedKey/label``.
+  /// Returns the fingerprint in an SSH key's label, which is the text before the first space.
   fileprivate static func fingerprint(_ label: String) -> String {
     String(label.prefix { $0 != " " })
   }

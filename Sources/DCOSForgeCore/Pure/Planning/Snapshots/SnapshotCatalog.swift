@@ -6,7 +6,7 @@ package import ForgeModel
 /// The hypervisors are the only source of this list; dcosforge stores no record of its own.
 package struct SnapshotCatalog {
   package struct Snapshot: Hashable, Sendable {
-    /// The operator chose this name.
+    /// This is the snapshot's name as the operator gave it.
     package var name: String
     /// This is the snapshot's name in libvirt.
     let id: String
@@ -113,8 +113,8 @@ package struct SnapshotCatalog {
         .refused, "is being wiped, which deletes its part of the snapshot", on: "\(metadata.node)",
         next: [.run("up", to: "finish the wipe")])
     }
-    // Agents that left the cluster file are retired by the restore. Any other agent must be in the
-    // snapshot, or the restored Marathon would destroy its persistent volumes.
+    // // Restoring a snapshot removes the agents that are no longer in the cluster file. Any other
+    // agent must be in the snapshot, or the restored Marathon would destroy its persistent volumes.
     let retiring = machines.map(\.metadata).filter { $0.mayRetire && spec.node($0.node) == nil }
     let missing = snapshot.missing.filter { !retiring.map(\.node).contains($0) }
     guard !missing.isEmpty else { return snapshot }

@@ -50,8 +50,8 @@ struct SnapshotPlanner {
       }
     } catch {
       var error = error
-      // Abandoning the unfinished restore is offered as a remedy, because other commands are
-      // refused until the restore is finished or abandoned.
+      // // If the snapshot's restore is already unfinished, the error suggests abandoning it,
+      // because other commands are refused until it is finished or abandoned.
       if phase == .restore,
         inventory.owned.contains(where: { $0.metadata.pendingSnapshotRestore == name })
       {
@@ -66,7 +66,7 @@ struct SnapshotPlanner {
     let waiting = inventory.owned.filter { $0.metadata.pendingSnapshotRestore == name }.map(
       \.metadata.node.description)
     if waiting.isEmpty { return plan(deletingSnapshot: try catalog.find(name).id, labeled: name) }
-    // The snapshot may not be in the catalog, because it can be deleted with virsh.
+    // // The snapshot may no longer exist, because someone may have deleted it with virsh.
     var plan = plan(deletingSnapshot: (try? catalog.find(name))?.id ?? name, labeled: name)
     plan.commit = .abandonRestore(snapshot: name)
     plan.steps[0].losses.append(

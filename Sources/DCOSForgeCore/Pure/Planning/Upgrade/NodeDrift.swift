@@ -5,26 +5,29 @@ package import ForgeNodeProtocol
 /// This describes how the DC/OS configuration that is active on a node differs from the one that
 /// dcosforge recorded there.
 package struct NodeDrift: Hashable, Sendable {
-  /// In each change, `old` is the recorded value and `new` is the active value.
+  /// These are the differences between the DC/OS configuration that dcosforge recorded on the node
+  /// (`old`) and the one that is active there (`new`).
   package private(set) var changes: [GenerationInputs.Change] = []
-  /// These are the inputs to DC/OS's generator that the node has recorded, corrected to match its
-  /// active configuration.
+  /// These are the DC/OS version, parameters and `genconf/` files that dcosforge recorded on the
+  /// node, corrected to match the node's active configuration.
   package private(set) var inputs: GenerationInputs
 
-  /// A change gets this name if the configuration ID differs although no parameter or file does, as
-  /// with another build of DC/OS.
+  /// This name is shown for a difference in DC/OS's configuration ID that no parameter or file
+  /// explains, as with another build of DC/OS.
   static let id = "configuration ID"
-  /// This prefix starts the name of a change to an edited script that has no file in `genconf/`.
+  /// An edited script on a node that has no counterpart in `genconf/` is reported under this
+  /// directory prefix.
   private static let bin = "/opt/mesosphere/bin/"
 
-  /// This is true if the node's record must be rewritten, because ``inputs`` or the configuration
-  /// ID differ from it.
+  /// This is true if the DC/OS configuration that dcosforge recorded on the node no longer matches
+  /// the active one, so that the record must be rewritten.
   package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
   /// Compares a node's active DC/OS configuration with the configuration that dcosforge recorded
   /// there.
   ///
-  /// The `known` configurations are used to resolve the digests in a record of an earlier format.
+  /// Older records store some values only as hashes, which are resolved by matching them against
+  /// the `known` configurations.
   package init(_ active: ActiveConfiguration, known: [GenconfFiles]) {
     let record = active.record
     inputs = GenerationInputs(text: record.inputs)
@@ -35,8 +38,8 @@ package struct NodeDrift: Hashable, Sendable {
       let isAdopted = !GenerationInputs.isGenerated(record.inputs)
       let translator = RecordTranslator(actual, GenconfFiles(recovered), others: known)
       inputs = GenerationInputs(text: translator.translate(record.inputs))
-      // Changing a parameter that DC/OS does not use leaves the configuration ID unchanged, so the
-      // node's files keep the old value.
+      // // Changing a parameter that DC/OS does not use leaves DC/OS's configuration ID unchanged.
+      // The node's files then keep the old value, which must not be reported as a manual edit.
       let isIDUnchanged = !isAdopted && record.recordedID == record.id
       let values = Set(known.flatMap { GenerationInputs.inputs(of: $0.parameters) })
       changes = inputs.changes(to: actual).filter { change in
@@ -44,8 +47,9 @@ package struct NodeDrift: Hashable, Sendable {
           Self.isComparable(change, by: recovered, isAdopted: isAdopted),
           !known.contains(where: { Self.differsOnlyInLineEndings($0, change.name, of: recovered) })
         else { return false }
-        // An unrecognized digest is not reported as a change, because it may stand for another
-        // spelling of the same value.
+        // // Some parameters are recorded only as a hash. A recorded hash that matches no known
+        // value is not reported as a change, because it may stand for another spelling of the same
+        // value.
         guard !isAdopted, !hasOtherID, let old = change.old, change.new != nil else { return true }
         let isDigest = old.count == 16 && old.allSatisfy(\.isHexDigit)
         return Self.isScriptEdit(change) || !isDigest
@@ -88,8 +92,11 @@ package struct NodeDrift: Hashable, Sendable {
     change.old != nil && change.name.hasPrefix("genconf/") && !change.name.contains("/check_bins/")
   }
 
-  /// Returns true if the node stores the changed input in the same form as the record does, so that
-  /// the two can be compared.
+  /// Returns true if a changed parameter or `genconf/` file can be compared with the node's active
+  /// configuration.
+  ///
+  /// That requires the node to store it in the same form in which dcosforge recorded it at
+  /// installation.
   private static func isComparable(
     _ change: GenerationInputs.Change, by node: RecoveredGenconf, isAdopted: Bool
   ) -> Bool {
@@ -116,8 +123,10 @@ package struct NodeDrift: Hashable, Sendable {
     return own.contains(0x0D) && own.replacing([0x0D, 0x0A], with: [0x0A]) == installed
   }
 
-  /// Returns the configuration changes that were made on a node since it was imported with the
-  /// generator inputs `base`, and for which the local `files` still have the old value.
+  /// Returns the DC/OS configuration changes that were made on a node since it was imported, and
+  /// for which the local `files` still have the old value.
+  ///
+  /// `base` is the configuration that the node had when it was imported.
   package static func changes(
     on active: ActiveConfiguration, since base: String, missingFrom files: GenerationInputs
   ) -> [GenerationInputs.Change] {
@@ -127,20 +136,24 @@ package struct NodeDrift: Hashable, Sendable {
     return NodeDrift(active, known: []).changes.filter { files.has($0.old, for: $0.name) }
   }
 
-  /// Returns the changes on the node that an upgrade to the `wanted` configuration would undo.
+  /// Returns the changes that were made to the node's DC/OS configuration outside dcosforge, and
+  /// that an upgrade to `wanted` would undo.
   package func changes(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes.filter { wanted[$0.name] != $0.new }
   }
 
-  /// Returns the changes on the node that an upgrade to the `wanted` configuration would undo,
-  /// except those that cannot be expressed in the cluster file or `genconf/`.
+  /// Returns the changes that were made to the node's DC/OS configuration outside dcosforge, and
+  /// that an upgrade to `wanted` would undo.
+  ///
+  /// Changes that cannot be expressed in the cluster file or `genconf/` are omitted.
   package func edits(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes(missingFrom: wanted).filter { $0.name != Self.id && !$0.name.hasPrefix(Self.bin) }
   }
 }
 
 extension GenerationInputs {
-  /// Returns a copy in which the named inputs have the values from `others`.
+  /// Returns a copy of these DC/OS configuration inputs in which those in `names` have the values
+  /// from `others`.
   ///
   /// A named input that `others` lacks is removed.
   package func taking(_ names: [String], from others: GenerationInputs?) -> GenerationInputs {

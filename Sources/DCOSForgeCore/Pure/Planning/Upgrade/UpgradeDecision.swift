@@ -29,7 +29,8 @@ package struct UpgradeDecision: Sendable {
   /// This is true if an earlier run has already passed the health check and taken the backup that
   /// precede the upgrade.
   private(set) var isBegun = false
-  /// This node's record shows that an earlier run has already begun the upgrade.
+  /// This node's record of its DC/OS installation shows that an earlier run has already begun the
+  /// upgrade.
   private(set) var witness: NodeName?
   /// These agents were interrupted during an upgrade, and only finishing the upgrade can make them
   /// healthy.
@@ -41,15 +42,16 @@ package struct UpgradeDecision: Sendable {
   /// This is true if the nodes that need the upgrade do not all need the same changes.
   private(set) var isMixed = false
 
-  /// Compares the inputs that each node was installed from with the wanted inputs.
+  /// Decides which nodes need an upgrade, by comparing the DC/OS version and configuration that
+  /// each was installed from with the wanted ones.
   ///
   /// - `active` is the version that a node reports, if any. During an upgrade, it may differ from
-  ///   the version in the node's inputs.
-  /// - `generated` names the nodes whose record was written by dcosforge's own installation or
-  ///   upgrade.
+  ///   the version that the node was installed from.
+  /// - `generated` names the nodes whose installation record was written by dcosforge's own
+  ///   installation or upgrade.
   /// - `hasBegun` is true if the upgrade is under way although no node's record shows it.
-  /// - `canRollBack` is true if it is certain that no master has been the leader with a later version
-  ///   than the wanted one.
+  /// - `canRollBack` is true if it is certain that no master has been the leader with a later
+  ///   version than the wanted one.
   init(
     _ installed: [(node: NodeSpec, inputs: String, active: DCOSVersion?)], wanted: String,
     generated: Set<NodeName> = [], hasBegun: Bool = false, canRollBack: Bool = false
@@ -95,8 +97,9 @@ package struct UpgradeDecision: Sendable {
     let foreign = nodes.filter { !generated.contains($0.name) }
     changesForeignNodes = !foreign.isEmpty
     interruptedAgents = unfinished.filter(\.role.isAgent)
-    // Masters are upgraded first. So while any master still needs the upgrade, an agent's record is
-    // not enough to show that the initial health check and the backup can be skipped.
+    // // Masters are upgraded first. So while any master still needs the upgrade, an upgraded agent
+    // does not prove that the upgrade has begun and that its initial health check and backup can be
+    // skipped.
     let changesMasters = nodes.contains { $0.role == .master }
     let hasForeignMaster = foreign.contains { $0.role == .master }
     let done = finished.filter { generated.contains($0.name) && !hasForeignMaster }
@@ -166,10 +169,13 @@ package struct UpgradeDecision: Sendable {
     }
   }
 
-  /// Each line describes a change that cannot be applied to running nodes.
+  /// Each element describes a DC/OS configuration or version change that cannot be applied to
+  /// running nodes.
   var forbidden: [String] { lines { if case .forbidden(let why) = $0 { why } else { nil } } }
-  /// Each line describes a change that is applied only with `--accept-risk`.
+  /// Each element describes a DC/OS configuration or version change that is applied only with
+  /// `--accept-risk`.
   var risks: [String] { lines { if case .risky(let why) = $0 { why } else { nil } } }
-  /// Each line describes a change that applies only to newly installed nodes.
+  /// Each element describes a DC/OS configuration change that takes effect only on newly installed
+  /// nodes.
   var unaffected: [String] { lines { if case .newNodesOnly(let why) = $0 { why } else { nil } } }
 }

@@ -13,7 +13,8 @@ struct UpgradePlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// These remedies are offered when the wanted change cannot be applied to running nodes.
+  /// These remedies are offered when a change to DC/OS's version or configuration cannot be applied
+  /// to running nodes.
   private var recoveryRemedies: [Remedy] {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return [
@@ -69,8 +70,8 @@ struct UpgradePlanner {
           [.external(.changeArguments, "omit --drain: tasks keep running during the upgrade")])
       ]
     }
-    // A wipe is allowed once the upgrade has begun, so that a node whose upgrade fails can be
-    // recreated.
+    // // A pending upgrade blocks runs that select only some nodes. It also blocks a wipe, but only
+    // until the upgrade has begun, so that a node whose upgrade fails can be recreated.
     let selectsAllNodes = nodeStates.count == spec.nodes.count
     let wipesBeforeUpgrade = !blueprint.replacement.nodes.isEmpty && !upgrade.isBegun
     if !selectsAllNodes || wipesBeforeUpgrade {
@@ -216,23 +217,25 @@ struct UpgradePlanner {
 }
 
 extension ObservedCluster {
-  /// Returns the recorded generator inputs and the running version of each of these nodes that has
-  /// DC/OS installed.
+  /// Returns, for each of these nodes that has DC/OS installed, the configuration that it was
+  /// installed from and the version that it runs.
   fileprivate func installations(on specs: [NodeSpec]) -> [(NodeSpec, String, DCOSVersion?)] {
     let reports = specs.compactMap { node -> (NodeSpec, FactsReport)? in
       if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
     }
     let records = Set(reports.compactMap(\.1.installedFrom))
-    // A node that lost its installation record is assumed to match the other nodes, if their
-    // records all agree.
+    // // If a node lost its record of the DC/OS configuration that it was installed from, it is
+    // assumed to match the other nodes, provided that their records all agree.
     let common = records.count == 1 ? records.first ?? "" : ""
     return reports.filter(\.1.dcos.isFinished).map { ($0, $1.installedFrom ?? common, $1.release) }
   }
 }
 
 extension Blueprint {
-  /// Returns a node whose installation record shows that the upgrade has passed its initial health
-  /// check and backup, or nil if there is none.
+  /// Returns a node whose record of its DC/OS installation shows that an earlier run began the
+  /// upgrade, and so already did the initial health check and backup.
+  ///
+  /// Returns nil if there is none.
   package func nodeShowingUpgradeBegan(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)
@@ -272,8 +275,8 @@ extension UpgradeDecision {
       }
   }
 
-  /// Returns true if the `installed` record shows an unfinished upgrade to the wanted version and
-  /// configuration.
+  /// Returns true if a node's record of its DC/OS installation (`installed`) shows an unfinished
+  /// upgrade to the wanted version and configuration.
   ///
   /// A configuration that was corrected since then counts as the same upgrade. A later DC/OS
   /// version does not, because it needs its own initial health check and backup.

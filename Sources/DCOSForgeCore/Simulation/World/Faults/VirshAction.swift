@@ -121,8 +121,8 @@ extension SimulatedWorld {
     if isDefined { migrationLeftovers.append(definition) }
   }
 
-  /// Follows the advice of dcosforge's refusals: commits the external snapshots, and removes the
-  /// outdated copies of disks and domains.
+  /// Simulates an operator who cleans up after manual `virsh` changes as dcosforge's errors advise:
+  /// commits the external snapshots, and removes the outdated copies of disks and domains.
   mutating func cleanUpAfterVirsh() {
     migrationLeftovers = []
     for (key, pool) in pools {

@@ -8,28 +8,40 @@ import ForgeSupport
 package struct ComparedPackage: Sendable {
   package let id: PackageID
   let info: PackageListing.Info
-  /// These paths are excluded from the rebuilt installer, because the source node wrote them after
-  /// the installation and they may hold the cluster's data.
+  /// These paths of the package are not copied into the DC/OS installer being reconstructed from a
+  /// node.
+  ///
+  /// The node wrote them after the installation, so they may hold the cluster's data.
   private var excluded: [String] = []
-  /// This is the total size, in bytes, of the files that go into the rebuilt installer.
+  /// This is the total size, in bytes, of the package's files that are copied into the DC/OS
+  /// installer being reconstructed from a node.
   package private(set) var size: Int64 = 0
   private var entryCount = 0
-  /// This digest covers the path and content of every file that goes into the rebuilt installer.
+  /// This digest covers the path and content of every file of the package that is copied into the
+  /// DC/OS installer being reconstructed from a node.
   package private(set) var digest = SHA256Sum(hashing: [])
 
-  /// These files on the source node may differ from DC/OS's originals, and are listed as
-  /// `PACKAGE/PATH`.
-  package private(set) var suspect: [String] = []
-  /// These files were changed or added only on the second node, and are listed as `PACKAGE/PATH`.
-  package private(set) var changedElsewhere: [String] = []
-  /// These files are excluded from the rebuilt installer, and are listed as `PACKAGE/PATH`.
+  /// These files of the package may have been edited since DC/OS installed them on the node that
+  /// they are copied from.
   ///
-  /// Python's caches are excluded too, but not listed.
+  /// Each is listed as `PACKAGE/PATH`.
+  package private(set) var suspect: [String] = []
+  /// These files of the package were changed or added only on the node that is used for comparison,
+  /// not on the node that it is copied from.
+  ///
+  /// Each is listed as `PACKAGE/PATH`.
+  package private(set) var changedElsewhere: [String] = []
+  /// These files of the package are not copied into the DC/OS installer being reconstructed from a
+  /// node, and are listed as `PACKAGE/PATH`.
+  ///
+  /// Python's caches are left out too, but not listed.
   package private(set) var leftOut: [String] = []
 
-  /// Compares a package's files on the two nodes.
+  /// Compares a package's files on the node that they are copied from with those on a second node,
+  /// to find manual edits.
   ///
-  /// Without a second node, every file that was written after the installation is suspect.
+  /// Without a second node, every file that was written after the installation counts as possibly
+  /// edited.
   package init(_ id: PackageID, source: PackageListing, second: PackageListing?) {
     self.id = id
     info = source.info

@@ -2,23 +2,24 @@ package import ForgeModel
 
 /// The prerequisites that ``NodeTask/prepare(_:)`` checked and fixed.
 package struct PrepareReport: Hashable, Sendable {
-  /// The items are in the order in which they were processed.
+  /// These are the node's DC/OS prerequisites, in the order in which they were checked.
   package var items: [PrerequisiteRecord]
 
   package init(items: [PrerequisiteRecord]) {
     self.items = items
   }
 
-  /// Throws a `step` error if the script failed or its output is truncated.
+  /// Parses the output of the script that installs DC/OS's prerequisites on a node.
   ///
-  /// Prerequisites that could not be fixed are not thrown but listed in ``items``, and
-  /// ``failure(on:packages:)`` turns them into an error.
+  /// Throws a `step` error if the script failed or its output is truncated. Prerequisites that
+  /// could not be fixed are not thrown but listed in ``items``, and ``failure(on:packages:)`` turns
+  /// them into an error.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     items = try NodeReport(result, of: "preparing the node", on: node.description)
       .records(PrerequisiteRecord.kind)
   }
 
-  /// Returns the output that the node script would print for these items.
+  /// Returns the text that a node prints when it reports these prerequisites.
   package static func text(_ items: [PrerequisiteRecord]) -> String {
     items.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined() + NodeReport.end
   }
