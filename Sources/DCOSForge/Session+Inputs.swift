@@ -39,8 +39,9 @@ extension Session {
       let real = InputFile.allCases.compactMap { wanted.missing[$0] }.filter { !$0.isDownloadable }
       throw MultipleErrors(errors: real.isEmpty ? faults : real.map(\.error))
     }
-    // VMs that were created from the operator's own image file must not switch to `image.name` just
-    // because that file is missing.
+    // Download the published image that `image.name` selects only if the existing VMs use published
+    // images. VMs created from the operator's own image must not switch just because that file is
+    // missing.
     let named = CloudImage.allCases.compactMap(\.source.sha256?.description)
     if var image = wanted.missing[.image], image.isDownloadable,
       (images ?? []).allSatisfy({ used in named.contains { $0.hasPrefix(used) } })
@@ -120,7 +121,8 @@ extension Session {
 
   private func readConfiguration(into wanted: inout WantedCluster, isRequired: Bool) throws {
     do {
-      // Without a bootstrap node, the installer never runs, so there is nothing to evaluate.
+      // Without a bootstrap node, the installer never runs, so the DC/OS configuration need not be
+      // validated.
       let evaluated = spec.bootstrap == nil ? nil : try evaluatedConfig()
       let genconf = try GenconfDirectory(of: spec).read()
       wanted.genconf = evaluated.map(genconf.with(config:)) ?? genconf

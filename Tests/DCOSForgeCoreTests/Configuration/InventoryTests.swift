@@ -97,7 +97,7 @@ import Testing
     #expect(try hosts(text) == ["agent core@10.0.1.1:2222", "master core@10.0.0.1:2222"])
   }
 
-  @Test func hostRangesSupportStepsAndLetters() throws {
+  @Test func inventoryHostRangesWithAStrideOrWithLettersAreExpanded() throws {
     let found = try Inventory(Array("[masters]\n[a:b]-[8:12:4].x".utf8), file: "hosts").hosts
     #expect(found.map(\.host) == ["a-8.x", "a-12.x", "b-8.x", "b-12.x"])
     #expect(try hosts("[agents_private]\na[1:8192]").count == NodeSet.maximumCount)
@@ -108,7 +108,7 @@ import Testing
     #expect(try hosts(text) == ["master -@gate:1", "agent -@gate:2"])
   }
 
-  @Test func ansibleJSONListingYieldsTheSameHostsAsINI() throws {
+  @Test func ansibleJSONListingYieldsTheSameHostsAsTheEquivalentINIInventory() throws {
     let text = """
       {"_meta": {"hostvars": {"m1": {"ansible_host": {"__ansible_unsafe": "10.0.0.1"}},
         "edge.example.com": {"ansible_port": 2200, "ansible_user": "core"}}},

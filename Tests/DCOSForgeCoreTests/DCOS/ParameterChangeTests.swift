@@ -42,7 +42,9 @@ import Testing
     ("cluster_docker_credentials_write_to_etc", "installation"), ("weights", "/weights"),
     ("license_key_contents", "open-source"),
   ])
-  func installTimeParameterChangeAffectsOnlyNewNodes(_ name: String, because words: String) {
+  func changeToAnInstallTimeParameterIsClassifiedAsAffectingOnlyNewNodes(
+    _ name: String, because words: String
+  ) {
     guard case .newNodesOnly(let reason) = ParameterChange.of(name) else {
       Issue.record("\(name): \(ParameterChange.of(name))")
       return
@@ -68,7 +70,7 @@ import Testing
 
   /// Parameters that DC/OS computes need no classification, because its installer refuses to let an
   /// operator set them.
-  @Test func everySettableParameterHasAChangeClassification() {
+  @Test func everyParameterThatOperatorsCanSetIsClassifiedByItsEffectOnARunningCluster() {
     let undecided = GenconfParameters.all.filter { parameter in
       !DCOSVersion.newest.allSatisfy {
         !parameter.span.contains($0) || parameter.isFixed(in: $0)
@@ -79,7 +81,7 @@ import Testing
 
   /// A row of the classification table whose name matches no parameter would silently have no
   /// effect.
-  @Test func everyNameInTheClassificationTableIsAKnownParameter() {
+  @Test func tableOfParameterChangeEffectsNamesOnlyKnownDCOSParameters() {
     let known = GenconfParameters.all.map(\.name) + ["installer"]
     for name in ParameterChange.rows.flatMap(\.names) where !name.hasPrefix("genconf/") {
       let row = ParameterChange.Row(.documented, name)

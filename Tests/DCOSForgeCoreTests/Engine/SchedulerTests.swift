@@ -29,7 +29,7 @@ import Testing
     return places.map { plan.steps[$0].id }
   }
 
-  @Test func failedStepCausesAllDependentStepsToBeSkippedWithItAsTheCause() {
+  @Test func stepsThatDependOnAFailedStepAreSkippedAndNameItAsTheCause() {
     let plan = Plan(steps: [step(a), step(b, requires: [a]), step(c, requires: [b])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(advance(&run, plan, ending: .failed(ForgeError(.hypervisor, "no"))) == [a])
@@ -48,7 +48,7 @@ import Testing
     #expect(advance(&run, plan) == [b])
   }
 
-  @Test func stoppingMarksAllPendingStepsAsStopped() {
+  @Test func stoppingARunMarksAllPendingStepsAsStoppedAndStartsNone() {
     let plan = Plan(steps: [step(a), step(b, after: [a]), step(c)])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(
@@ -81,7 +81,7 @@ import Testing
 
   /// A VM starts booting in its `machine` step, so it counts toward the limit on concurrent node
   /// preparations even before its `reachable` step starts.
-  @Test func nodeCountsTowardTheLimitOnConcurrentPreparationsUntilItIsReachable() {
+  @Test func nodeOccupiesAConcurrencySlotFromVMCreationUntilItIsReachable() {
     let nodes = (1...3).map { Samples.name("n\($0)") }
     let plan = Plan(
       steps: nodes.map { step(StepID(.machine, $0)) }
@@ -99,7 +99,7 @@ import Testing
     #expect(advance(&run, plan) == steps(.reachable, nodes.suffix(1)))
   }
 
-  @Test func stepExemptFromTheLimitOnConcurrentPreparationsStartsWhenTheLimitIsReached() {
+  @Test func vmCreationStepMarkedAsExemptStartsEvenWhenTheConcurrencyLimitIsReached() {
     var steps = ["lxb001", "lxb002", "lxzk01"].map { step(StepID(.machine, Samples.name($0))) }
     steps[2].mayExceedPreparationLimit = true
     let plan = Plan(steps: steps)

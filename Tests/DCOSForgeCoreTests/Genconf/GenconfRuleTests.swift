@@ -67,7 +67,9 @@ import Testing
 
   private func reported(_ rule: Rule) -> [String] { [rule.name] }
 
-  @Test(arguments: rules) func ruleAcceptsValidValueAndRejectsBarelyInvalidValue(_ rule: Rule) {
+  @Test(arguments: rules) func eachDCOSValidationRuleAcceptsAValidValueAndRejectsABarelyInvalidOne(
+    _ rule: Rule
+  ) {
     if !rule.good.isEmpty {
       let good = Genconf.evaluate(Genconf.file([(rule.name, rule.good)]), rule.version)
       #expect(good.verdict == .accepted, "\(good.findings)")
@@ -142,19 +144,19 @@ import Testing
         ["exhibitor_azure_account_name", "exhibitor_azure_prefix"]
       ),
     ] as [([(String, String)], String, [String])])
-  func conflictingParametersAreAllNamedInTheReport(
+  func validationErrorNamesEveryParameterInvolvedInAConflict(
     _ changes: [(String, String)], _ version: String, _ names: [String]
   ) {
     let evaluated = Genconf.evaluate(Genconf.file(changes.map { ($0.0, $0.1) }), version)
     #expect(evaluated.reportedParameters == names)
   }
 
-  @Test func invalidValueOfUnusedParameterIsAccepted() {
+  @Test func invalidValueIsAcceptedForAParameterThatDCOSDoesNotReadInThisConfiguration() {
     let text = Genconf.file([("exhibitor_zk_hosts", "zk://x"), ("exhibitor_explicit_keys", "x")])
     #expect(Genconf.evaluate(text).verdict == .accepted)
   }
 
-  @Test func sshInstallerModeAppliesAdditionalVersionSpecificRules() {
+  @Test func sshInstallerRulesRejectExtraConfigurationsOnlyInDCOSVersionsThatHaveThem() {
     let text = Genconf.file([("agent_list", "[10.1.1.49]"), ("ssh_user", "root")])
     #expect(Genconf.evaluate(text, "1.13.9").verdict == .accepted)
     let evaluated = Genconf.evaluate(text, "1.13.9", isSSH: true)
@@ -200,7 +202,7 @@ import Testing
     }
   }
 
-  @Test func backportedParameterExistsFromADifferentPatchReleaseOnEachBranch() throws {
+  @Test func backportedParameterExistsOnlyFromThePatchReleaseThatAddedItInEachDCOSSeries() throws {
     let span = GenconfSpan.backported9
     let holds = ["1.11.9", "1.11.13", "1.12.2", "1.13.0", "2.2.1"]
     let fails = ["1.11.8", "1.12.0", "1.12.1"]

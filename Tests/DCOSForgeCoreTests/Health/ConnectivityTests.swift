@@ -11,7 +11,7 @@ import Testing
   private let masters = ["lxzk01", "lxzk02", "lxzk03"]
   private let agents = ["lxb001", "lxb002", "lxb003"]
 
-  @Test func blockedPathFindingNamesTargetPortAndConsequence() {
+  @Test func statusForBlockedTrafficNamesTheTargetNodesThePortAndTheConsequence() {
     var sample = HealthSample()
     for master in masters { sample.block(master, agents, [5051], error: "Invalid argument") }
     #expect(
@@ -41,7 +41,7 @@ import Testing
     #expect(sample.health.firstCause?.description == "marathon on lxzk02")
   }
 
-  @Test func quorumGuardRefusesToRestartMasterThatCouldNotRejoin() {
+  @Test func restartIsRefusedForAMasterThatBlockedTrafficWouldKeepFromRejoining() {
     var sample = HealthSample()
     sample.block("lxzk02", masters, [3888])
     let spec = Samples.spec
@@ -65,7 +65,7 @@ import Testing
     #expect(reason?.contains("lxzk02: ZooKeeper does not listen") == true)
   }
 
-  @Test func blockedElectionPortsGiveOneWarningAndASinglePointOfFailure() {
+  @Test func blockedZooKeeperElectionPortsAreReportedAsOneWarningAndASinglePointOfFailure() {
     var sample = HealthSample()
     #expect(sample.health.singlePointOfFailure(of: Samples.spec) == nil)
     for master in masters { sample.block(master, masters, [3888]) }
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: [(1, HealthState.warn), (2, .fail)])
-  func connectivityFailsOnlyWhenAllPeersAreUnreachable(peers: Int, state: HealthState) {
+  func connectivityCheckFailsOnlyWhenANodeCanReachNoneOfItsPeers(peers: Int, state: HealthState) {
     var sample = HealthSample()
     sample.block("lxzk01", masters.suffix(peers), [5050])
     sample.block("lxb001", agents.suffix(peers), [5051, 62501])
@@ -101,7 +101,7 @@ import Testing
     ("Connection refused", "LISTEN 0 50 127.0.0.1:3888 *:*", .ok),
     ("", "LISTEN 51 50 *:3888 *:*", .warn), ("Too many open files", "LISTEN 0 50 *:3888 *:*", .ok),
   ])
-  func connectionErrorIsAWarningOnlyWhenTheNetworkCausedIt(
+  func failedProbeBetweenNodesGivesAWarningOnlyWhenTheNetworkCausedTheFailure(
     error: String, socket: String, state: HealthState
   ) throws {
     var sample = HealthSample()
@@ -133,7 +133,7 @@ import Testing
     #expect(sample.check(.connectivity, on: "lxzk01")?.state == .ok)
   }
 
-  @Test func blockedPathIsBlamedOnTargetThatIsDownOrHasAFirewallRule() {
+  @Test func blockedTrafficIsBlamedOnTheTargetNodeIfItIsDownOrHasAFirewallRule() {
     var sample = HealthSample()
     sample.block("lxzk01", ["lxb001"], [5051])
     sample.change("lxb001") { $0.filter?.text += "-A INPUT -p tcp --dport 5051 -j DROP\n" }
@@ -142,7 +142,7 @@ import Testing
     #expect(sample.check(.connectivity, on: "lxzk01")?.state == .ok)
   }
 
-  @Test func probesPerNodeAreBoundedAndRotateThroughAllAgents() {
+  @Test func eachNodeProbesALimitedNumberOfPeersAndRotatesThroughAllAgents() {
     #expect(PathPlan(Samples.spec, hour: 0).sampling == nil)
     let spec = Samples.cluster(of: 106)
     let plans = (7..<11).map { PathPlan(spec, hour: $0) }

@@ -124,14 +124,14 @@ extension KnownFaultTests {
       "Warning: Migration is already in progress; /migration-in-progress node already exists"),
   ]
 
-  @Test func journalLinesMatchTheExpectedKnownFault() {
+  @Test func eachSampleJournalLineIdentifiesItsKnownFaultAndHealthyLinesIdentifyNone() {
     for sample in Self.recordedLines + Self.quotedLines + Self.healthyLines {
       let fault = KnownFaults.of(sample.component, journal: sample.line)
       #expect(fault?.id == sample.id, "\(sample.line)")
     }
   }
 
-  @Test func unrecoveredMesosRegistryIsRecognizedWithoutTheJournal() {
+  @Test func unrecoveredMesosRegistryIsDiagnosedFromTheMastersMetricsAlone() {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {
       $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
@@ -143,12 +143,12 @@ extension KnownFaultTests {
     #"Conflict. The container name "/dcos-genconf.1" is already in use by container "a"."#,
     "docker version requirement (>= 1.6): 0\nport 80 (adminrouter): nginx on 10.1.1.49",
   ])
-  func errorThatOnlyResemblesAKnownFaultIsNotMatched(_ observed: String) {
+  func errorThatOnlyResemblesAKnownFaultIsNotDiagnosedAsThatFault(_ observed: String) {
     #expect(KnownFaults.of(ForgeError(.step, "failed", observed: observed))?.id == nil)
   }
 
-  /// The first master of every installation logs such an error while it waits for the other
-  /// masters.
+  /// The first master of every installation logs an error that looks like a known fault while it
+  /// waits for the other masters.
   @Test(arguments: [
     ("dcos-net", 90, false), ("dcos-net", 5, true), ("dcos-net-watchdog", 90, true),
   ])

@@ -26,7 +26,7 @@ import Testing
     "ERROR ActivityLog  ZooKeeper Server: Using config: /var/lib/dcos/exhibitor/conf/zoo.cfg",
     "[myid:1] INFO  [ProcessThread] - Got user-level KeeperException when processing sessionid",
   ])
-  func excerptSkipsRoutineLinesThatLookLikeErrors(line: String) {
+  func journalExcerptForAFailedUnitSkipsRoutineLinesThatLookLikeErrors(line: String) {
     let excerpt = journal(["java.io.IOException: x", line]).excerpt(limit: 1)
     #expect(excerpt.map(\.message) == ["java.io.IOException: x"])
   }

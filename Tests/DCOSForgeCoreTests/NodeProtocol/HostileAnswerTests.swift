@@ -45,7 +45,7 @@ import Testing
   /// Unreadable objects, script records, error messages, container log lines and empty lines all
   /// count toward the limit.
   @Test(arguments: ["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""])
-  func journalParserStopsAtTheLineLimit(_ filler: String) throws {
+  func journalParserIgnoresEntriesBeyondItsLineLimitAndThrows(_ filler: String) throws {
     let entry = Array(SampleOutput.entry(1, #""x""#).utf8)
     var reading = LogReport(SmallWorld.node(1).name)
     _ = reading.feed(Array(String(repeating: filler + "\n", count: ReportText.lineLimit - 1).utf8))
@@ -55,8 +55,9 @@ import Testing
     #expect(throws: ForgeError.self) { try reading.checkLineLimit() }
   }
 
-  /// These parsers read a program's output that is embedded in a single record.
-  @Test func programOutputParsersStopAtTheLineLimit() {
+  /// These parsers read the output of programs such as `ss` and `systemctl`, which a node's script
+  /// embeds in a single JSON record.
+  @Test func parsersOfProgramOutputFromNodesIgnoreLinesBeyondTheLineLimit() {
     let readers: [(line: String, finds: (String) -> Bool)] = [
       ("tcp LISTEN 0 1 *:53 *:*", { !ListeningSocket.parse($0).isEmpty }),
       ("Id=a.service", { !UnitState.parse($0).isEmpty }),
@@ -71,7 +72,7 @@ import Testing
     }
   }
 
-  @Test func tailExaminesOnlyALimitedSuffixOfTheText() {
+  @Test func excerptOfANodesErrorOutputIgnoresTextBeforeAFixedLengthSuffix() {
     for (blanks, expected) in [(ReportText.tailLimit - 2, "a\nb"), (ReportText.tailLimit, "b")] {
       let text = "a" + String(repeating: "\n", count: blanks) + "b"
       #expect(ReportText.tail(text) == expected)
@@ -82,7 +83,8 @@ import Testing
   @Test func everyTaskHasABoundedOutputLimitFarAboveItsNormalOutput() throws {
     for sample in try HostileNumberTests.samples() {
       #expect(sample.output.utf8.count * 10 < sample.task.outputLimit, "\(sample.task.kind)")
-      // These two tasks may have a higher limit, because they run on only one master at a time.
+      // Listing all workloads or all agents may have a higher output limit, because those queries
+      // run on only one master at a time.
       let most =
         switch sample.task {
         case .ask(.workloads, _), .listAgents(_, only: nil): 90 << 20
@@ -92,7 +94,7 @@ import Testing
     }
   }
 
-  @Test func jsonDecoderEnforcesDepthAndValueCountLimits() throws {
+  @Test func jsonDecoderRejectsDocumentsThatAreTooDeepOrHaveTooManyValues() throws {
     func nested(_ depth: Int) -> String {
       String(repeating: "[", count: depth) + String(repeating: "]", count: depth)
     }
@@ -111,7 +113,7 @@ import Testing
     #expect(ReportText.decode([Int].self, from: "[" + many.suffix(20_000))?.count == 10_000)
   }
 
-  @Test func reportWithTooManyRecordsIsRejected() throws {
+  @Test func nodeScriptOutputWithTooManyJSONRecordsIsRejected() throws {
     let line = "{\"record\":\"a\"}\n"
     for (count, isRead) in [
       (NodeReport.objectLimit - 1, true), (NodeReport.objectLimit, false),

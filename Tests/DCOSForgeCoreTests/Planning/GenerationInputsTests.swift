@@ -13,7 +13,7 @@ import Testing
     return GenerationInputs(wanted)
   }
 
-  @Test func changeIsReportedPerParameterWithOldAndNewValues() {
+  @Test func configurationChangeIsReportedPerParameterWithOldAndNewValues() {
     let old = inputs("# a comment\ncluster_name: a\nresolvers:\n- 8.8.8.8\ngone: 1\n")
     let new = inputs("cluster_name: b\nresolvers:\n  # another\n  - 1.1.1.1\n")
     #expect(
@@ -24,7 +24,7 @@ import Testing
     #expect(GenerationInputs(text: old.text) == old)
   }
 
-  @Test func commentsAndParameterOrderAreNotChanges() {
+  @Test func editingCommentsOrReorderingParametersIsNotReportedAsAConfigurationChange() {
     #expect(inputs("a: 1\n# x\nb: 2\n").changes(to: inputs("b: 2\n\na:  1\n")).isEmpty)
   }
 
@@ -34,7 +34,7 @@ import Testing
     "http_proxy: http://user:s3cret@proxy\n", "other: http://user:s3cret@host\n",
     "zk_super_credentials: super:s3cret\n", #"rexray_config: '{"ebs": {"x": "s3cret"}}'"#,
   ])
-  func secretsAreRecordedOnlyAsDigests(_ config: String) {
+  func secretsInConfigYAMLAreRecordedOnlyAsHashes(_ config: String) {
     let text = inputs(config).text
     #expect(!text.contains("s3cret"))
     #expect(!inputs(config).changes(to: inputs(config.replacing("s3cret", with: "other"))).isEmpty)
@@ -64,7 +64,7 @@ import Testing
     "---\r\n'oauth_enabled': false # why\r\nlist:\r\n  - \"x\"\r\n  - z\r\na: \"static\"\r\n",
     #"{"list": ["x", "z"], "a": "static", "oauth_enabled": "false"}"#,
   ])
-  func equivalentYAMLSpellingsAreNotChanges(_ config: String) {
+  func equivalentYAMLSpellingIsNotReportedAsAConfigurationChange(_ config: String) {
     #expect(inputs(config) == inputs("a: static\nlist:\n- x\n- z\noauth_enabled: 'false'\n"))
     let released = "a static\nlist - x - z\noauth_enabled dd1b605547e3e5ab"
     #expect(changes(from: released, to: config) == [])
@@ -75,7 +75,7 @@ import Testing
 
   /// Nodes that an earlier dcosforge release installed must not appear to have a changed
   /// configuration.
-  @Test func inputsRecordedByEarlierReleasesShowNoChanges() throws {
+  @Test func configurationRecordedByAnEarlierReleaseIsNotMistakenForAChange() throws {
     let file = try String(
       contentsOfFile: ProjectTree.root + "/genconf/cluster.yaml", encoding: .utf8)
     #expect(
@@ -149,7 +149,9 @@ import Testing
     ("http_proxy: http://user:s3cret@proxy\n", "acfd77a347541d27"),
     ("zk_super_credentials: super:s3cret\n", "f7a6bd94335a0f88"),
   ])
-  func secretDigestsRecordedByEarlierReleasesShowNoChanges(_ config: String, _ digest: String) {
+  func secretHashedByAnEarlierReleaseIsNotMistakenForAConfigurationChange(
+    _ config: String, _ digest: String
+  ) {
     #expect(changes(from: "\(config.prefix { $0 != ":" }) \(digest)", to: config) == [])
   }
 
@@ -162,7 +164,7 @@ import Testing
     "cluster_name: a\nsuperuser_password: [\ns3cret\n]\ndns_search: b\n",
     "cluster_name: a\nsuperuser_password: {x: s3cret}\ndns_search: b\n",
   ])
-  func everyYAMLStyleYieldsTheSameParameterNamesAndHidesSecrets(_ config: String) {
+  func recordedConfigHasTheSameParameterNamesAndNoSecretsInEveryYAMLStyle(_ config: String) {
     let text = recorded(config)
     let names = text.split(separator: "\n").map { $0.prefix { $0 != " " } }
     #expect(names == ["cluster_name", "dns_search", "superuser_password"])
@@ -178,7 +180,7 @@ import Testing
     ("'a: b': 1\n", "'a: b': 2\n"),
     ("a: {b: s3cret}\n", "a: {b: other}\n"),
   ])
-  func changedValueIsDetectedInEveryYAMLStyle(_ old: String, _ new: String) {
+  func changedConfigYAMLValueIsDetectedInEveryYAMLStyle(_ old: String, _ new: String) {
     let changes = inputs(old).changes(to: inputs(new))
     #expect(changes.count == 1)
     #expect(changes.first?.name.hasPrefix("a") == true)
@@ -186,7 +188,7 @@ import Testing
   }
 
   @Test(arguments: ["- a\n", "a: [\n", "x", "? [a]\n: b\n", "", "# a\n"])
-  func configThatIsNotAMappingIsRecordedAsASingleInput(_ config: String) {
+  func configYAMLThatIsNotAMappingIsRecordedAsOneEntryInsteadOfPerParameter(_ config: String) {
     let text = recorded(config)
     #expect(text.hasPrefix("config.yaml ") && !text.contains("\n"))
   }

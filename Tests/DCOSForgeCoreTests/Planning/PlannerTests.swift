@@ -30,7 +30,7 @@ import Testing
     return found
   }
 
-  @Test func timeServerOfAnImportedClusterServesANetworkCoveringAllNodes() {
+  @Test func importedClustersTimeServerAllowsClientsFromASubnetThatCoversAllNodes() {
     var wanted = Samples.wanted()
     wanted.spec.imported = ImportedSpec(clusterID: "a")
     wanted.spec.time.servers = [.bootstrap]
@@ -39,14 +39,14 @@ import Testing
     #expect(settings.clientNetwork == IPv4Network("10.1.0.0/21"))
   }
 
-  @Test func planForAnEmptyHypervisorContainsEveryStep() {
+  @Test func planForAnEmptyHypervisorContainsAllStepsToCreateAndInstallTheCluster() {
     let plan = self.plan(Samples.empty)
     #expect(plan.refusals.isEmpty)
     #expect(plan.hasChanges)
     // The plan has 3 shared steps, 4 on each of the 7 nodes (machine, reachable, time,
     // prerequisites), 5 on each of the 6 masters and agents (ip-detect, fetch, preflight, stage,
-    // install), 3 more on the bootstrap node, the quorum gate, 3 joins, the health check and the
-    // trial.
+    // install), 3 more on the bootstrap node, the quorum check, 3 waits for agents to join, the
+    // health check and a test task.
     #expect(plan.steps.count == 70)
   }
 
@@ -130,8 +130,8 @@ import Testing
     #expect(step(plan, .machine, "lxb003") == nil)
   }
 
-  /// This happens when a run is killed after it installs the last master and before it verifies the
-  /// ZooKeeper quorum.
+  /// A master stays unverified when a run is killed after it installs the last master and before it
+  /// verifies the ZooKeeper quorum.
   @Test func quorumVerificationIsPlannedWhileAnyMasterHasNotPassedIt() {
     var observed = Samples.complete()
     #expect(step(plan(observed), .quorum) == nil)
@@ -141,7 +141,7 @@ import Testing
 
   /// The masters count as a ZooKeeper ensemble unless their VM metadata shows with certainty that
   /// their quorum was never verified.
-  @Test func mastersCountAsAnEnsembleUnlessAllAreKnownToAwaitQuorumVerification() {
+  @Test func mastersAreAssumedToHaveHadAQuorumUnlessAllAreMarkedAsNeverVerified() {
     let blueprint = Blueprint(Samples.wanted())
     var domains = Samples.complete().domains
     #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
@@ -172,7 +172,7 @@ import Testing
     #expect(cut.steps.contains { $0.id.kind.stage == stage })
   }
 
-  @Test func stoppedDomainIsStartedAndItsNodeProbed() throws {
+  @Test func planStartsAStoppedVMAndWaitsUntilItIsReachable() throws {
     var observed = Samples.complete()
     observed.only.domains[5].state = .shutoff
     observed.nodes[Samples.name("lxb002")] = nil
@@ -202,18 +202,18 @@ import Testing
     #expect(step(plan, .reachable, "lxb002") != nil && step(plan, .remove, "lxb002") == nil)
   }
 
-  /// If the VM's first response were not recorded, a later power cut would look like an interrupted
-  /// first boot.
+  /// Without metadata saying that the VM was once reachable, a later power cut would look like an
+  /// interrupted first boot.
   ///
   /// The VM would then be recreated, and the installation lost.
-  @Test func vmsFirstResponseIsRecordedInMetadataBeforeAnythingIsInstalled() throws {
+  @Test func planWaitsForSSHOnAnInstalledVMWhoseFirstBootIsNotMarkedAsComplete() throws {
     var observed = Samples.complete()
     observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
     let plan = self.plan(observed)
     #expect(plan.steps.map(\.id) == [StepID(.reachable, Samples.name("lxb002")), StepID(.health)])
   }
 
-  @Test func unreachableNodeIsReportedAsUnknownRatherThanRecreated() throws {
+  @Test func planWaitsForAnUnreachableNodeInsteadOfRecreatingItsVM() throws {
     let error = ForgeError(.unreachable, "connection refused", disposition: .retry)
     let plan = self.plan(
       Samples.complete { $0.name == Samples.name("lxzk02") ? .unreachable(error) : nil })
@@ -244,7 +244,7 @@ import Testing
     #expect(refusals(observed).first?.contains("not managed by this cluster") == true)
   }
 
-  @Test func planRefusesADomainWithANodesUUIDButAnotherClustersMetadata() {
+  @Test func planRefusesAVMThatHasANodesUUIDButIsMarkedAsBelongingToAnotherCluster() {
     var observed = Samples.complete()
     observed.only.domains[0].metadata?.cluster = "other"
     #expect(refusals(observed).count == 1)
@@ -280,7 +280,7 @@ import Testing
   }
 
   /// The installed nodes record their own configuration, so the bootstrap node may be off or new.
-  @Test func parameterChangeIsDetectedWithoutTheBootstrapNode() {
+  @Test func planDetectsAChangedDCOSParameterWhileTheBootstrapNodeIsUnavailable() {
     var wanted = Samples.wanted()
     var observed = Samples.complete(wanted)
     observed.nodes[Samples.name("lxcm02")] = nil
@@ -292,7 +292,7 @@ import Testing
     #expect(found.count == 1 && found[0].contains("x: nothing → y"))
   }
 
-  @Test func planRefusesAPartiallyInstalledNode() {
+  @Test func planRefusesANodeWithAPartialDCOSInstallation() {
     let observed = Samples.complete { node in
       guard node.name == Samples.name("lxb001") else { return nil }
       var facts = Samples.goodFacts(node, generated: "")
@@ -327,7 +327,7 @@ import Testing
     #expect(found.first?.summary.contains("cannot be removed from a live cluster") == true)
   }
 
-  @Test func runningVMsNeedNoFreeMemory() {
+  @Test func planAcceptsAHostWithLittleFreeMemoryWhenAllVMsAreAlreadyRunning() {
     var observed = Samples.complete()
     observed.only.host.freeMemory = .gibibytes(1)
     #expect(refusals(observed).isEmpty)
@@ -335,7 +335,7 @@ import Testing
 }
 
 @Suite(.limited(.cpu)) struct BlueprintTests {
-  @Test func uuidsDependOnNamesAndNotOnVMSize() throws {
+  @Test func domainAndNetworkUUIDsStayTheSameWhenAVMIsResized() throws {
     let one = Blueprint(Samples.wanted())
     var spec = Samples.spec
     spec.nodes[0].size.vcpus = 4
@@ -351,8 +351,8 @@ import Testing
       ).map(\.description) == ["vcpus: 2 → 4"])
   }
 
-  /// The default DNS domain is not stored in the metadata, so that VMs created before the metadata
-  /// had this field show no change.
+  /// The default DNS domain is not stored in a VM's metadata, so that VMs whose metadata lacks the
+  /// field show no change.
   @Test func changingTheDNSDomainRequiresANewCluster() throws {
     let node = Samples.spec.nodes[1]
     let made = Blueprint(Samples.wanted()).metadata(node)
@@ -371,7 +371,7 @@ import Testing
   }
 
   /// The VM's metadata contains the whole host key, but a plan shows only fingerprints.
-  @Test func hostKeyChangeIsShownAsFingerprints() throws {
+  @Test func planShowsAChangedSSHHostKeyAsFingerprints() throws {
     let node = Samples.spec.nodes[0]
     var wanted = Samples.wanted()
     let made = Blueprint(wanted).metadata(node)
@@ -386,7 +386,7 @@ import Testing
     #expect(changes.map(\.need) == [.keys])
   }
 
-  @Test func generationInputsChangeWithIPDetectOtherGenconfFilesAndVersion() {
+  @Test func changingIPDetectAnotherGenconfFileOrTheDCOSVersionChangesTheRecordedGenconfInputs() {
     let wanted = Samples.wanted()
     let base = Blueprint(wanted).generation.inputs
     var changed = wanted
@@ -423,10 +423,10 @@ import Testing
     #expect(steps.contains(StepID(.drain, agent)) == isDrained)
   }
 
-  /// `--force` does not extend to another node's pending wipe.
+  /// `--force` does not extend to another node's unfinished wipe.
   ///
-  /// The test also checks that the quorum guard runs after the drains.
-  @Test func forcedWipeSkipsDrainAndGuardOnlyForTheNamedNodes() {
+  /// The test also checks that the quorum is checked after the agents are drained.
+  @Test func forcedWipeSkipsTheDrainAndTheQuorumCheckOnlyForTheNamedNodes() {
     var wanted = Samples.wanted()
     let agent = Samples.name("lxb001")
     let master = Samples.name("lxzk02")

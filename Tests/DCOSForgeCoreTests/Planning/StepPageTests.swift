@@ -43,7 +43,7 @@ import Testing
       + "| \(waits.isEmpty ? "–" : waits) | \(data ?? "–") |"
   }
 
-  @Test func stepTableInArchitectureDocMatchesTheCatalog() throws {
+  @Test func stepTableInArchitectureDocMatchesTheStepsDefinedInCode() throws {
     let head = "| step | stage | runs for | requires | data |\n|---|---|---|---|---|\n"
     let rows: [String] = StepCatalog.rows.map { text($0) }
     try GeneratedPage.expect(

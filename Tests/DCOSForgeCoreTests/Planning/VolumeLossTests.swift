@@ -44,7 +44,8 @@ import Testing
     #expect(record.losses.first { $0.app == "/shop/db" }?.size == 2 << 30)
   }
 
-  @Test(arguments: erasing) func volumesOfAnUnreachableAgentAreTakenFromTheMesosLeader(
+  @Test(arguments: erasing)
+  func planListsThePersistentVolumesOfAnUnreachableAgentAsTheMesosLeaderReportsThem(
     _ action: Request.Action
   ) {
     var listed = AgentsReport.Agent(
@@ -62,7 +63,7 @@ import Testing
     #expect(details.contains("any persistent volumes; Mesos cannot be asked which"))
   }
 
-  @Test func longTaskListIsTruncatedWithACount() throws {
+  @Test func longListOfAnAgentsTasksIsTruncatedAndSaysHowManyAreOmitted() throws {
     let names = (10..<30).map { "app\($0)" }
     var state = try #require(AgentStateReport(note: (["S1"] + names).joined(separator: "\n")))
     state.runningNames = names

@@ -184,7 +184,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func clusterFromAnEarlierReleaseChangesKeysAndResolversWithoutAReimage(_ release: Release) throws
+  func upChangesSSHKeysAndResolversInPlaceOnAClusterFromAnEarlierRelease(_ release: Release) throws
   {
     var stored = try StoredCluster(release)
     stored.spec.ssh.authorizedKeys = [Samples.publicLine(200)]
@@ -238,7 +238,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func snapshotsAndDiagnoseWorkOnAClusterFromAnEarlierRelease(_ release: Release) throws {
+  func clusterFromAnEarlierReleaseCanBeSnapshottedRestoredAndDiagnosed(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.run {
       try await Snapshots($0.spec, keys: $0.keys, context: $1).create("one")
@@ -253,7 +253,8 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func wipeDeletesOnlyTheNodesOwnVolumesFromAnEarlierRelease(_ release: Release) throws {
+  func wipeInAClusterFromAnEarlierReleaseDeletesOnlyTheWipedNodesVolumes(_ release: Release) throws
+  {
     let stored = try StoredCluster(release)
     let foreign = ["debian-12.qcow2", "debian-12-seed.iso", "lxb001-12.qcow2", "lxb001-0.qcow2"]
     try stored.onHypervisor {
@@ -321,7 +322,7 @@ private struct StoredCluster: Sendable {
     ),
     ("{cluster_name: x, dns_search: y}\n", "{cluster_name x, dns_search: y}"),
   ])
-  func genconfInputsRecordedInFormat1AreNotMistakenForAConfigurationChange(
+  func genconfInputsRecordedInTheOldestFormatAreNotMistakenForAConfigurationChange(
     _ config: String, _ lines: String
   ) {
     var wanted = Samples.wanted()

@@ -12,7 +12,7 @@ import Testing
   private let event = Event(
     elapsed: .zero, wallMilliseconds: 0, kind: .interrupted(again: false))
 
-  @Test func appendStartsANewLineAfterAPartiallyWrittenOne() throws {
+  @Test func appendingToTheRunJournalStartsANewLineIfTheFileEndsInAPartialLine() throws {
     let scratch = try Scratch()
     let path = scratch.file("journal")
     try Data("{\"torn".utf8).write(to: URL(filePath: path))
@@ -26,7 +26,7 @@ import Testing
 
   /// `/dev/null` accepts every write but cannot be synced, so an error shows that the journal tried
   /// to sync.
-  @Test func journalSyncsRecordsToDiskExceptProgressEvents() throws {
+  @Test func runJournalSyncsEveryRecordToDiskExceptProgressEvents() throws {
     let journal = Journal(
       try unsafe FileDescriptor.open("/dev/null", .writeOnly), path: "journal")
     let progress = Event.Kind.stepProgress(StepID(.quorum), detail: "1 good round")

@@ -14,7 +14,7 @@ import Testing
 
 /// These tests cover the status board that is redrawn on the terminal during a run.
 @Suite(.limited(.cpu)) struct LiveBoardTests {
-  /// Returns a board with rows for seven nodes and for the cluster as a whole.
+  /// Returns a progress display with rows for seven nodes and for the cluster as a whole.
   ///
   /// A step has failed on the last master, and a step is running on the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {
@@ -41,12 +41,12 @@ import Testing
     ).map(\.content)
   }
 
-  @Test(arguments: 1...12) func boardNeverExceedsTheTerminalHeight(_ height: Int) throws {
+  @Test(arguments: 1...12) func progressDisplayNeverExceedsTheTerminalHeight(_ height: Int) throws {
     let count = try Self.lines(height).count
     #expect(count <= height && count >= min(height, 8))
   }
 
-  @Test func boardShowsEveryNodeWhenThereIsRoom() throws {
+  @Test func progressDisplayShowsEveryNodeWhenTheTerminalHasRoom() throws {
     let lines = try Self.lines(10)
     #expect(lines[0].hasPrefix("c  up  1s  1 of "))
     #expect(lines[1].contains(" mach prer boot "))
@@ -57,7 +57,9 @@ import Testing
     (Duration.seconds(0), "  about 8 min left"), (.seconds(60), "  about 7 min left"),
     (.seconds(479), "  about 1 min left"), (.seconds(480), "  longer than expected"),
   ])
-  func headerShowsTheRemainingTimeOnlyWhenThereIsAnEstimate(_ elapsed: Duration, _ text: String)
+  func progressHeaderShowsTheRemainingTimeOnlyWhenThereIsAnEstimate(
+    _ elapsed: Duration, _ text: String
+  )
     throws
   {
     let board = try Self.board(expected: .seconds(480))
@@ -67,7 +69,7 @@ import Testing
     #expect(try !Self.lines(1)[0].contains("left"))
   }
 
-  @Test func boardWithTooFewLinesShowsFailedAndRunningNodesFirst() throws {
+  @Test func progressDisplayShowsFailedAndRunningNodesFirstWhenTheTerminalIsTooShort() throws {
     #expect(try Self.lines(2)[1].contains("✗"))
     let four = try Self.lines(4)
     #expect(four[1].contains("lxzk03") && four[1].contains("it broke"))
@@ -78,7 +80,7 @@ import Testing
   }
 
   /// Nodes that have made the same progress share a row.
-  @Test func fiftyNodesFitOnAn80By24Terminal() throws {
+  @Test func progressDisplayForFiftyNodesFitsOnAn80By24Terminal() throws {
     let spec = Samples.cluster(masters: 5, agents: 44, publicAgents: 0)
     let steps = spec.nodes.flatMap { node in
       [StepKind.machine, .prerequisites].map {

@@ -39,7 +39,8 @@ import Testing
     return (world: stage.cluster.state, knowledge: stage.invariants.knowledge)
   }
 
-  /// Returns a copy of the installed sample cluster, with the invariants watching it.
+  /// Returns a fresh copy of a fully installed simulated cluster, with the invariant checks
+  /// attached.
   private func complete() throws -> Stage {
     let (world, knowledge) = try Self.installed.get()
     let cluster = SimulatedCluster(beginningWith: world, seed: 1, faults: .none)
@@ -110,7 +111,7 @@ import Testing
     #expect(text == "gate: the quorum gate opened although not every master was serving")
   }
 
-  @Test func passingTheQuorumCheckWithoutSupportingObservationsIsAViolation() throws {
+  @Test func reportingTheQuorumAsVerifiedWithoutAnyZooKeeperResponsesIsAViolation() throws {
     let stage = try complete()
     let text = try violation(on: stage) {
       report(stage, .gateOpened(StepID(.quorum), evidence: []))
@@ -186,7 +187,7 @@ import Testing
 
   // MARK: ownership
 
-  @Test func stoppingAForeignDomainIsAViolation() throws {
+  @Test func stoppingAVMOfAnotherClusterIsAViolation() throws {
     let stage = try complete()
     let foreign = try #require(
       stage.cluster.state.domainRecords(on: "").first { $0.name == "other-cluster" })
@@ -198,7 +199,7 @@ import Testing
         == true)
   }
 
-  @Test func deletingAVolumeFromAForeignPoolIsAViolation() throws {
+  @Test func deletingAVolumeFromAPoolThatTheClusterDoesNotOwnIsAViolation() throws {
     let stage = empty()
     let text = try violation(on: stage) {
       try await stage.cluster.hypervisor.deleteVolume("disk.raw", in: "foreign-pool")
@@ -206,7 +207,7 @@ import Testing
     #expect(text?.contains("mark: delete-volume of foreign-pool/disk.raw") == true)
   }
 
-  @Test func foreignDomainChangingWithoutAHypervisorCallIsAViolation() {
+  @Test func changeToAnotherOwnersVMIsAViolationEvenWithoutAHypervisorCall() {
     let stage = empty()
     #expect(stage.invariants.inspect(stage.cluster) == nil)
     stage.cluster.change { world in
@@ -216,7 +217,7 @@ import Testing
     #expect(stage.invariants.inspect(stage.cluster)?.hasPrefix("foreign: domain ") == true)
   }
 
-  @Test func foreignVolumeDisappearingWithoutAHypervisorCallIsAViolation() throws {
+  @Test func lossOfAnotherOwnersVolumeIsAViolationEvenWithoutAHypervisorCall() throws {
     let stage = empty()
     stage.cluster.change { world in
       for uuid in world.pools.keys { world.pools[uuid]?.volumes["disk.raw"] = nil }
@@ -275,7 +276,7 @@ import Testing
     #expect(text?.contains("is recreated although its VM has already booted") == true)
   }
 
-  @Test func startingTheInstallerTwiceIsAViolation() throws {
+  @Test func startingTheDCOSInstallerTwiceOnANodeIsAViolation() throws {
     let world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let name = Samples.name("lxb001")

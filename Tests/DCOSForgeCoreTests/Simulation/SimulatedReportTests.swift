@@ -69,7 +69,7 @@ import Testing
     return nil
   }
 
-  @Test func parsersReadEveryReportOfASuccessfulSimulatedInstallation() throws {
+  @Test func realParsersAcceptAllNodeOutputFromASuccessfulSimulatedInstallation() throws {
     let cluster = SimulatedCluster(seed: 21)
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallWorld.up(cluster, count: 5)
@@ -150,7 +150,7 @@ import Testing
 
   private var masters: [NodeSpec] { Self.masters }
 
-  @Test func parsersDetectInjectedFaultsInSimulatedOutput() throws {
+  @Test func realParsersDetectInjectedFaultsInTheOutputOfSimulatedNodes() throws {
     let one = SmallWorld.node(1).name
     let two = SmallWorld.node(2).name
     let cluster = SimulatedCluster(

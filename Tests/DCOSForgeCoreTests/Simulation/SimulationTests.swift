@@ -48,8 +48,8 @@ import Testing
   /// hash order.
   @Test func sameSeedProducesTheSameSimulationDigestInAnotherProcess() async throws {
     let digest = try SmallWorld.digest(seed: 1)
-    // This value changes with the simulated behavior, with the calls that the VMs make, and with
-    // how the Swift runtime splits tasks into jobs.
+    // This hash of the simulation's events changes with the simulated behavior, with the calls that
+    // the VMs make, and with how the Swift runtime splits tasks into jobs.
     #expect(digest == 143_495_965_086_291_234)
     let result = try await #require(
       processExitsWith: .success, observing: [\.standardOutputContent]
@@ -72,7 +72,7 @@ import Testing
     #expect(failure?.seed == 3)
   }
 
-  @Test func endlessSleepLoopHitsTheVirtualTimeLimit() throws {
+  @Test func simulationAbortsAnEndlessSleepLoopAtItsVirtualTimeLimit() throws {
     let failure = #expect(throws: Simulation.Failure.self) {
       try Simulation.run(seed: 3) { cluster in
         while true { try await cluster.clock.sleep(for: .seconds(3600)) }
@@ -81,7 +81,7 @@ import Testing
     #expect(failure?.reason == .virtualTime)
   }
 
-  @Test func endlessBusyLoopHitsTheJobLimit() throws {
+  @Test func simulationAbortsAnEndlessBusyLoopAtItsLimitOnExecutorJobs() throws {
     var limits = Simulation.Limits.standard
     limits.jobs = 500
     let failure = #expect(throws: Simulation.Failure.self) {

@@ -13,8 +13,9 @@ enum RemedyRule {
     }
   }
 
-  /// Reports each call that has no argument named `label`, if a token in the call's first argument
-  /// satisfies `needs`.
+  /// Reports each call to `code` that lacks an argument named `label`.
+  ///
+  /// Only calls whose first argument has a token that satisfies `needs` are checked.
   private static func calls(
     of code: String, in file: SourceFile, lacking label: String, needs: (Token) -> Bool
   ) -> [TidyFinding] {

@@ -24,7 +24,7 @@ import Testing
     #expect(texts("case `default`, a_1, $0") == ["case", "default", ",", "a_1", ",", "$0"])
   }
 
-  @Test func patternSearchRespectsWhitespaceAndIgnoresCommentsAndStrings() {
+  @Test func sourceSearchMatchesOnlyCodeWithThePatternsSpacingAndSkipsCommentsAndStrings() {
     let file = SourceFile(
       path: "A.swift", text: "try !a\ntry! b\nTask { }\nTask{ }\n// try!\n\"try!\"")
     #expect(file.matches(of: "try!").map { file.tokens[$0].line } == [2])

@@ -47,7 +47,7 @@ import Testing
     "destroy --yes", "wipe --all --force --yes", "up --yes", "stop --force --yes",
     "repair --auto --yes", "snapshot restore one --yes", "adopt", "console lxb001", "plan",
   ])
-  func commandsRefuseDifferentClusterWithSameName(_ line: String) async throws {
+  func commandsRefuseToActOnAnotherClusterThatHasTheSameName(_ line: String) async throws {
     let (text, exit) = try await run(line, subnet: "10.2.0")
     #expect(exit == "8" && text.contains("choose another name"), "\(text)")
   }

@@ -11,7 +11,9 @@ import Testing
   private let node = Samples.name("lxb001")
 
   /// In the sandbox's network namespace, only the loopback address responds.
-  @Test(.needs(.sandbox)) func pingReportDistinguishesReachableFromUnreachablePeer() async throws {
+  @Test(.needs(.sandbox)) func nodesPingCheckDistinguishesAReachablePeerFromAnUnreachableOne()
+    async throws
+  {
     let peers = ["127.0.0.1", "192.0.2.7"].map(Samples.address)
     let sandbox = try NodeSandbox()
     let result = try await sandbox.run(

@@ -12,7 +12,7 @@ import Testing
 /// as DC/OS would.
 @Suite(.limited(.cpu)) struct FilledGenconfTests {
   @Test(.needs(.pythonYAML))
-  func pyYAMLReadsOriginalAndDerivedValuesFromCompletedConfig() async throws {
+  func pyYAMLReadsBothTheOperatorsAndDcosforgesAddedValuesFromConfigYAML() async throws {
     let source =
       "resolvers: [10.1.1.1]\nmesos_max_completed_tasks_per_framework: 0o17\n"
       + "dns_search: 'a b'\ncustom: {x: [1, '1', null]}\n"

@@ -71,7 +71,9 @@ import Testing
     #expect(server.log.split(separator: "Accepted publickey").count == 3)
   }
 
-  @Test func everyIdentityFileOfAliasIsTriedWithTokensExpanded() async throws {
+  @Test func loginsGuessedForOtherNodesUseEveryIdentityFileOfTheHostAliasWithTokensExpanded()
+    async throws
+  {
     let login = try server.operatorLogin()
     try configure("Host node\n  IdentityFile %d/.ssh/%h.pem")
     let logins = try await LoginGuess(from: login).logins(to: [OperatorLogin().at("10.0.4.21")])
@@ -113,7 +115,7 @@ import Testing
     #expect(succeeded)
   }
 
-  @Test func refusedLoginAtJumpHostIsReportedWithItsOutput() async throws {
+  @Test func errorForARefusedLoginAtAJumpHostIncludesTheOutputOfSSH() async throws {
     var login = try server.operatorLogin().at("127.0.0.1", port: server.port)
     login.jumpHost = "nobody@node"
     let error = await error(login)

@@ -2,7 +2,8 @@ import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
-  /// Returns the lease on the named cluster, or nil if there is none.
+  /// Returns the named cluster's lease, which is the lock that a running dcosforge command holds,
+  /// or nil if there is none.
   package func lease(of cluster: String) async throws(ForgeError) -> Lease? {
     let name = Lease.domainName(of: cluster)
     return try await perform("read the lease", on: "domain \(name)") { connection in
@@ -16,10 +17,10 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Defines the domain that represents the lease.
+  /// Locks the cluster by defining a placeholder domain, which represents the lease.
   ///
   /// libvirt refuses this if a domain with the same name and another UUID exists, which makes the
-  /// lease exclusive.
+  /// lock exclusive.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     let subject = "domain \(lease.domainName)"
     try await perform("create the lease", on: subject) { connection in
@@ -32,9 +33,10 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Updates the metadata of the lease's domain.
+  /// Renews the cluster's lock (lease) by updating the metadata of the placeholder domain that
+  /// represents it.
   ///
-  /// Returns false if the lease has been removed.
+  /// Returns false if that domain has been removed.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await perform("renew the lease", on: "domain \(lease.domainName)") { connection in
       guard let domain = try connection.domain(uuid: lease.uuid) else { return false }
@@ -43,7 +45,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Undefines the lease's domain.
+  /// Undefines the placeholder domain that serves as the cluster's lock (lease).
   ///
   /// This works even in a canceled task, and even if someone has started that domain.
   package func removeLease(uuid: String) async throws(ForgeError) {
@@ -56,9 +58,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns true if the domain represents a lease.
+  /// Returns true if the domain is a placeholder that serves as a cluster's lock (lease).
   ///
-  /// Metadata is queried only if the domain's name has the lease prefix.
+  /// Metadata is queried only if the domain's name has the prefix of such placeholders.
   static func isLease(_ domain: borrowing DomainHandle) throws(LibvirtError) -> Bool {
     guard domain.name.hasPrefix(Lease.domainPrefix) else { return false }
     return try domain.metadata(LeaseXML.namespace) != nil

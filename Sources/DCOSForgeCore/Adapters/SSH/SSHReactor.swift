@@ -14,7 +14,7 @@ actor SSHReactor {
   private let settings: SSHSettings
   private let signer: SigningKey
   private(set) var sessions: [UInt64: Session] = [:]
-  /// These sessions have work to do before the thread sleeps.
+  /// These SSH sessions have work to do before the event loop's thread sleeps again.
   private var scheduled: [Session] = []
   /// Contains the IDs of the connections that count toward the limit on concurrent SSH handshakes.
   private var slots: Set<UInt64> = []
@@ -124,7 +124,7 @@ actor SSHReactor {
 
   // MARK: Commands
 
-  /// Starts a command and waits for its first event.
+  /// Starts a remote command on an SSH session, and returns the command's first event.
   func run(
     _ id: UInt64, _ request: CommandRequest, on sessionID: UInt64, endpoint: NodeEndpoint
   ) async -> OperationEvent {
@@ -213,7 +213,8 @@ actor SSHReactor {
   }
 }
 
-/// Identifies a running command in calls to the reactor.
+/// Identifies a running remote command in calls to `SSHReactor`, the event loop that drives all SSH
+/// connections.
 struct RunningCommand: Sendable {
   var id: UInt64
   var session: UInt64

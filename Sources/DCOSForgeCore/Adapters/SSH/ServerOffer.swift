@@ -4,7 +4,7 @@ import ForgeModel
 /// Contains the banner and the KEXINIT algorithm lists that an SSH server sends before encryption
 /// begins (RFC 4253 sections 4.2 and 7.1).
 package struct ServerOffer: Equatable {
-  /// Classifies the first bytes that a peer sent.
+  /// Classifies the first bytes from a peer that is expected to be an SSH server.
   enum Reading: Equatable {
     case offer(ServerOffer)
     /// The peer sent an SSH banner, but no complete KEXINIT message.

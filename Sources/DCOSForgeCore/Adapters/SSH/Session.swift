@@ -40,7 +40,7 @@ final class Session {
   private(set) var phase: Phase
   /// Once the session has failed, every later call throws this error.
   private(set) var failure: ForgeError?
-  /// This is true while the session is queued for the reactor's next turn.
+  /// This is true while the session is queued for the next pass of the SSH event loop.
   var isScheduled = false
 
   private var connectWaiter: CheckedContinuation<Result<Void, ForgeError>, Never>?

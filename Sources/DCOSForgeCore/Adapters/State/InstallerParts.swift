@@ -20,6 +20,8 @@ package final class InstallerParts: Sendable {
   private let path: String
   private let lock: FileDescriptor
 
+  /// Prepares a working directory for assembling an installer at `path`.
+  ///
   /// Throws a `refused` error if `path` already exists, and a `locked` error if another run is
   /// writing it.
   package init(for path: String) throws(ForgeError) {
@@ -55,8 +57,8 @@ package final class InstallerParts: Sendable {
 
   package func removeIfEmpty() { unsafe rmdir(directory) }
 
-  /// Returns the checksum of the package's archive if an earlier run has completed it, and nil
-  /// otherwise.
+  /// Returns the checksum of a DC/OS package's archive if an earlier `recover-installer` run has
+  /// stored it completely, and nil otherwise.
   package func finished(_ package: ComparedPackage) -> SHA256Sum? {
     let archive = "\(directory)/\(package.id.archivePath)"
     guard let note = try? String(contentsOfFile: archive + ".done", encoding: .utf8),
@@ -99,8 +101,8 @@ package final class InstallerParts: Sendable {
     }
   }
 
-  /// Writes the installer, removes the stored packages, and returns the installer's checksum and
-  /// size.
+  /// Writes the recovered DC/OS installer from its shell script and the downloaded packages,
+  /// deletes those packages, and returns the installer's checksum and size.
   package func assemble(
     _ sums: [(id: PackageID, sum: SHA256Sum)], script: (_ payload: SHA256Sum) -> String
   ) async throws(ForgeError) -> (sum: SHA256Sum, size: ByteCount) {
@@ -154,8 +156,8 @@ package final class InstallerParts: Sendable {
       try? await input.finish()
     }
     try Task.checkCancellation()
-    // Check the program's own error first. A cause such as a full disk also explains a failure to
-    // write to its input.
+    // Report the child process's own error first. A cause such as a full disk also explains a
+    // failure to write to its input.
     guard result.terminationStatus.isSuccess else {
       let complaint = ReportText.tail(result.standardError, lines: 4)
       throw Self.unwritable(self.path, complaint.isEmpty ? "\(program) was killed" : complaint)

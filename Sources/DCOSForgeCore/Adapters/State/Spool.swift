@@ -15,7 +15,7 @@ package final class Spool: Sendable {
     ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"
   }
 
-  /// Creates an empty spool.
+  /// Creates an empty temporary file to buffer data in.
   ///
   /// This initializer and all methods throw a `configuration` error on failure.
   package init() throws(ForgeError) {

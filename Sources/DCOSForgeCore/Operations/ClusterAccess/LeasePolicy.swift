@@ -1,10 +1,11 @@
-/// Specifies when a command may run without holding the lease on every hypervisor.
+/// Specifies when a dcosforge command may run without holding the cluster's lock (lease) on every
+/// hypervisor.
 package struct LeasePolicy: Sendable {
   /// If this is true, the command skips unreachable hypervisors and runs on the others.
   package let skipsUnreachable: Bool
-  /// This is true for commands that free disk space.
+  /// This is true for dcosforge commands that free disk space.
   ///
-  /// They run even if libvirt has no space to store the lease.
+  /// They run even if libvirt has no space to store the cluster's lock (lease).
   package let freesSpace: Bool
 
   package init(skipsUnreachable: Bool = false, freesSpace: Bool = false) {
@@ -12,7 +13,8 @@ package struct LeasePolicy: Sendable {
     self.freesSpace = freesSpace
   }
 
-  /// Creates the policy for a command.
+  /// Creates the policy that says how the named dcosforge command locks the cluster on its
+  /// hypervisors.
   ///
   /// `repair` can safely skip unreachable hypervisors, because anything that it creates is planned
   /// from `Observer.observe`, which requires every hypervisor.

@@ -193,7 +193,7 @@ package actor NodeConnections {
     }
     let missing = keys.missing[node.name]
     // A machine that dcosforge did not create has its host key in the cluster file, so everything
-    // except the login can be checked even when the cluster's keys are missing.
+    // except the login can be checked even when the cluster's SSH keys are missing.
     if let missing, node.existing == nil { throw missing }
     let connection: any NodeConnection
     do throws(ForgeError) {

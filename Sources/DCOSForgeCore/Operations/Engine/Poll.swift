@@ -23,8 +23,8 @@ package enum PollInterval: Sendable {
 
   /// Returns the delay before the next check.
   ///
-  /// Except with `backoff`, a poll with a short `total` checks more often, because it would
-  /// otherwise give up long before its timeout.
+  /// `total` is the poll's timeout. Except with `backoff`, a short timeout shortens the delay,
+  /// because the poll would otherwise give up long before its timeout.
   fileprivate func next(checkTook: Duration, unchangedFor: Duration, total: Duration) -> Duration {
     switch self {
     case .fixed(let interval): return min(interval, total / 10)
@@ -36,8 +36,8 @@ package enum PollInterval: Sendable {
   }
 }
 
-/// Accumulates an upper bound on the time that a step's polls slept after their conditions were
-/// already met.
+/// Accumulates an upper bound on the time that a step wasted by sleeping between checks after the
+/// condition that it polls was already met.
 enum PollLag {
   @TaskLocal static var total: Locked<Duration>?
 }

@@ -90,14 +90,12 @@ extension ClusterFile {
       return applied
     }
 
-    /// Creates an override that has all the values of `size`.
     init(_ size: MachineSize) {
       memory = size.memory
       vcpus = size.vcpus
       disk = size.disk
       dataDisks = size.dataDisks.isEmpty ? nil : size.dataDisks
     }
-    /// Creates an override that changes nothing.
     init() {}
   }
 
@@ -123,7 +121,7 @@ extension ClusterFile {
 
   /// Describes how to log in to an existing machine, which dcosforge does not create.
   struct Existing: Hashable, Sendable {
-    /// This is the line from the host key's `.pub` file.
+    /// This is an existing machine's SSH host key, as the line from its `.pub` file.
     ///
     /// It is nil if dcosforge creates the node's VM.
     var hostKey: String?
@@ -187,9 +185,10 @@ extension ClusterFile {
     return file
   }
 
-  /// Returns the file with the defaults applied that depend on which keys the operator set.
+  /// Returns a copy of the cluster file with the defaults that depend on other settings, such as
+  /// the Docker version for EL8.
   ///
-  /// `given` reports whether a key path is set.
+  /// `given` reports whether the operator set a key path, such as `packages.docker.version`.
   func deriving(given: (String) -> Bool) -> ClusterFile {
     var file = self
     // 19.03.15 is the last release of the newest Docker series that DC/OS supports. Docker's

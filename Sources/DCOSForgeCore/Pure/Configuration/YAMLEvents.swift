@@ -11,9 +11,9 @@ package struct YAMLEvent {
   /// The line and column of the event's start both count from 1.
   package var line: Int
   package var column: Int
-  /// The range is measured in Unicode scalars from the start of the input.
+  /// This is the event's position in the YAML input, measured in Unicode scalars from the start.
   package var range: Range<Int>
-  /// This is the anchor that a node defines, or the anchor that an alias refers to.
+  /// This is the anchor that a YAML node defines, or the anchor that an alias refers to.
   package var anchor: String?
   /// This is the YAML node's explicit tag, or nil if it has none.
   var tag: String?
@@ -25,7 +25,6 @@ package struct YAMLEvent {
 
 /// Describes the error that stopped libyaml's parser.
 package struct YAMLParseError: Error {
-  /// The message comes from libyaml.
   package var problem: String
   /// The location is a line and column, both counted from 1, or a byte offset for an encoding
   /// error.
@@ -41,7 +40,7 @@ package struct YAMLParseError: Error {
 @safe package struct YAMLEvents: ~Copyable {
   private let parser: OpaquePointer
 
-  /// Creates a parser over a copy of the bytes.
+  /// Creates a YAML parser that keeps its own copy of the bytes.
   package init(_ bytes: [UInt8]) throws(YAMLParseError) {
     let opened = unsafe bytes.withUnsafeBufferPointer { buffer in
       unsafe cyaml_open(buffer.baseAddress, buffer.count)

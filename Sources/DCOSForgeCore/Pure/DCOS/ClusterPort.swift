@@ -45,7 +45,6 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     ]
   }
 
-  /// Returns the component that listens on this port.
   package var component: HealthComponent {
     switch self {
     case .zooKeeperElection, .zooKeeperQuorum, .zooKeeperClient, .exhibitor: .exhibitor
@@ -59,8 +58,8 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the systemd unit that listens on this port, or nil if every master is certain to have
-  /// that unit.
+  /// Returns the systemd unit that listens on this port if a master may lack that unit, and nil
+  /// otherwise.
   ///
   /// A master can lack the unit before an upgrade adds it, or because the configuration disables
   /// it.

@@ -73,8 +73,9 @@ package struct GenconfEvaluator: Sendable {
       values: values,
       reported: Set(evaluation.reportedParameters), contents: files, cluster: cluster,
       causes: causes, isSSH: isSSH)
-    // Silencing either of these IDs also silences `ssh-installer`, for compatibility with dcosforge
-    // builds such as 96dbb5d, which use these IDs for the parameters of DC/OS's SSH installer.
+    // Silencing `unused-parameter` or `unknown-parameter` also silences `ssh-installer`, for
+    // compatibility with dcosforge builds such as 96dbb5d, which use those IDs for the parameters
+    // of DC/OS's SSH installer.
     let aliases = ["unused-parameter", "unknown-parameter"].contains(where: silenced.contains)
     let silenced = silenced.union(aliases ? ["ssh-installer"] : [])
     evaluation.findings += review.findings().filter { !silenced.contains($0.id) }
@@ -177,11 +178,12 @@ package struct GenconfEvaluator: Sendable {
 /// Converts each value in config.yaml to a string as DC/OS's installer does, and records the values
 /// that cannot be converted.
 struct GenconfTexts {
-  /// Maps each parameter name to its string value.
+  /// Maps the name of each `config.yaml` parameter to its value, converted to a string.
   ///
-  /// It is complete only if no conversion failed.
+  /// A parameter may be missing if any value failed to convert.
   private(set) var texts: [String: String] = [:]
-  /// Lists every key as text, including keys that YAML does not read as strings.
+  /// Lists every top-level key of `config.yaml` as text, including keys that YAML does not read as
+  /// strings.
   private(set) var names: [String] = []
   /// Lists the keys and values that would crash the installer with a traceback.
   private(set) var faults: [(key: String, message: String, fix: String)] = []

@@ -7,9 +7,10 @@ package struct InstallationRecord: Codable, Hashable, Sendable {
   ///
   /// `installing` includes an interrupted installation that can be resumed.
   package var state: String
-  /// These are the roles in `/etc/mesosphere/roles`, separated by spaces.
+  /// This lists the DC/OS roles in `/etc/mesosphere/roles`, separated by spaces.
   package var roles: String
-  /// This describes what was found on the node that led to ``state``.
+  /// This explains the state of the DC/OS installation in words, such as `setup has finished` or a
+  /// list of leftover files.
   package var detail: String
   /// This is the active DC/OS version, which the preflight task does not report.
   package var release: String?

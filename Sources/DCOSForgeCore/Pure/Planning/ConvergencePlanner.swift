@@ -163,19 +163,21 @@ struct ConvergencePlanner {
     }
     // 3. Install or upgrade DC/OS: the bootstrap node, the masters, the quorum check, the agents.
     steps += installation.installSteps + upgrades.steps + installation.scriptSteps
-    // 4. Recover a lost majority of masters, and agents that keep their data disks.
+    // 4. Recover from the loss of a majority of masters, and replace the system disks of agents
+    //    that keep their data disks.
     steps += recovery.steps(nodeStates) + nodeStates.flatMap(reimages.steps)
     // 5. Apply new attributes and VM sizes, and retire the agents that left the cluster file.
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
     steps += restarts.steps(nodeStates, after: stepsSoFar().map(\.id))
     steps += machines.removals.retirementSteps(requiring: stepsSoFar().map(\.id))
-    // 6. Make removals wait until the node is known to be able to rejoin, which needs a quorum.
+    // 6. Make the removal of each VM wait until its node is known to be able to rejoin the cluster,
+    //    which needs a quorum.
     if recovery.rebuild == nil {
       steps = RejoinGates(blueprint: inventory.blueprint, nodeStates: nodeStates).applied(to: steps)
     } else {
       steps = recovery.installingSurvivorsFirst(steps)
     }
-    // 7. Check the cluster's health, and run a trial task on each new agent.
+    // 7. Check the cluster's health, and run a test task on each new agent.
     var health = step.health(requiring: stepsSoFar(), excluding: observed.uninspected)
     if !observed.uninspected.isEmpty { health.reason += " on the selected nodes" }
     let trial = TrialPlanner(
@@ -189,7 +191,8 @@ struct ConvergencePlanner {
   private func nodeRefusals() -> [Refusal] {
     let existing = existing(nodeStates)
     let vms = MachineRefusals(inventory: inventory)
-    // The operator must resolve these refusals before any other one can be judged.
+    // If a machine is not adopted, or the bootstrap node blocks an upgrade, report only that,
+    // because no other reason to refuse the plan can be judged until it is resolved.
     if let refusal = existing.unadoptedRefusal ?? upgrades.bootstrapRefusal {
       return [Refusal(refusal)]
     }
@@ -228,8 +231,8 @@ struct ConvergencePlanner {
   }
 
   private var unseen: [NodeName: String] {
-    // Unreachable nodes that are due for a restart are not reported as unseen, because their
-    // restart is planned either way and so is not a guess.
+    // Unreachable nodes that are due for a restart are omitted from the nodes whose state the plan
+    // had to guess, because their restart is planned either way.
     let restarting = Set(nodeStates.filter(\.needsRollingRestart).map(\.node.name))
     return observed.nodes.filter { !restarting.contains($0.key) }.compactMapValues { inside in
       if case .unreachable(let error) = inside { error.summary } else { nil }
@@ -257,7 +260,8 @@ struct ConvergencePlanner {
 
 private struct Refusal {
   let error: ForgeError
-  /// This names the node if replacing its VM resolves the refusal, and is nil otherwise.
+  /// This names the node whose VM must be replaced to remove the reason for refusing the plan, and
+  /// is nil if no new VM would help.
   let brokenVM: NodeName?
 
   init(_ error: ForgeError, brokenVM: NodeName? = nil) {
@@ -269,7 +273,8 @@ private struct Refusal {
 }
 
 extension [PlannedStep] {
-  /// These are the steps except those that build a prepared disk image for new VMs.
+  /// These are the steps except those that build a backing image with the prerequisites
+  /// preinstalled.
   ///
   /// Such an image only saves time, so the failure to build one must not block other steps.
   fileprivate var withoutLayers: [PlannedStep] {

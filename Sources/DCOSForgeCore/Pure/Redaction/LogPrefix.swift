@@ -3,7 +3,9 @@
 /// It recognizes journalctl's `short-iso` format, Docker's timestamps, and the kernel's uptime in
 /// seconds.
 struct LogPrefix {
-  /// The message starts at this index, which is the start of the line if the line has no prefix.
+  /// The log line's message starts at this index, after the timestamp and program name.
+  ///
+  /// It is the start of the line if the line has no such prefix.
   let end: Int
   /// This range covers the host, program and process ID.
   ///

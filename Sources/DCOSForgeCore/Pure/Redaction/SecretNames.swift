@@ -5,16 +5,16 @@
 /// the letters that the name shares with a keyword.
 struct SecretNames: Sendable {
   enum Meaning: Sendable {
-    /// The name's value is a secret.
+    /// A name with this keyword, such as `DB_PASSWORD`, is followed by a secret value.
     case secret
     /// The value is a secret that extends to the end of the text, as in an HTTP header.
     case header
     /// The value is a secret only if it is quoted or looks like base64, as with Docker's `auth`.
     case encoded
-    /// The value is a secret only if the name is a query parameter of a URL.
+    /// The value after this keyword is a secret only if the name is a query parameter of a URL.
     case signature
-    /// The word is a suffix such as `_hash`, so the part of the name before it determines the
-    /// meaning.
+    /// The keyword is a suffix such as `_hash`, so the part of the name before it decides whether
+    /// the value is a secret.
     case addition
     /// The value may itself be the name of a secret whose value follows, as in `name: DB_PASSWORD`.
     case label
@@ -24,14 +24,14 @@ struct SecretNames: Sendable {
     case begin, end
     /// A secret may follow the name without `=` or `:`, as in `requirepass hunter2`.
     case directive
-    /// The name and the value of a secret may follow without `=` or `:`, as in `ENV DB_PASSWORD
-    /// hunter2`.
+    /// After this keyword, the name and the value of a secret may follow without `=` or `:`, as in
+    /// `ENV DB_PASSWORD hunter2`.
     case setting
     /// The value may be an address that contains a password, such as `user:hunter2@proxy:3128`.
     case proxy
     /// These cases name programs that accept a secret as the argument of a short option.
     case curl, ldap, login, mysql, redis
-    /// The name is curl's `-u` or `--user` option.
+    /// The keyword is curl's `-u` or `--user` option, whose argument may contain a password.
     case user
     /// The word `machine` starts an entry of a `.netrc` file.
     case machine
@@ -86,10 +86,11 @@ struct SecretNames: Sendable {
     }
   }
 
-  /// Returns the meaning of a name and the index at which its keyword starts, or nil if the name
-  /// has no keyword.
+  /// Classifies the variable or header name at the range `name` by its keyword, such as `password`,
+  /// and returns the index at which that keyword starts.
   ///
-  /// The match ignores case, trailing digits, and `_`, `-` and `.` between letters.
+  /// Returns nil if the name has no keyword. The match ignores case, trailing digits, and `_`, `-`
+  /// and `.` between letters.
   func meaning(of name: Range<Int>, in bytes: [UInt8]) -> (Meaning, start: Int)? {
     var found = (Meaning.addition, start: name.upperBound)
     while found.0 == .addition {

@@ -11,7 +11,7 @@ package enum ForeignJSON {
   ///
   /// Decoding takes up to 100 bytes of memory per value, however short the value is.
   package static let valueLimit = 300_000
-  /// This value limit suits a document of up to 64 MB.
+  /// This limit on the number of JSON values suits a document of up to 64 MB.
   ///
   /// Real documents have one value for every 16 bytes.
   package static let largeValueLimit = 8_000_000

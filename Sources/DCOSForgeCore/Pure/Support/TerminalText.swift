@@ -3,7 +3,7 @@
 ///
 /// Only this type creates escape sequences, and all output for users goes through it.
 package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
-  /// The content includes the escape sequences that this type has added.
+  /// This is the text to print, including any escape sequences that this type has added.
   package private(set) var content: String
 
   /// Sanitizes untrusted text, and keeps its tabs and line feeds.
@@ -78,7 +78,8 @@ extension String {
     return text.replacing("\t", with: " ").replacing("\n", with: "\u{FFFD}")
   }
 
-  /// This copy has a `\uXXXX` escape for each character that could control a terminal.
+  /// This is a copy of the string in which each character that could control a terminal is replaced
+  /// with a `\uXXXX` escape.
   ///
   /// JSON text keeps its meaning when it is escaped this way.
   package var escaped: String {

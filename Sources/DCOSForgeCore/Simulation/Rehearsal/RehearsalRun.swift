@@ -6,8 +6,8 @@ import ForgePorts
 import ForgeSimulation
 import ForgeSupport
 
-/// The recorder passes the events of one command to the invariants, and interrupts the command at
-/// the point that the scenario specifies.
+/// Passes the events of one simulated dcosforge command to the invariant checks, and interrupts the
+/// command at the point that the test scenario specifies.
 final class RunRecorder: Sendable {
   private let cluster: SimulatedCluster
   private let invariants: Invariants
@@ -33,10 +33,11 @@ final class RunRecorder: Sendable {
     (cancellations, canceller) = AsyncStream<Void>.makeStream()
   }
 
-  /// This counts the journal records that the command has written.
+  /// This counts the records that the simulated dcosforge command has written to its run journal.
   var count: Int { records.withLock(\.self) }
 
-  /// This is empty unless the recorder was created with `keepsEvents`.
+  /// These are the events that the simulated command has emitted, or none unless the recorder was
+  /// created with `keepsEvents`.
   var events: [Event] { kept?.withLock(\.self) ?? [] }
 
   private func receive(_ event: Event) {
@@ -55,7 +56,8 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Returns the UUID of the lease on each hypervisor for the command with this sequence number.
+  /// Returns the UUID of the cluster lock (lease) on each hypervisor for the scenario's command
+  /// with this sequence number.
   static func leases(_ number: Int, of spec: ClusterSpec) -> [(hypervisor: String, uuid: String)] {
     spec.hypervisors.enumerated().map { ($1.name, leaseUUID(number + $0 * 1_000_000)) }
   }
@@ -66,10 +68,11 @@ final class RunRecorder: Sendable {
       + String(repeating: "0", count: max(0, 12 - digits.utf8.count)) + digits
   }
 
-  /// Runs `body` while holding the cluster's leases.
+  /// Runs `body` as one simulated dcosforge command while holding the cluster's lock (lease) on
+  /// each hypervisor.
   ///
-  /// All commands of a scenario count as using the same state directory, so the lease of a killed
-  /// command is replaced immediately.
+  /// All commands of a scenario count as using the same state directory, so the lock of a killed
+  /// command is taken over immediately.
   private func locked(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -94,8 +97,11 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Runs `body` while holding the cluster's leases, and cancels it once it has written the number
-  /// of journal records that the scenario specifies.
+  /// Runs `body` as one simulated dcosforge command while holding the cluster's lock on each
+  /// hypervisor.
+  ///
+  /// If the scenario asks for a cancellation, `body` is canceled once it has written the specified
+  /// number of journal records.
   func run(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -120,7 +126,7 @@ final class RunRecorder: Sendable {
 
 /// These are the fake SSH keys of a simulated cluster.
 ///
-/// A node's host key changes with its generation.
+/// A node's host key changes each time the node is wiped.
 final class SimulatedKeys: Sendable {
   /// Every fake private key contains this marker, so that the invariants can detect a leaked key.
   static let secret = "REHEARSED PRIVATE KEY"
@@ -138,11 +144,11 @@ final class SimulatedKeys: Sendable {
     return current
   }
 
-  /// Returns a closure that advances the given nodes to their next generation, and returns the new
-  /// keys.
+  /// Returns a closure that increments the given nodes' wipe counters, and returns the cluster's
+  /// SSH keys with those nodes' new host keys.
   ///
-  /// The closure throws if the command was killed, because a dead process cannot write to the state
-  /// directory.
+  /// The closure throws if the simulated command was killed, because a dead process cannot write to
+  /// the state directory.
   func renewal(
     on cluster: SimulatedCluster
   ) -> @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys {

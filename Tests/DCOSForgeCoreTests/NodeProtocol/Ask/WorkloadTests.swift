@@ -16,7 +16,7 @@ import Testing
     return try workload.content.lineJSON()
   }
 
-  @Test func exportedDefinitionsOmitReadOnlyFields() throws {
+  @Test func exportedWorkloadDefinitionsOmitReadOnlyFields() throws {
     let web = try #require(sample.definitions.first(where: { $0.id == "/prod/web" }))
     let names: [String] = web.content.members.map(\.name)
     #expect(
@@ -36,7 +36,7 @@ import Testing
   }
 
   @Test(arguments: ["Grüße 日本語 😀", #""cpus":0.1,"#, ":1.15,", ":9007199254740993}"])
-  func exportPreservesUnicodeTextAndExactNumbers(_ part: String) throws {
+  func exportedAppDefinitionContainsUnicodeTextAndNumbersUnchanged(_ part: String) throws {
     #expect(try json("/prod/web").contains(part))
   }
 
@@ -50,7 +50,9 @@ import Testing
   }
 
   @Test(arguments: [Workload.Kind.app, Workload.Kind.job])
-  func exportPathsAreUniqueAndStayInsideTheDirectoryForAnyID(_ kind: Workload.Kind) throws {
+  func exportFilePathsAreUniqueAndStayInsideTheExportDirectoryForAnyWorkloadID(
+    _ kind: Workload.Kind
+  ) throws {
     let ids: [String] = [
       "/a/b", "/a_b", "a/b", "/A/b", "/a//b", "/a/b/", "", "/", ".", "..", "/..", "/../../x",
       "/a/../../x", "/-rf", "/a\u{0}b", "/a\nb", "/é", "/" + String(repeating: "a", count: 300),
@@ -72,7 +74,7 @@ import Testing
     ("curl 'universe.mesosphere.com/repo'", 1), ("https://mirror/downloads.mesosphere.com/a", 0),
     ("${MIRROR}/downloads.dcos.io/a", 0), ("https://downloads.mesosphere.com.example.org/a", 0),
   ])
-  func vendorDownloadHostIsDetectedOnlyInTheHostPartOfAURL(text: String, count: Int) {
+  func defunctVendorDownloadHostIsDetectedOnlyInTheHostPartOfAURL(text: String, count: Int) {
     #expect(VendorHost.named(in: text).count == count)
   }
 

@@ -38,14 +38,14 @@ import Testing
     return try #require(throws: ForgeError.self) { try read(files) }
   }
 
-  @Test func successfulFetchReportsSizesBootstrapIDAndSpeed() throws {
+  @Test func successfulDownloadFromTheBootstrapNodeReportsSizesBootstrapIDAndSpeed() throws {
     let report = try read()
     #expect(report.installerBytes == 21_000 && report.archiveBytes == 65284)
     #expect(report.bootstrapID == Self.id)
     #expect(report.summary.contains("2097 kB/s"))
   }
 
-  @Test func failedDownloadNamesTheFileAndGivesAdvice() throws {
+  @Test func errorForAFailedDownloadFromTheBootstrapNodeNamesTheFileAndGivesAdvice() throws {
     let wrongDirectory = try fault(0) {
       $0.status = 22
       $0.http = 404
@@ -79,7 +79,7 @@ import Testing
     #expect(error.advice.contains(Self.url))
   }
 
-  @Test func bootstrapServerThatIsTooSlowForDCOSIsRejected() throws {
+  @Test func downloadCheckFailsWhenTheBootstrapServerIsTooSlowForDCOSsInstaller() throws {
     let slow = try fault(3) {
       $0.bytes = 1 << 20
       $0.seconds = 12

@@ -33,7 +33,7 @@ import Testing
     (400, "Agent a is not capable of draining", .final),
     (400, "Agent a is part of a maintenance schedule under Machine m", .final),
   ])
-  func responseStatusAndBodyDetermineSuccessRetryOrFinalError(
+  func mesosOperatorAPIResponseIsClassifiedAsSuccessRetryableOrFatalByStatusAndBody(
     _ code: Int, _ body: String, _ disposition: ForgeError.Disposition?
   ) {
     let text = OperatorCall.text(HTTPResult(http: code, url: "u", text: body))

@@ -36,7 +36,7 @@ import Testing
     return (outcome.value, outcome.elapsed)
   }
 
-  @Test func healthyClusterReturnsNodesServicesAndMarathonInfo() throws {
+  @Test func mastersOfAHealthyClusterAnswerQueriesForNodesServicesAndMarathonInfo() throws {
     let nodes = try ask { try await $0.nodes() }.answer
     #expect(nodes.members.count { $0.kind == .agent } == 3)
     #expect(nodes.members.count { $0.kind == .leader && $0.id != nil } == 1)
@@ -47,7 +47,8 @@ import Testing
     #expect(marathon.content.members.contains { $0.name == "leader" })
   }
 
-  @Test(arguments: 0...3) func jobsAreUnavailableOnlyIfMetronomeFailsOnEveryMaster(_ count: Int)
+  @Test(arguments: 0...3)
+  func metronomeJobsAreReportedAsUnavailableOnlyIfMetronomeFailsOnEveryMaster(_ count: Int)
     throws
   {
     let masters = Samples.spec.nodes(.master)
@@ -59,7 +60,7 @@ import Testing
     #expect(outcome.answer.definitions.map(\.id) == ["/web"])
   }
 
-  @Test func poweredOffFollowerDoesNotDelayTheQuery() throws {
+  @Test func poweredOffFollowerDoesNotDelayAQueryToTheMasters() throws {
     let cluster = try SimulatedCluster.installed()
     let leaders = [cluster.state.ensemble.leader, cluster.state.ensemble.mesosLeader]
     let follower = try #require(

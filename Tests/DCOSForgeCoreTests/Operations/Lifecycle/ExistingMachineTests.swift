@@ -62,7 +62,8 @@ import Testing
     }.value
   }
 
-  @Test(arguments: [1, 2, 3]) func shortBootTimeoutStillReportsThatSSHDIsStopped(_ seconds: Int)
+  @Test(arguments: [1, 2, 3])
+  func upReportsAStoppedSSHDOnAnExistingMachineEvenWithAShortBootTimeout(_ seconds: Int)
     throws
   {
     let cluster = SimulatedCluster(seed: 11)
@@ -163,7 +164,7 @@ import Testing
     for node in spec.existingNodes { #expect(cluster.state.node(node.name)?.satisfied == []) }
   }
 
-  @Test func planRefusesAMachineThatIsInUseUnadoptedOrHasADuplicateID() {
+  @Test func planRefusesAnExistingMachineThatIsInUseOrNotAdoptedOrHasADuplicateMachineID() {
     func refusals(_ change: (inout FactsReport.MachineRecord) -> Void) -> Set<String> {
       var observed = Samples.empty
       for node in spec.existingNodes {

@@ -48,7 +48,8 @@ import Testing
     }.value?.status
   }
 
-  /// Kills the reimage of lxb001 once its system disk is gone.
+  /// Starts replacing the system disk of agent lxb001, and kills that command once the old disk is
+  /// gone.
   private func interrupt() throws {
     let wanted = bench.wanted
     let request = Request(.reimage([first]))
@@ -79,7 +80,7 @@ import Testing
       && !bench.volumes.contains { $0.hasSuffix(".checkpoint") }
   }
 
-  @Test func planAdvisesAReimageForANewImageAndReimageKeepsDataDisks() throws {
+  @Test func planAdvisesReplacingSystemDisksForANewOSImageAndDoingSoKeepsDataDisks() throws {
     let plan = try bench.plan()
     #expect(
       plan.refusals.first { $0.subject == "lxb001" }?.next == [.revert(), .reimage("lxb001")])
@@ -92,7 +93,7 @@ import Testing
     #expect(try bench.plan().warnings.contains { $0.contains("not on the cluster file's image") })
   }
 
-  @Test func reimageListsOnlyVolumesOnTheSystemDiskAsLosses() throws {
+  @Test func systemDiskReplacementAnnouncesOnlyPersistentVolumesOnThatDiskAsLost() throws {
     let plain = Samples.name("lxb003")
     bench.cluster.plant(.hasVolume(first, "kept"), .hasVolume(plain, "lost"))
     #expect(try reimage(["lxb001", "lxb003"]) == .success)
@@ -100,7 +101,7 @@ import Testing
     #expect(!shown.contains { $0.object == .volume("kept") })
   }
 
-  @Test func reimageStopsAtTheFirstAgentThatDoesNotReregister() throws {
+  @Test func systemDiskReplacementStopsAtTheFirstAgentThatDoesNotReregisterWithMesos() throws {
     bench.cluster.plant(.neverRegisters(first))
     #expect(try reimage(["lxb001", "lxb002"]) == .timeout)
     #expect(advice.withLock { $0?.action } == .run("wipe lxb001 lxb002 --keep-data-disks"))
@@ -111,7 +112,7 @@ import Testing
     #expect(try isFullyReimaged() && isFullyReimaged("lxb002"))
   }
 
-  @Test func reimageFailsIfAPersistentVolumeDoesNotReappear() throws {
+  @Test func systemDiskReplacementFailsIfAPersistentVolumeDoesNotReappearInMesos() throws {
     let wanted = bench.wanted
     let request = Request(.reimage([first]))
     let volume = Fault.hasVolume(first, "db")
@@ -123,13 +124,13 @@ import Testing
     #expect(report.records.compactMap(\.failure).first?.observed == "db")
   }
 
-  @Test func upKeepsDataDisksWhenRecoveringFromAFailedReimage() throws {
+  @Test func upKeepsDataDisksWhenRecoveringFromAFailedSystemDiskReplacement() throws {
     bench.cluster.plant(.installBreaks(first))
     #expect(try reimage() != .success)
     #expect(try bench.up(yes: true).status == .success && isFullyReimaged())
   }
 
-  @Test func reimageOfAPoweredOffAgentRequiresForce() throws {
+  @Test func replacingTheSystemDiskOfAPoweredOffAgentRequiresForce() throws {
     bench.cluster.powerOff(first)
     let error = try #require(throws: ForgeError.self) { try reimage() }
     #expect(error.next.first == .run("start lxb001") && erased.isEmpty)
@@ -137,7 +138,7 @@ import Testing
     #expect(erased.count == 1 && shown.contains(Loss.Key(.erase, .data, of: first)))
   }
 
-  @Test func reimageCanAddOrGrowDataDisksButNotRemoveThem() throws {
+  @Test func systemDiskReplacementCanAddOrGrowDataDisksButNotRemoveThem() throws {
     var edited = bench
     edited.spec.nodes[4].size.dataDisks[0].mount = "/var/lib/docker"
     #expect(throws: ForgeError.self) { try reimage(on: edited) }
@@ -148,14 +149,14 @@ import Testing
     #expect(try bench.node("lxb001").mounted.count == 2 && !edited.plan().hasChanges)
   }
 
-  @Test func reimageRefusesMastersAndAgentsWithAnUnfinishedWipe() throws {
+  @Test func wipeKeepingDataDisksRefusesMastersAndAgentsWithAnUnfinishedWipe() throws {
     #expect(throws: ForgeError.self) { try reimage(["lxzk01"]) }
     bench.commitWipe(first)
     let error = try #require(throws: ForgeError.self) { try reimage() }
     #expect(error.observed == "an earlier wipe is unfinished" && erased.isEmpty)
   }
 
-  @Test func reimageDeletesOnlyThatAgentsSnapshots() throws {
+  @Test func replacingAnAgentsSystemDiskDeletesOnlyThatAgentsSnapshots() throws {
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await Snapshots(wanted.spec, keys: wanted.keys, context: cluster.context()).create("old")
@@ -167,7 +168,9 @@ import Testing
     #expect(bench.objects(of: "delete-snapshot").map { $0.prefix(6) } == ["lxb001"])
   }
 
-  @Test(arguments: [false, true]) func upFinishesAnInterruptedReimage(losesDomain: Bool) throws {
+  @Test(arguments: [false, true]) func upFinishesAnInterruptedReplacementOfAnAgentsSystemDisk(
+    losesDomain: Bool
+  ) throws {
     try interrupt()
     // The VM's metadata must not mark it as pending replacement, because dcosforge 0.1.0 would then
     // erase its data disks.
@@ -180,7 +183,7 @@ import Testing
     #expect(try bench.up(yes: losesDomain).status == .success && isFullyReimaged())
   }
 
-  @Test func resumedReimageRefusesToRecreateAMissingDataDisk() throws {
+  @Test func upRefusesToResumeASystemDiskReplacementIfADataDiskIsMissing() throws {
     try interrupt()
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
     let pool = ClusterIdentity(bench.spec).poolUUID
@@ -189,7 +192,7 @@ import Testing
     #expect(refusal?.observed.contains(name) == true && !bench.volumes.contains(name))
   }
 
-  @Test func resumedReimageFailsIfADataDiskIsDeletedAfterPlanning() throws {
+  @Test func resumedSystemDiskReplacementFailsIfADataDiskIsDeletedAfterPlanning() throws {
     try interrupt()
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
     let wanted = bench.wanted
@@ -206,7 +209,9 @@ import Testing
   }
 
   @Test(arguments: ["lxcm02", "lxzk03"])
-  func reimageErasesNothingWhileTheBootstrapNodeOrAMasterIsUnreachable(silent: String) throws {
+  func wipeKeepingDataDisksErasesNothingWhileTheBootstrapNodeOrAMasterIsUnreachable(silent: String)
+    throws
+  {
     let disk = try bench.node(silent).disk
     bench.cluster.change { $0.machines[disk]?.isListening = false }
     let refusal = #expect(throws: ForgeError.self) { try reimage() }
@@ -214,7 +219,9 @@ import Testing
     #expect(try !bench.metadata("lxb001").isReimaging)
   }
 
-  @Test(arguments: [false, true]) func reimageRefusesAChangedSSHUserEvenWithForce(force: Bool)
+  @Test(arguments: [false, true]) func systemDiskReplacementRefusesAChangedSSHUserEvenWithForce(
+    force: Bool
+  )
     throws
   {
     var edited = bench
@@ -225,7 +232,7 @@ import Testing
     #expect(error.next.first == .revert() && error.observed.contains("operator") && erased.isEmpty)
   }
 
-  @Test func addingAnAgentDoesNotStartRollingOutANewImage() throws {
+  @Test func planThatAddsAnAgentIsRefusedIfTheOSImageHasAlsoChanged() throws {
     var spec = Samples.spec
     spec.nodes.removeLast()
     var small = try Bench.installed(spec)
@@ -234,7 +241,7 @@ import Testing
     #expect(try small.plan().refusals.first?.observed.hasPrefix("image: ") == true)
   }
 
-  @Test func changedImageOnlyWarnsWhileAnUpgradeIsPending() {
+  @Test func planWithAPendingUpgradeWarnsAboutAChangedOSImageButRefusesNothing() {
     var wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
     wanted.image.sum = SHA256Sum(hashing: [61])
     let plan = Planner(wanted, observed: Samples.complete()).plan()
@@ -242,7 +249,7 @@ import Testing
     #expect(plan.warnings.contains { $0.contains("not on the cluster file's image") })
   }
 
-  @Test func reimageDisablesAutostartDuringTheFirstBoot() throws {
+  @Test func vmWithAReplacedSystemDiskHasAutostartDisabledDuringItsFirstBoot() throws {
     var edited = bench
     edited.spec.hypervisors[0].autostart = true
     bench.changeDomain("lxb001") { $0.autostarts = true }
@@ -256,7 +263,7 @@ import Testing
     #expect(bench.objects(of: "set-autostart").count { $0 == "lxb001" } == 2)
   }
 
-  @Test func repairFinishesAPendingReimageOnAHealthyAgent() throws {
+  @Test func repairFinishesAnIncompleteSystemDiskReplacementEvenIfTheAgentIsHealthy() throws {
     #expect(try reimage() == .success)
     bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
     let wanted = bench.wanted
@@ -267,7 +274,7 @@ import Testing
     #expect(try isFullyReimaged())
   }
 
-  @Test func resumedReimageWithoutADomainCanAddDataDisksButNotRemoveThem() throws {
+  @Test func resumedSystemDiskReplacementOfAnUndefinedVMCanAddDataDisksButNotRemoveThem() throws {
     try interrupt()
     let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
     bench.cluster.change { $0.domains[uuid] = nil }
@@ -278,13 +285,13 @@ import Testing
     #expect(try edited.up(yes: true).status == .success && bench.node("lxb001").mounted.count == 2)
   }
 
-  @Test func resumedReimagePlansToRecoverTheAgentsPersistentVolumes() throws {
+  @Test func resumedSystemDiskReplacementPlansToRecoverTheAgentsPersistentVolumes() throws {
     bench.cluster.plant(.hasVolume(first, "db"))
     bench.changeDomain("lxb001") { $0.metadata?.pending = [.reimage] }
     #expect(try bench.plan().steps.contains { $0.arguments == .recoverAgent(volumes: ["db"]) })
   }
 
-  @Test func plainWipeAfterAnInterruptedReimageErasesAllDisks() throws {
+  @Test func plainWipeErasesAllDisksOfAnAgentWhoseSystemDiskReplacementWasInterrupted() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     #expect(!bench.volumes.contains { $0.hasPrefix("lxb001-1-") })

@@ -28,7 +28,8 @@ import Testing
 
   private func label(_ line: String) -> String { AuthorizedKey(line)?.label ?? "none" }
 
-  /// Returns a cluster that accepts Alice's key, although its cluster file lists only Bob's key.
+  /// Returns a simulated cluster whose nodes accept Alice's SSH key, although its cluster file
+  /// lists only Bob's key.
   private func bench(then: (inout Bench) throws -> Void = { _ in }) throws -> Bench {
     var spec = Samples.spec
     spec.ssh.authorizedKeys = [alice]
@@ -56,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func upChangesKeysAndResolversWithoutARestart() throws {
+  @Test func upChangesSSHKeysAndDNSResolversWithoutRestartingNodes() throws {
     var bench = try bench()
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
     #expect(stale(bench) != nil)
@@ -70,8 +71,9 @@ import Testing
   }
 
   @Test(arguments: TestSize.sample([1, 8, 15, 22]), [false, true])
-  func upFinishesOrRevertsASettingsChangeAfterBeingKilled(after changes: Int, isUndone: Bool) throws
-  {
+  func upAfterAKilledKeyAndResolverChangeFinishesOrRevertsItAsTheClusterFileSays(
+    after changes: Int, isUndone: Bool
+  ) throws {
     var bench = try bench()
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
     let wanted = bench.wanted
@@ -91,7 +93,7 @@ import Testing
   }
 
   @Test(arguments: [PowerAction.start, .restart])
-  func poweredOffNodeGetsTheNewKeysWhenItStarts(_ action: PowerAction) throws {
+  func poweredOffNodeGetsTheChangedSSHKeysWhenItStarts(_ action: PowerAction) throws {
     let bench = try bench()
     bench.cluster.powerOff(agent)
     #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
@@ -100,7 +102,7 @@ import Testing
   }
 
   @Test(arguments: ["", "command=\"echo ü\" ", "no-pty, no-user-rc "])
-  func keysThatCloudInitCannotInstallAreStillAppliedInOneRun(options: String) throws {
+  func singleUpInstallsSSHKeysThatCloudInitCannotInstall(options: String) throws {
     var bench = Bench(seed: 71)
     bench.spec.ssh.authorizedKeys = [alice + "@büro", options + bob]
     #expect(try bench.up().status == .success && stale(bench) == nil)
@@ -120,14 +122,14 @@ import Testing
     #expect(try reason(bench) == "add \(label(bob))")
   }
 
-  @Test func keysOfAStoppedVMAreReadFromItsSeedImageIfItsMetadataListsNone() throws {
+  @Test func planReadsAStoppedVMsSSHKeysFromItsCloudInitImageIfItsMetadataListsNone() throws {
     let bench = try bench()
     bench.changeDomain("lxb001") { $0.metadata?.keyLabels = [] }
     bench.cluster.powerOff(agent)
     #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
   }
 
-  @Test func upOfSelectedAgentsWarnsWhichNodesKeepTheRevokedKey() throws {
+  @Test func upLimitedToSomeAgentsWarnsWhichOtherNodesStillAcceptARevokedSSHKey() throws {
     let bench = try bench()
     let wanted = bench.wanted
     let extent = RunExtent.nodes([agent], until: .health)
@@ -137,7 +139,7 @@ import Testing
     #expect(plan.warnings.contains { $0.contains("lxb002") && $0.contains(label(alice)) })
   }
 
-  @Test func unreachableNodeDoesNotBlockKeyChangesOnTheOthers() throws {
+  @Test func unreachableNodeDoesNotBlockSSHKeyChangesOnOtherNodes() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
     bench.cluster.change { $0.machines[disk]?.isListening = false }
@@ -147,7 +149,7 @@ import Testing
     #expect(try bench.plan().warnings.contains { $0.hasPrefix("lxb001: pending until reachable") })
   }
 
-  @Test func resizeDoesNotRecordAKeyChangeBeforeItIsApplied() throws {
+  @Test func upThatResizesAVMRecordsNewSSHKeysInItsMetadataOnlyOnceTheNodeHasThem() throws {
     var bench = try bench()
     bench.cluster.powerOff(agent)
     bench.spec.nodes[4].size.memory = .gibibytes(9)
@@ -162,7 +164,7 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func agentRecreatedFromItsOldDisksGetsTheCurrentSettings() throws {
+  @Test func agentRemovedAndAddedBackGetsTheCurrentSSHKeysAndResolvers() throws {
     var bench = try bench {
       $0.spec.nodes.removeLast()
       try $0.up()
@@ -172,7 +174,7 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func preparedImageDoesNotReintroduceARevokedKey() throws {
+  @Test func agentWipedAfterAKeyIsRevokedDoesNotGetTheKeyBackFromItsBackingImage() throws {
     let bench = try bench { _ = try $0.wipe(["lxb001"], rejoins: true) }
     try bench.up()
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success && stale(bench) == nil)
@@ -186,7 +188,9 @@ import Testing
   }
 
   @Test(arguments: ["start", "restart", "repair", "wipe", "wipe --all", "create", "restore"])
-  func upIsTheOnlyCommandThatReauthorizesARevokedKey(after command: String) throws {
+  func keyListedAgainInTheClusterFileIsReauthorizedByUpButByNoOtherCommand(after command: String)
+    throws
+  {
     var bench = try bench { try snapshots($0) { try await $0.create("one") } }
     try bench.up()
     bench.spec.ssh.authorizedKeys = [alice, bob]
@@ -211,7 +215,7 @@ import Testing
     #expect(try stale(bench) == nil && !bench.plan().warnings.joined().contains("revoked"))
   }
 
-  @Test func startWithAnOutdatedClusterFileDoesNotRevokeTheReplacementKey() throws {
+  @Test func startDoesNotRevokeACurrentSSHKeyThatAnOutdatedClusterFileOmits() throws {
     var bench = try bench()
     try bench.up()
     bench.spec.ssh.authorizedKeys = [alice]
@@ -240,7 +244,7 @@ import Testing
       found: KeysReport(file: [own] + file, seed: [own] + seed), isSeedInstalled: isInstalled)
   }
 
-  @Test func clustersOwnKeyIsNeverEdited() {
+  @Test func dcosforgesOwnSSHKeyIsNeitherRemovedFromNorAddedToAuthorizedKeys() {
     for listed in [[], ["command=\"false\" " + own]] {
       let edit = change(listed: listed, file: [], seed: [own]).edit
       #expect(edit.remove.isEmpty && edit.append.isEmpty)
@@ -255,7 +259,7 @@ import Testing
     }
   }
 
-  @Test func manualKeyEditsPersistUntilTheClusterFileEntryChanges() {
+  @Test func manualEditOfAnAuthorizedKeyIsKeptUntilTheClusterFileChangesThatKey() {
     let limited = "from=\"10.0.0.1\" " + alice
     #expect(change(listed: [alice], file: [limited], seed: [alice]).summary == nil)
     #expect(change(listed: [alice], file: [], seed: [alice]).summary == nil)
@@ -263,7 +267,7 @@ import Testing
     #expect(change(listed: [], file: [limited], seed: [alice]).summary == "revoke \(label(alice))")
   }
 
-  @Test func keysInARebuiltSeedImageAreAddedIfTheNodeNeverInstalledThatImage() {
+  @Test func keyInACloudInitImageThatTheNodeNeverAppliedIsAppendedToAuthorizedKeys() {
     #expect(change(listed: [bob], file: [], seed: [bob], isInstalled: false).edit.append == [bob])
   }
 }

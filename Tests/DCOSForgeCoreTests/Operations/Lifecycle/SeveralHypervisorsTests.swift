@@ -29,7 +29,7 @@ import Testing
     return Dictionary(pairs) { first, _ in first }
   }
 
-  @Test func upSpreadsMastersAndGivesEachAgentItsHostAttribute() throws {
+  @Test func upSpreadsMastersAcrossHypervisorsAndGivesEachAgentAMesosHostAttribute() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = SimulatedCluster(seed: 3)
     let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func wipedMasterAndPinnedAgentMoveToAHypervisorThatAcceptsNewVMsAgain() throws {
+  @Test func wipeMovesAMasterAndAnAgentAssignedThereToAHypervisorReopenedForNewVMs() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
     let cluster = try SimulatedCluster.installed(wanted.spec)
@@ -122,7 +122,8 @@ import Testing
     #expect(cluster.state.changes == changes)
   }
 
-  @Test func statusShowsHostFailureToleranceOrNamesEveryUnreachableHypervisor() throws {
+  @Test func statusSaysIfTheClusterSurvivesAHostFailureOrElseNamesTheUnreachableHypervisors() throws
+  {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = try SimulatedCluster.installed(wanted.spec)
     func status() throws -> String {
@@ -138,7 +139,7 @@ import Testing
     #expect(!text.contains("If one host fails"))
   }
 
-  @Test func regionIsSetAtInstallationAndCannotBeRemovedLater() throws {
+  @Test func installationSetsTheFaultDomainRegionAndUpRefusesToRemoveItLater() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.dcos.region = "dc1"
     let cluster = SimulatedCluster(seed: 7)
@@ -156,7 +157,7 @@ import Testing
     #expect(refusal?.observed.hasPrefix("region: dc1 → nothing needs a new cluster") == true)
   }
 
-  @Test(arguments: ["hv1", "hv2", "hv3"]) func losingTheLeaseOnAnyHypervisorStopsTheRun(
+  @Test(arguments: ["hv1", "hv2", "hv3"]) func runStopsWhenItLosesTheClusterLockOnAnyHypervisor(
     on lost: String
   ) throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))

@@ -56,14 +56,14 @@ import Testing
   }
 
   @Test(arguments: [PowerAction.stop, .restart])
-  func stopAndRestartRefuseASecondMasterWhileOneIsDown(action: PowerAction) throws {
+  func stopAndRestartRefuseToTakeDownASecondMasterWhileOneIsDown(action: PowerAction) throws {
     #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
     let error = #expect(throws: ForgeError.self) { try bench.power(action, ["lxzk02"]) }
     #expect(error?.category == .refused && error?.observed.contains("lxzk01") == true)
     #expect(try bench.power(.start, ["lxb001"]).plan.warnings.count == 1)
   }
 
-  @Test func guardRefusesToRestartOneOfFiveMastersWhileAnotherIsDown() {
+  @Test func quorumCheckRefusesToRestartOneOfFiveMastersWhileAnotherIsDown() {
     let masters = (1...5).map {
       NodeSpec(
         name: Samples.name("m\($0)"), role: .master, address: Samples.address("10.1.1.\($0)"))
@@ -80,7 +80,7 @@ import Testing
       ])
   }
 
-  @Test(arguments: [false, true]) func restartTakesOneNodeAtATimeAndTheLeaderLastOfTheMasters(
+  @Test(arguments: [false, true]) func restartRebootsOneNodeAtATimeAndTheLeaderAfterTheOtherMasters(
     force: Bool
   ) throws {
     bench.cluster.observe { _, world in
@@ -94,14 +94,14 @@ import Testing
     #expect(order.suffix(3) == ["lxb001", "lxb002", "lxb003"])
   }
 
-  @Test func restartOfAStoppedClusterAdvisesStartUnlessForced() throws {
+  @Test func restartRefusesAStoppedClusterAndAdvisesStartUnlessForced() throws {
     cutPower(bench)
     let error = #expect(throws: ForgeError.self) { try bench.power(.restart) }
     #expect(error?.category == .refused && error?.advice == "run `dcosforge start`")
     #expect(try bench.power(.restart, force: true).status == .success)
   }
 
-  @Test func restartStopsAtAMasterThatDoesNotBoot() throws {
+  @Test func rollingRestartTimesOutAndGoesNoFurtherWhenAMasterDoesNotBoot() throws {
     bench.cluster.plant(.neverBoots(Samples.name(leader == "lxzk01" ? "lxzk02" : "lxzk01")))
     #expect(try bench.power(.restart).status == .timeout)
     #expect(bench.cluster.state.ensemble.serving.count == 2)
@@ -154,7 +154,7 @@ import Testing
     #expect(shown == 9)
   }
 
-  @Test func upReactivatesADrainedAgentAfterARestartIsKilledAfterAnyMutation() throws {
+  @Test func upReactivatesAnAgentLeftDrainedByARestartCommandKilledAtAnyPoint() throws {
     #expect(throws: ForgeError.self) { try bench.power(.restart, ["lxb001"], drain: true) }
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 1, 0)
@@ -199,7 +199,9 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func coldStartWaitsForDockerAndReplacesOnlyANonServingBootstrapContainer(serves: Bool) throws {
+  func upAfterAPowerCutWaitsForDockerAndRecreatesBootstrapNginxOnlyIfItIsNotServing(serves: Bool)
+    throws
+  {
     var world = healthy
     let started = world.now.advanced(by: .seconds(100))
     for disk in world.machines.keys {
@@ -225,7 +227,7 @@ import Testing
     #expect(try bench.plan().steps.map(\.id.kind) == [.restart, .health])
   }
 
-  @Test func autostartFollowsTheClusterFileAndIsUnchangedWhenTheKeyIsAbsent() throws {
+  @Test func upSetsVMAutostartFromTheClusterFileAndLeavesItAloneIfTheFileOmitsIt() throws {
     var bench = bench
     func autostarting() -> Int {
       bench.cluster.state.domainRecords(on: "").count(where: \.autostarts)

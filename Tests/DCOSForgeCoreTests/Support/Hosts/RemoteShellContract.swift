@@ -9,7 +9,7 @@ import Testing
 /// This fixture gives one test a node and a `RemoteShell` that can connect to the node.
 struct RemoteShellWorld: Sendable {
   var shell: any RemoteShell
-  /// This is an endpoint of the node that accepts connections.
+  /// The test node accepts SSH connections at this endpoint.
   var endpoint: NodeEndpoint
   /// Nothing listens on this endpoint.
   var unreachableEndpoint: NodeEndpoint

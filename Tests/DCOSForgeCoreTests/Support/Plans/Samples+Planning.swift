@@ -4,7 +4,8 @@
 @testable import ForgeTestSamples
 
 extension Samples {
-  /// Returns the names of the system disk, seed image and console log of a node at generation 1.
+  /// Returns the names of the system disk, cloud-init seed image and console log of a node that has
+  /// never been wiped.
   static func volumes(_ node: String) -> [String] {
     ClusterIdentity(spec).volumes(of: name(node), generation: 1).all
   }
@@ -105,9 +106,9 @@ extension WantedCluster {
 }
 
 extension ClusterIdentity {
-  /// Returns the UUID of the node's domain at generation 1.
+  /// Returns the UUID of the domain of a node that has never been wiped.
   func domainUUID(_ node: NodeName) -> String { domainUUID(node, generation: 1) }
-  /// Returns the UUID of the node's domain at generation 1.
+  /// Returns the UUID of the domain of a node that has never been wiped.
   func domainUUID(_ node: NodeSpec) -> String { domainUUID(node.name) }
 }
 
@@ -130,8 +131,7 @@ extension ObservedCluster {
 }
 
 extension Planner {
-  /// Creates a planner for an `up` that finishes a wipe of the `wiped` nodes, whose replacement has
-  /// already been committed.
+  /// Creates a planner for an `up` that finishes an already confirmed wipe of the `wiped` nodes.
   init(
     _ wanted: WantedCluster, observed: ObservedCluster, wiped nodes: [NodeName],
     rejoins: Bool = true, force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,

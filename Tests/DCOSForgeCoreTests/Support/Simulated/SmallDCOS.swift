@@ -5,7 +5,8 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 
-/// These helpers install DC/OS on a ``SmallWorld`` by running node tasks directly.
+/// These helpers install DC/OS on a small simulated cluster by running the node scripts directly,
+/// without a plan.
 ///
 /// The cluster has a bootstrap node, three masters and one agent.
 enum SmallDCOS {
@@ -14,7 +15,8 @@ enum SmallDCOS {
   static let serving = NginxSettings(
     directory: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
     port: 8080)
-  /// This is the checksum of the `dcos_install.sh` that ``bootstrap(_:)`` generates.
+  /// This is the checksum of the `dcos_install.sh` that the simulated bootstrap node generates in
+  /// these tests.
   static let served = SimulatedCluster.installer(of: "f")
   static let installer = ByteSource.bytes(Array("#!/bin/bash".utf8))
 

@@ -14,8 +14,10 @@ package struct LoginGuess: Sendable {
   private var plain: OperatorLogin
   /// Contains the settings that the ssh_config applies to every host.
   private let general: [String: [String]]
-  /// Lists the host alias's identity files after the first one, because a login in a cluster file
-  /// can name only one.
+  /// Lists the identity files after the first one that ssh_config gives for the first node's host
+  /// alias.
+  ///
+  /// They are kept separately because a login in a cluster file can name only one.
   private var otherKeys: [String] = []
 
   /// At most this many `ssh -G` processes run concurrently.

@@ -9,7 +9,8 @@ package import ForgeSupport
 /// followed by the latest progress messages of the running steps. It is a value that events update,
 /// and ``lines(width:height:elapsed:style:)`` renders it without side effects.
 package struct LiveBoard: Sendable {
-  /// Shows one node's progress in one stage of `up`.
+  /// A symbol in the progress display, which shows how far one node is in one phase of `up`, such
+  /// as `prerequisites`.
   private enum Symbol: String {
     case nothing = " "
     case waits = "·"
@@ -22,17 +23,20 @@ package struct LiveBoard: Sendable {
   private struct Row {
     var label: String
     var role: NodeRole?
-    /// This is the number of nodes that share the row.
+    /// This many nodes share this row of the progress display, because they have made the same
+    /// progress.
     var count = 1
     var running: [StepID: (started: Duration, limit: Duration)] = [:]
     var failed: (id: StepID, summary: String)?
-    /// Maps each stage of `up` to the number of this row's unfinished steps in that stage.
+    /// Maps each phase of `up`, such as `prerequisites`, to the number of unfinished steps in this
+    /// row of the progress display.
     var left: [Stage: Int]
-    /// Each of these stages of `up` has a step that was skipped or interrupted.
+    /// Each of these phases of `up`, such as `prerequisites`, has a step that was skipped or
+    /// interrupted.
     var skipped: Set<Stage> = []
 
-    /// Returns the row's rank, which decides which rows are shown if not all of them fit on the
-    /// screen.
+    /// Returns the rank that decides which rows of the progress display are shown if not all of
+    /// them fit on the screen.
     ///
     /// Rows with a lower value are shown first.
     var urgency: Int {
@@ -41,7 +45,6 @@ package struct LiveBoard: Sendable {
       return left.values.contains { $0 > 0 } ? 2 : 3
     }
 
-    /// Returns the running step that started earliest.
     var oldest: (id: StepID, started: Duration, limit: Duration)? {
       running.min { one, other in
         (one.value.started, one.key.description) < (other.value.started, other.key.description)
@@ -73,7 +76,8 @@ package struct LiveBoard: Sendable {
   /// This is the estimated duration of the run, or nil if there is no estimate.
   private let expected: Duration?
 
-  /// A terminal with fewer lines than this has no room for the header that names the stages.
+  /// A terminal with fewer lines than this has no room for the header that names the phases of
+  /// `up`.
   private static let minimumHeightForHeader = 6
   /// At most this many progress messages are shown.
   private static let maximumProgressLines = 8
@@ -130,8 +134,8 @@ package struct LiveBoard: Sendable {
 
   // MARK: drawing
 
-  /// Renders the board so that it fits the terminal's width and height, because a line that has
-  /// scrolled away cannot be redrawn.
+  /// Renders the progress display so that it fits the terminal's width and height, because a line
+  /// that has scrolled away cannot be redrawn.
   ///
   /// If there is not enough room, nodes with the same progress share a row. If the rows still do
   /// not fit, failed nodes take priority, followed by nodes with a running step.
@@ -213,7 +217,7 @@ package struct LiveBoard: Sendable {
     return places.prefix(max(1, room - 1)).sorted().map { rows[$0] }
   }
 
-  /// Fits the board's columns to the width of the terminal.
+  /// Fits the columns of the progress display to the width of the terminal.
   private struct Layout {
     let label: Int
     let columns: [(stage: Stage, name: String)]
@@ -222,8 +226,8 @@ package struct LiveBoard: Sendable {
     init(_ rows: [Row], _ stages: [Stage], columns: Int) {
       let label = min(rows.map(\.label.count).max() ?? 0, columns / 3)
       self.label = label
-      // Stage names are shortened to four letters, or the stage columns are dropped, to leave room
-      // for the name of the running step.
+      // The headings for the phases of `up` are shortened to four letters, or their columns are
+      // dropped, to leave room for the name of the running step.
       let forms = [Int.max, 4].map { letters in
         stages.map { (stage: $0, name: String($0.rawValue.prefix(letters))) }
       }

@@ -68,7 +68,9 @@ struct BootWatch {
       disposition: .final, code: .bootFailed)
   }
 
-  /// These messages come from systemd 219, later systemd versions and dracut, respectively.
+  /// These console messages show that a VM has booted into emergency mode.
+  ///
+  /// They come from systemd 219, later systemd versions and dracut, respectively.
   private static let emergencyModeMessages = [
     "Welcome to emergency mode", "You are in emergency mode", "Entering emergency mode",
   ]
@@ -97,7 +99,8 @@ struct BootWatch {
     for index in lines.indices.reversed() {
       let line = lines[index]
       if bootProgressMessages.contains(where: { line.contains($0) }) { return nil }
-      // This message is not the last line, because GRUB returns to its menu after printing it.
+      // GRUB returns to its menu after printing this message, so it can appear before the end of
+      // the console output.
       if line.contains("Failed to boot both default and fallback entries") {
         return ("GRUB cannot load the kernel", lines[...index].suffix(5).joined(separator: "\n"))
       }

@@ -6,16 +6,18 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Builds a prepared layer, which is a backing image with DC/OS's prerequisites installed and its
+/// Builds a backing image for the nodes' disks, with DC/OS's prerequisites installed and its
 /// packages unpacked.
 ///
-/// A temporary VM with the node's name and address installs them. The VM is then sealed, powered
-/// off and undefined, and its disk becomes the layer. The VM's metadata marks it as temporary from
-/// the start, so after any interruption the next step or run replaces it with the node's real VM.
+/// A temporary VM with the node's name and address installs them. The VM is then cleaned for reuse,
+/// powered off and undefined, and its disk becomes the backing image. The VM's metadata marks it as
+/// temporary from the start, so after any interruption the next step or run replaces it with the
+/// node's real VM.
 struct PreparedLayerStep: Step {
   let node: NodeSpec
   let isStaged: Bool
-  /// The `layer-builder` step has prepared the temporary VMs of these nodes in this run.
+  /// Each of these nodes has a temporary VM on which this run has installed the prerequisites, so
+  /// that its disk can become a backing image.
   let readyBuilders: Locked<Set<NodeName>>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -55,8 +57,9 @@ struct PreparedLayerStep: Step {
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    // A disk still names this layer as its backing image, although the layer or its `.sealed`
-    // marker was deleted. A rebuilt layer would have different blocks and would corrupt that disk.
+    // A disk still names this backing image, although the image or the `.sealed` file that marks it
+    // as complete was deleted. A rebuilt image would have different blocks and would corrupt that
+    // disk.
     if let disk = try await context.gate.overlays(of: volume(layer.disk.name, context)).first {
       return .unchanged(
         "VMs use the base image",

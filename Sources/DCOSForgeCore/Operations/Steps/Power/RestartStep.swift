@@ -30,8 +30,8 @@ struct RestartStep: Step {
     if isMember, node.role.isAgent, vm.record.state == .running,
       context.blueprint.request.drains
     {
-      // The pending reactivation is recorded before the drain, so that a later run reactivates the
-      // agent even if this run fails.
+      // The VM's metadata records that the agent needs reactivation before it is drained, so that a
+      // later run reactivates the agent even if this run fails.
       try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       context.progress("draining")
       try await AgentMaintenance(agent: node).drain(context)

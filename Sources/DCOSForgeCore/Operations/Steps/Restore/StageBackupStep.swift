@@ -23,8 +23,8 @@ struct StageBackupStep: Step {
     return .changed("unpacked \(backup.unpackedSize.rounded)")
   }
 
-  /// Verifies that the script that reads the quorum works on this master, because the restore
-  /// cannot finish without it.
+  /// Verifies that dcosforge can query the ZooKeeper quorum's state on this master, because
+  /// restoring the backup cannot finish without that.
   ///
   /// ZooKeeper itself may be down.
   private func checkQuorumScript(_ context: StepContext) async throws(ForgeError) {

@@ -22,7 +22,8 @@ package struct ImportedCluster: Sendable {
   /// run.
   package var isServed = true
 
-  /// Returns the configuration inputs in ``genconf`` as a baseline for a later import.
+  /// Returns the imported DC/OS configuration's parameters and genconf files as text, one per line,
+  /// as a baseline for a later import.
   ///
   /// DC/OS's custom check programs (`check_bins/`) are omitted if they could not be downloaded.
   package func base() throws(ForgeError) -> String {
@@ -240,8 +241,8 @@ package struct Import: Sendable {
 
   private func isServed(at url: String, to master: Candidate) async -> Bool {
     let result = try? await survey.with(master) { (connection, _) async throws(ForgeError) in
-      // The timeout is short, because the result affects only a hint, and a firewall may drop the
-      // request.
+      // The check whether the original bootstrap node still serves DC/OS has a short timeout,
+      // because it affects only a hint, and a firewall may drop the request.
       try await connection.run(.inspectServed(url: url), timeout: .seconds(8))
     }
     return result.flatMap { try? ServedInstallation($0, url: url, on: master.name()) } != nil
@@ -321,8 +322,8 @@ package struct Import: Sendable {
 }
 
 extension ActiveConfiguration {
-  /// Returns the configuration without the bookkeeping fields that dcosforge added, so that
-  /// configurations can be compared.
+  /// Returns the DC/OS configuration without its IDs and dcosforge's list of generator inputs, so
+  /// that two nodes' configurations can be compared.
   fileprivate var content: Self {
     var content = self
     content.record.id = ""

@@ -17,7 +17,7 @@ package struct Evidence: Sendable {
   private let clock: any ForgeClock
   private let redaction: Redaction
 
-  /// This is the timeout for the whole collection.
+  /// Collecting the diagnostic bundle from all nodes and hypervisors may take this long in total.
   package static let limit = Duration.seconds(55)
   /// This many lines are collected from the end of each VM's console log.
   private static let consoleLines = 1000
@@ -43,7 +43,8 @@ package struct Evidence: Sendable {
     var gaps: [(path: String, reason: String)] = []
   }
 
-  /// Collects the diagnostic bundle within ``limit``.
+  /// Collects the diagnostic bundle from the nodes, the hypervisors and the workstation, within a
+  /// fixed time limit.
   ///
   /// Anything that fails or times out is listed in the bundle's manifest.
   package func collect(occasion: String, local: [LocalFile]) async -> EvidenceBundle {
@@ -74,7 +75,7 @@ package struct Evidence: Sendable {
     return spec.nodes.compactMap { try? parts[$0.name]?.get() }
   }
 
-  /// Collects one node's part of the diagnostic bundle.
+  /// Collects one node's files for the diagnostic bundle.
   ///
   /// If the node stops responding, the output received so far is kept.
   private func ask(_ node: NodeSpec, until deadline: Moment) async -> Part {

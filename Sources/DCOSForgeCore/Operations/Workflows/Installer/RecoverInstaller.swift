@@ -27,7 +27,8 @@ package struct RecoverInstaller: Sendable {
   ///
   /// If it is nil, the first agent that responds is used.
   package var node: NodeSpec?
-  /// If this is true, the source node's files are used even if no second node confirms them.
+  /// If this is true, the installer is recovered from one node's files even if no second node has
+  /// matching copies.
   package var acceptsRisk = false
   /// Receives a description of the current activity, the bytes done and the total bytes.
   ///

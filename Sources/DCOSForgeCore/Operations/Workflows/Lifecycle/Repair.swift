@@ -8,9 +8,9 @@ import ForgePorts
 /// Finds where a cluster has drifted from what dcosforge created, and repairs whatever it can
 /// without losing the quorum.
 package struct Repair: Sendable {
-  /// This is the workflow for a round of `repair` that acts on VMs.
+  /// This workflow plans the repairs that act on VMs.
   ///
-  /// Other rounds use a copy of its request with a different action.
+  /// Other kinds of repair use a copy of its request with a different action.
   private(set) var workflow: Workflow
   /// This is the observed state of the cluster in which the most recent problems were found.
   var observed: ObservedCluster?
@@ -50,7 +50,8 @@ package struct Repair: Sendable {
     return try await repair.run(found, delegate: delegate, list: list)
   }
 
-  /// Returns the plan of the first round only, because later rounds depend on its outcome.
+  /// Returns the plan for the first round of repairs only, because the later rounds depend on its
+  /// outcome.
   package func plan() async throws(ForgeError) -> Plan {
     var repair = self
     let problems: [Problem]
@@ -83,8 +84,8 @@ package struct Repair: Sendable {
     return start.plan.steps.isEmpty ? nil : start
   }
 
-  /// Alternates between repairing and observing until the cluster is healthy, and returns the last
-  /// round's report.
+  /// Alternates between repairing and observing until the cluster is healthy, and returns the
+  /// report of the last round of repairs.
   ///
   /// Each problem is tried once. Throws an error of category `refused` when only manual repairs
   /// remain.
@@ -136,7 +137,7 @@ package struct Repair: Sendable {
     }
   }
 
-  /// Returns the plan of the next round, and the problems that this round repairs.
+  /// Returns the plan for the next round of repairs, and the problems that it repairs.
   private func nextRound(_ fresh: [Problem], among all: [Problem], _ delegate: (any RunDelegate)?)
     async throws(ForgeError) -> (PreparedRun, [Problem])
   {
@@ -163,8 +164,8 @@ package struct Repair: Sendable {
     return try await Workflow(request, wanted, context: context).prepare(reusing: observed)
   }
 
-  /// Returns true if the stopped VMs must be started in a separate round, because the full plan
-  /// would otherwise be refused or would time out.
+  /// Returns true if `repair` must start the stopped VMs before it plans any other repair, because
+  /// a combined plan would be refused or would time out.
   private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
     if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
     return try await !workflow.prepare(reusing: observed).closeConnections().refusals.isEmpty

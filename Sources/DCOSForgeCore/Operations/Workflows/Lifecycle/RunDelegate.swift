@@ -6,7 +6,7 @@ package import ForgePlanning
 ///
 /// A declined confirmation has no case here, because it is thrown as an error.
 package enum Approval: Sendable {
-  /// The command has `--yes`, so no time has passed since planning.
+  /// The operator passed `--yes`, so no time has passed since planning.
   case preapproved
   /// The operator typed an answer, and the cluster may have changed in the meantime.
   case confirmedAtPrompt
@@ -19,13 +19,14 @@ package enum Approval: Sendable {
 package protocol RunDelegate: Sendable {
   typealias Run = @Sendable (_ show: @escaping @Sendable (Plan) -> Void) async throws -> RunReport
 
-  /// This is true if an operator is at a terminal and the command has no `--yes`.
+  /// This is true if an operator is at a terminal and did not pass `--yes`.
   var isAttended: Bool { get }
 
-  /// This is true if the command has `--yes`.
+  /// This is true if the operator passed `--yes` to dcosforge.
   var isPreapproved: Bool { get }
 
-  /// This is false if ``confirm(_:)`` is certain to throw.
+  /// This is false if the operator cannot approve a plan, so that asking for confirmation is
+  /// certain to throw.
   var canConfirm: Bool { get }
 
   func showRefusals(of plan: Plan)
@@ -35,19 +36,21 @@ package protocol RunDelegate: Sendable {
   /// Throws unless the operator agrees to the plan.
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
-  /// Sets each wiped node's generation number to one more than the given one, and returns the
-  /// cluster's SSH keys with new host keys for those nodes.
+  /// Sets each wiped node's wipe counter to one more than its value in `generations`, and returns
+  /// the cluster's SSH keys with new host keys for those nodes.
   ///
   /// The change must be on disk before this returns.
   func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  /// Undoes a wipe's increment of each node's generation number by setting it to the given one, and
-  /// returns the cluster's SSH keys for those generations.
+  /// Undoes a wipe's increment of each node's wipe counter by setting it to the value in
+  /// `generations`, and returns the cluster's SSH keys for those values.
   ///
   /// The change must be on disk before this returns.
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  /// Executes a run, which calls `show` with its plan before the first step starts.
+  /// Executes `run`, so that the delegate can display its progress.
+  ///
+  /// `run` passes its plan to the closure that it receives before the first step starts.
   func supervise(_ run: @escaping Run) async throws -> RunReport
 }
 

@@ -7,7 +7,7 @@ extension GenconfReview {
   /// Represents an address range that DC/OS or Docker reserves on every node.
   struct AddressRange {
     var name: String
-    /// This parameter configures the range.
+    /// This is the `config.yaml` parameter that sets the reserved IP address range.
     ///
     /// It is empty if the range cannot be configured.
     var parameter: String

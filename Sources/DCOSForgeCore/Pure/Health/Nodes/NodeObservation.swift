@@ -7,7 +7,7 @@ package import ForgeNodeProtocol
 package struct NodeObservation: Sendable {
   /// Describes what the hypervisor has under the name of the node's domain.
   package enum Machine: Hashable, Sendable {
-    /// The domain belongs to this cluster, and is in the given state.
+    /// The libvirt domain with the node's name belongs to this cluster, and is in the given state.
     case domain(DomainRecord.State)
     case absent
     /// A domain with this name exists, but lacks this cluster's metadata.
@@ -35,7 +35,8 @@ package struct NodeObservation: Sendable {
   package struct Exchange: Hashable, Sendable {
     /// This is when the SSH connection attempt started.
     package var began: Int64
-    /// This is when the health script was sent over the open connection.
+    /// This is when the workstation sent the health script to the node over the open SSH
+    /// connection.
     package var sent: Int64
     /// This is when the health script's complete output had arrived.
     package var received: Int64
@@ -56,9 +57,10 @@ package struct NodeObservation: Sendable {
   package var isLinkDown = false
   /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
-  /// Contains the node's health report, or the error that prevented it.
+  /// Contains the node's health report, or the error that prevented reading it.
   package var reading: Result<HealthReport, ForgeError>
-  /// This is the timing of the health request, or nil if the node sent no report.
+  /// These timestamps record the SSH exchange that fetched the node's health report, and are nil if
+  /// no report arrived.
   package var exchange: Exchange?
   /// Lists the IP addresses that the other nodes and the hypervisor associate with this machine.
   ///

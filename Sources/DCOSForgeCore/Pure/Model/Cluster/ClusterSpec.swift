@@ -77,7 +77,8 @@ package struct ClusterSpec: Hashable, Sendable {
     return id.map { "\(name) \(node) \($0)" } ?? claimByMasters(of: node)
   }
 
-  /// Returns the form of ``claim(of:)`` that identifies the cluster by its masters' addresses.
+  /// Returns the ownership text for a machine that dcosforge did not create, in the form `CLUSTER
+  /// NODE MASTER_IP,MASTER_IP,…`.
   ///
   /// dcosforge up to commit f3c29dd wrote this form on imported nodes too.
   package func claimByMasters(of node: NodeName) -> String {
@@ -278,7 +279,7 @@ package struct ArtifactSource: Hashable, Sendable {
 package struct ImageSpec: Hashable, Sendable {
   /// This published image is downloaded if no file exists at the default source path.
   package var name: CloudImage?
-  /// The source must be a qcow2 image with cloud-init.
+  /// This OS image must be in qcow2 format and include cloud-init.
   package var source: ArtifactSource
   /// This is the path of a kernel on the hypervisor host, for direct boot.
   ///
@@ -286,7 +287,8 @@ package struct ImageSpec: Hashable, Sendable {
   package var kernel: String?
   /// This is the path of an initial RAM disk on the hypervisor host, for direct boot.
   package var initrd: String?
-  /// The kernel command line applies only to direct boot.
+  /// This kernel command line is used only when libvirt boots a kernel directly, without the
+  /// image's boot loader.
   package var kernelArguments: String?
 
   package init(source: ArtifactSource) { self.source = source }
@@ -320,7 +322,7 @@ package struct DCOSSpec: Hashable, Sendable {
 }
 
 package struct SSHSpec: Hashable, Sendable {
-  /// The user must be root or have passwordless sudo.
+  /// This SSH user must be root or have passwordless sudo.
   package var user = "root"
   package var port = 22
   /// These additional public keys may log in, and are in authorized_keys format.
@@ -350,7 +352,7 @@ package struct SSHSpec: Hashable, Sendable {
 package struct PackageSpec: Hashable, Sendable {
   /// A yum repository that dcosforge writes to nodes.
   package struct Repository: Hashable, Sendable {
-    /// The ID is used as both the section name and the file name.
+    /// The repository's ID is used as both the section name and the name of its `.repo` file.
     package var id: String
     package var baseURL: String
     package var checksSignatures: Bool
@@ -381,9 +383,9 @@ package struct PackageSpec: Hashable, Sendable {
 
 package struct TimeSpec: Hashable, Sendable {
   package enum Server: Hashable, Sendable {
-    /// The bootstrap node serves its own clock, which suits networks with no outside access.
+    /// The bootstrap node acts as the NTP server, using its own clock, which suits networks with no
+    /// outside access.
     case bootstrap
-    /// An NTP server is given by name or address.
     case host(String)
   }
 

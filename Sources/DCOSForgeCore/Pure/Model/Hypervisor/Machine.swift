@@ -2,8 +2,8 @@ import ForgeSupport
 
 /// The desired definition of a libvirt network.
 package struct NetworkDefinition: Hashable, Sendable {
-  /// The bridge name is `dcf` plus eight digits of the UUID, which fits the kernel's limit of 15
-  /// characters.
+  /// The bridge name is `dcf` plus the first eight characters of the network's UUID, which fits the
+  /// kernel's limit of 15 characters.
   package var bridge: String { "dcf" + uuid.prefix(8) }
 
   /// A node's static DHCP and DNS entry.
@@ -27,7 +27,6 @@ package struct NetworkDefinition: Hashable, Sendable {
   package var cidr: IPv4Network
   /// The gateway is the hypervisor host's own address on the network.
   package var gateway: IPv4Address
-  /// This is the nodes' DNS domain, ``ClusterSpec/domain``.
   package var domain: String
   /// This is true if ``domain`` is the cluster's default, in which case the network's DNS server
   /// never forwards queries for it.
@@ -83,7 +82,8 @@ package struct VolumeDefinition: Hashable, Sendable {
   package var backing: String?
   /// If true, only QEMU may read the volume.
   ///
-  /// This is for a volume without a backing volume, because qcow2 overlays are always private.
+  /// This matters only for a volume without a backing volume, because qcow2 overlays are always
+  /// private.
   package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
@@ -97,7 +97,7 @@ package struct VolumeDefinition: Hashable, Sendable {
 /// The desired definition of a node's libvirt domain.
 package struct DomainDefinition: Hashable, Sendable {
   package var name: String
-  /// The UUID is lowercase with hyphens.
+  /// The domain's UUID is lowercase with hyphens.
   package var uuid: String
   package var metadata: VMMetadata
   /// Only the memory and vCPUs are used, because the system disk's volume determines the disk size.
@@ -296,7 +296,6 @@ package struct PoolRecord: Hashable, Sendable {
 
 /// The contents of an active storage pool.
 package struct PoolContents: Hashable, Sendable {
-  /// This is the pool's directory on the hypervisor host.
   package var path: String
   package var available: ByteCount
   /// This names the complete volumes, and excludes those whose creation was interrupted.
@@ -318,7 +317,7 @@ package struct PoolContents: Hashable, Sendable {
 /// The contents of a storage pool's directory, read while the pool is not defined in libvirt.
 package struct PoolDirectory: Sendable {
   package var contents: PoolContents
-  /// This contains the complete volumes, keyed by name.
+  /// This describes each volume whose creation has finished, keyed by the volume's name.
   package var records: [String: VolumeRecord] = [:]
   /// This contains the bytes of each requested volume that could be read, keyed by name.
   package var downloads: [String: [UInt8]] = [:]

@@ -11,8 +11,8 @@ package struct Workstation: Hashable, Sendable {
   }
 
   package struct Interface: Hashable, Sendable {
-    /// This is the administrative state, so a bridge without VMs can be up although it has no
-    /// carrier.
+    /// This is true if the interface is administratively up, which a bridge without VMs can be
+    /// although it has no carrier.
     package var isUp: Bool
     package var addresses: [IPv4Address]
 
@@ -62,7 +62,7 @@ package struct Workstation: Hashable, Sendable {
   /// This tells whether the kernel's clock is synchronized, and is nil if the kernel does not
   /// report it.
   package var isClockSynchronised: Bool?
-  /// This explains why ``isClockSynchronised`` is nil.
+  /// This explains why the workstation's clock synchronization status could not be read.
   package var clockError = ""
   package var isRoot = true
   /// This is the expected path of the KVM device, or nil if the device should not be checked.

@@ -1,5 +1,5 @@
-/// The number of attempts, and the delays between them, for a step that fails with the disposition
-/// `retry`.
+/// The number of attempts, and the delays between them, for a step that fails with a retryable
+/// error.
 package struct RetryPolicy: Hashable, Sendable {
   package let attempts: Int
   /// This delay precedes the second attempt, and doubles for each further attempt.
@@ -13,9 +13,10 @@ package struct RetryPolicy: Hashable, Sendable {
   /// This policy is for building the prepared disk image that backs new VMs, which starts from
   /// scratch on every attempt.
   static let layer = RetryPolicy(attempts: 2, firstDelay: .seconds(3))
-  /// This policy is for node tasks, which are repeated if the connection breaks.
+  /// This policy is for scripts that run on a node over SSH, which are repeated if the connection
+  /// breaks.
   ///
-  /// That is safe because each task checks first and does only what is missing.
+  /// That is safe because each script checks first and does only what is missing.
   static let node = RetryPolicy(attempts: 5, firstDelay: .seconds(3))
   /// This policy is for DC/OS's own setup, during which a node may be unresponsive for a long time.
   static let install = RetryPolicy(attempts: 10, firstDelay: .seconds(3))

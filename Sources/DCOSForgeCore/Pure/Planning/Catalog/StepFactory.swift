@@ -22,16 +22,17 @@ final class StepFactory: Sendable {
     self.upgradingAgents = upgradingAgents
   }
 
-  /// Returns a factory for a plan that also upgrades the given agents.
+  /// Returns a copy of this step factory for a plan that also upgrades the given agents.
   func upgrading(_ agents: [NodeSpec]) -> StepFactory {
     StepFactory(
       spec: spec, request: request, placement: placement, assessor: assessor,
       upgradingAgents: agents)
   }
 
-  /// Creates a step from its row in ``StepCatalog``.
+  /// Creates a step of the given kind, with the dependencies that ``StepCatalog`` defines for that
+  /// kind.
   ///
-  /// `requires` and `after` add the dependencies that the row leaves to the planner.
+  /// `requires` and `after` add further dependencies.
   func callAsFunction(
     _ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "", reason: String,
     requires: [StepID] = [], after: [StepID] = []
@@ -59,7 +60,8 @@ final class StepFactory: Sendable {
     return self(.stepClock, node.name, reason: reason, after: server.map { [$0] } ?? [])
   }
 
-  /// Returns a step's default arguments, which depend only on the command.
+  /// Returns the default arguments for a kind of step, which depend only on the dcosforge command
+  /// being planned.
   ///
   /// Callers override them with node-specific values.
   func arguments(of kind: StepKind) -> StepArguments? {

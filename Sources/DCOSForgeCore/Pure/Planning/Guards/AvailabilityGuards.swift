@@ -2,10 +2,11 @@ import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
 
-/// The guards that use the masters' health to refuse taking down a node that could not rejoin.
+/// These checks refuse a plan that takes down a node which could not rejoin because the masters are
+/// unhealthy.
 ///
-/// They examine a plan's steps and losses. If the masters may still recover, the guards do not
-/// refuse, and the step waits for the masters instead.
+/// They examine the plan's steps and what those steps would destroy. If the masters may still
+/// recover, the plan is not refused, and the step waits for the masters instead.
 package struct AvailabilityGuards {
   private let plan: Plan
   private let blueprint: Blueprint
@@ -20,14 +21,14 @@ package struct AvailabilityGuards {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// This is true if the plan must be computed again after ``ObservedCluster/masterHealth`` has
-  /// been read.
+  /// This is true if the plan takes down nodes, so that it must be computed again once the masters'
+  /// health is known.
   package var needsMasterHealth: Bool {
     !(agents.isEmpty && wipedNodes(after: .quorum).isEmpty && resizedMaster == nil)
   }
 
-  /// This is true if the masters' health must include DC/OS's own checks, which only the guard for
-  /// resizing a master uses.
+  /// This is true if DC/OS's own node checks must run when the masters' health is read, which is
+  /// needed only before a master is resized.
   package var needsNodeChecks: Bool { resizedMaster != nil }
 
   private var applies: Bool {
@@ -43,8 +44,9 @@ package struct AvailabilityGuards {
       spec.nodes(.master).allSatisfy {
         if case .facts? = observed.nodes[$0.name] { true } else { false }
       }
-    // These commands either do not promise that an agent rejoins, or are themselves needed to
-    // regain a quorum.
+    // Commands such as `stop`, `start` and `repair` are not refused for unhealthy masters, because
+    // they either do not promise that an agent rejoins, or are themselves needed to regain a
+    // quorum.
     case .power(.stop, _), .power(.start, _), .repair, .restore, .snapshot, .deleteDisks, .destroy,
       .undoWipe:
       false
@@ -70,9 +72,10 @@ package struct AvailabilityGuards {
     return !causes.isEmpty && isStarting ? nil : health
   }
 
-  /// These agents lose their tasks or their Mesos registration under the plan.
+  /// These agents lose their tasks or their Mesos registration under the plan, so the masters must
+  /// be able to readmit them.
   ///
-  /// The list is empty if the command or the plan is exempt from the check that agents can rejoin.
+  /// The list is empty if the command or the plan is exempt from that check.
   private var agents: [NodeName] {
     guard applies, masterSteps.isEmpty else { return [] }
     let steps = plan.steps.filter { step in
@@ -87,7 +90,8 @@ package struct AvailabilityGuards {
       "the masters have no quorum, so an agent that goes down may not rejoin", agents, blocker)
   }
 
-  /// Returns the wiped nodes whose removal or reimage waits for a step of the given kind.
+  /// Returns the nodes that `wipe` removes or gives a new system disk only after a step of the kind
+  /// `gate` has passed.
   private func wipedNodes(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
@@ -107,8 +111,8 @@ package struct AvailabilityGuards {
         "cannot be reinstalled while the bootstrap node is unreachable", nodes,
         "\(bootstrap): \(seen)")
     }
-    // Without a quorum no master is serving, so the masters cannot be judged if the plan itself may
-    // bring the quorum back.
+    // Without a quorum no master is serving. If this plan repairs masters and may restore the
+    // quorum, their current health is therefore no reason to refuse it.
     guard let health, masterSteps.isEmpty || health.agentBlocker(of: spec) == nil else {
       return nil
     }
@@ -121,8 +125,8 @@ package struct AvailabilityGuards {
     )
   }
 
-  /// This is the first master that `up` restarts, or nil if the plan also does other work on
-  /// masters.
+  /// This is the first master that `up` restarts to resize its VM, or nil if the plan also does
+  /// other work on masters.
   private var resizedMaster: NodeName? {
     guard applies, request.command == .up, spec.nodes(.master).count > 1 else { return nil }
     return masterSteps.allSatisfy { $0.kind == .restart } ? masterSteps.first?.node : nil

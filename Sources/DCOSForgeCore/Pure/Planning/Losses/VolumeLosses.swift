@@ -30,8 +30,8 @@ struct VolumeLosses {
     // A node that is not in the cluster file must be an agent, because only agents can be removed
     // from it.
     let role = disk.metadata?.role ?? inventory.spec.node(disk.node)?.role ?? .agent
-    // When a wipe is planned again after it was recorded as begun, the agent is already gone from
-    // Mesos, and the wipe's first plan has listed its volumes.
+    // No volumes are listed for a wipe that has already begun, because the agent is gone from Mesos
+    // by then, and the wipe's first plan has listed them.
     guard role.isAgent, disk.supersededOn == nil, !inventory.replacement.isCommitted else {
       return []
     }
@@ -42,7 +42,8 @@ struct VolumeLosses {
     return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknownVolumesLoss(metadata)
   }
 
-  /// Returns a loss for each persistent volume whose directory was found on the node's system disk.
+  /// Returns the persistent volumes with these IDs, which were found on the node's system disk, for
+  /// the plan to list as lost.
   func losses(ofIDs ids: [String], on node: NodeName) -> [Loss] {
     let known = observed.agents[node]?.volumes ?? []
     return ids.map { id in

@@ -7,7 +7,8 @@ import ForgeNodeProtocol
 struct ErasurePlanner {
   private let inventory: ClusterInventory
   private let step: StepFactory
-  /// The pools of these hypervisors have no room for the old and the new disks at the same time.
+  /// On these hypervisors, the storage pool cannot hold the wiped nodes' old disks and their new
+  /// disks at the same time.
   private let hostsWithoutSpace: Set<String>
 
   init(inventory: ClusterInventory, step: StepFactory) {
@@ -34,7 +35,8 @@ struct ErasurePlanner {
     inventory.request.erasesDisks(of: node) && hostsWithoutSpace.contains(inventory.placement[node])
   }
 
-  /// Returns the losses of the node's erased disks and of the persistent volumes on them.
+  /// Returns the disks that a wipe erases on the node and the persistent volumes on them, for the
+  /// plan to list as lost.
   func losses(of nodeState: NodeState) -> [Loss] {
     guard inventory.request.erasesDisks(of: nodeState.node.name) else { return [] }
     let own = replacedVM(nodeState).map { step.assessor.removal(of: $0, erases: true) } ?? []
@@ -98,7 +100,8 @@ struct ErasurePlanner {
 }
 
 extension Loss {
-  /// This is true if the loss erases a disk or data that is stored on a disk.
+  /// This is true if this destructive effect of a plan erases a disk or data that is stored on a
+  /// disk.
   package var erasesDiskData: Bool {
     switch key.object {
     case .disk, .volume, .data: key.kind == .erase

@@ -1,8 +1,9 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner gives a node a new system disk, while the node keeps its data disks and its
-/// generation.
+/// This planner gives a node a new system disk for `wipe --keep-data-disks`.
+///
+/// The node keeps its data disks, and its wipe counter is not incremented.
 struct ReimagePlanner {
   let request: Request
   let assessor: LossAssessor
@@ -32,8 +33,8 @@ struct ReimagePlanner {
     }
     reimage.arguments = .reimage(savesCheckpoint: savesCheckpoint, isForced: isForced)
     guard !isAgent else { return [reimage, recovery] }
-    // An agent's reimage waits until the bootstrap node and the masters are reachable. A reimage of
-    // those nodes themselves must not wait for that.
+    // Replacing an agent's system disk waits until the bootstrap node and the masters are
+    // reachable. Replacing the system disk of one of those nodes must not wait for that.
     reimage.requires.removeAll { $0.kind == .reachable }
     reimage.after = []
     return [reimage]

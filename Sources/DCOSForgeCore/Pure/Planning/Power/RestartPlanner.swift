@@ -3,7 +3,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// This planner plans rolling restarts.
 struct RestartPlanner {
   let blueprint: Blueprint
   let masterOrder: [NodeName]
@@ -11,10 +10,10 @@ struct RestartPlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// Returns a `rejoin` step for each node that has not been seen in the cluster since it was
-  /// resized.
+  /// Returns a step that waits for each resized node that has not yet been seen back in the
+  /// cluster.
   ///
-  /// Such a node remains the canary: no other node restarts until it is back.
+  /// No other node restarts until that node is back.
   func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
     return nodeStates.filter {
@@ -46,7 +45,8 @@ struct RestartPlanner {
       + spec.batched(agents).map { restart($0, after: $1.isEmpty ? oneAtATime.suffix(1) : $1) }
   }
 
-  /// The leader is last in this list if the leader is known.
+  /// Lists the masters in the order in which they are restarted, with the leader last if it is
+  /// known.
   var orderedMasters: [NodeSpec] {
     masterOrder.isEmpty ? spec.nodes(.master) : masterOrder.compactMap(spec.node)
   }

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 
 /// This describes a cluster in which too few masters have their data to form a quorum, or in which
-/// the rebuild after such a loss is unfinished.
+/// the replacement of the lost masters is unfinished.
 struct LostMajority: Sendable {
   var lost: [NodeName]
   var survivors: [NodeName]
@@ -12,11 +12,11 @@ struct LostMajority: Sendable {
   var isCommitted: Bool
   /// These lost masters may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
-  /// This is true if the lost disks reappeared while the rebuild had done nothing yet but stop
-  /// services.
+  /// This is true if the replacement of the lost masters is called off, because their disks
+  /// reappeared when it had only stopped services.
   var isAbandoned = false
-  /// This is the remedy that the operator must try before a rebuild, because the data may not
-  /// really be lost.
+  /// The operator must try this remedy before dcosforge replaces the lost masters, because their
+  /// data may still exist.
   ///
   /// It is nil if there is no such remedy.
   var remedyBeforeRebuild: Remedy?
@@ -36,7 +36,8 @@ struct LostMajority: Sendable {
   }
 }
 
-/// The census counts the masters that have the cluster's data, to detect a lost majority.
+/// Counts the masters that still have the cluster's data, to detect that a majority of them has
+/// lost it.
 struct MasterCensus {
   let inventory: ClusterInventory
   let masters: [NodeState]
@@ -142,7 +143,8 @@ struct MasterCensus {
 
   /// Returns true if the masters lost their data by accident, and false if the operator wiped them.
   ///
-  /// A wipe increments the generation, and leaves a master without a VM only briefly.
+  /// A deliberate wipe is recognizable because it increments the node's wipe counter, and leaves a
+  /// master without a VM only briefly.
   private func wereLostByAccident(_ masters: [NodeState]) -> Bool {
     masters.contains { master in
       let node = master.node

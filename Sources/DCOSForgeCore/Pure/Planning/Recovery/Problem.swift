@@ -2,7 +2,9 @@ package import ForgeModel
 
 /// A problem is a defect of the cluster that `repair` lists, together with its resolution.
 package struct Problem: Hashable, Sendable {
-  /// `repair` prints the raw values of these kinds.
+  /// These are the kinds of problem that `repair` detects.
+  ///
+  /// Their raw values appear in its output.
   package enum Kind: String, CaseIterable, Sendable {
     /// The node's VM exists but is not running.
     case machineStopped = "machine-stopped"
@@ -14,7 +16,8 @@ package struct Problem: Hashable, Sendable {
     case zooKeeperData = "zookeeper-data"
     /// Too few masters have a replica of Mesos's replicated log.
     case replicatedLogLost = "replicated-log-lost"
-    /// Too few masters have their data to form a quorum, or a rebuild of the masters is unfinished.
+    /// Too few masters have their data to form a quorum, or an earlier replacement of the lost
+    /// masters is unfinished.
     case majorityLost = "majority-lost"
     /// Every master has lost its data.
     case mastersLost = "masters-lost"
@@ -22,7 +25,7 @@ package struct Problem: Hashable, Sendable {
     case agentCheckpoint = "agent-checkpoint"
     /// Mesos has marked the agent's ID as gone.
     case agentGone = "agent-gone"
-    /// The node has no VM, although other parts of the cluster exist.
+    /// The node has no VM, although some of the cluster's other libvirt objects exist.
     case machineMissing = "machine-missing"
     /// A wipe of the node was confirmed, but has not finished.
     case wipeUnfinished = "wipe-unfinished"
@@ -83,18 +86,18 @@ package struct Problem: Hashable, Sendable {
   package var kind: Kind
   /// This is the affected node, or nil for a problem of the whole cluster, its network or its pool.
   package var node: NodeName?
-  /// This describes the symptom that was observed.
   package var seen: String
   package var resolution: Resolution
-  /// These remedies are suggested to the operator.
   package var next: [Remedy]
   /// This tells the operator how to repair the problem by hand.
   ///
   /// It is empty if dcosforge can repair the problem.
   package var advice: String { resolution == .byHand ? next.text : "" }
-  /// For ``Resolution/copyLog``, these masters receive a copy of the node's replica.
+  /// When the repair copies this node's replica of Mesos's replicated log, these masters receive
+  /// the copy.
   package var recipients: [NodeName] = []
-  /// This is false if a ``Resolution/resync`` has to synchronize from a minority of the masters.
+  /// This is false if a master whose ZooKeeper data is reset has to synchronize from a minority of
+  /// the masters.
   package var hasQuorum = true
 
   package init(

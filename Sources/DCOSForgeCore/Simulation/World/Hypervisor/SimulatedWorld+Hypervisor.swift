@@ -155,7 +155,8 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "remove-pool", object: Self.key(pool.definition.name, on: hypervisor)))
   }
 
-  /// Returns the key of the named pool, or throws if the pool does not exist or is not active.
+  /// Returns the named storage pool's key in the simulation's dictionary of pools, or throws if the
+  /// pool does not exist or is not active.
   func activePool(_ name: String, on hypervisor: String) throws(ForgeError) -> String {
     guard let pool = pools(on: hypervisor).first(where: { $0.definition.name == name }) else {
       throw Self.fault("no storage pool of that name", on: name)

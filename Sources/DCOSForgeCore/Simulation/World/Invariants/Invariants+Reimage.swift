@@ -2,8 +2,8 @@ import ForgeModel
 import ForgePlanning
 
 extension InvariantState {
-  /// Returns a violation if a reimaged agent loses a data disk or its checkpoint, or is marked
-  /// gone.
+  /// Returns a violation if an agent whose system disk is being replaced loses a data disk or its
+  /// Mesos checkpoint, or is marked gone in Mesos.
   mutating func reimage(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     switch event.kind {
     case .powerOff(let name) where reimaging.contains(name):
@@ -18,8 +18,8 @@ extension InvariantState {
       guard let domain = world.domains.named(object), let metadata = domain.record.metadata,
         reimaging.contains(metadata.node), !metadata.hasCompletedFirstBoot, let disk = domain.disk
       else { break }
-      // The invariants' history of the old system disk is cleared, because the new disk has the
-      // same name.
+      // Forget what the invariant checks have recorded about the node's old system disk, because
+      // its replacement has the same name.
       defined[metadata.node] = nil
       dataVolumes[disk] = nil
       bootedDisks.remove(disk)

@@ -197,8 +197,9 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Returns the checksum of the `dcos_install.sh` that a simulated bootstrap node generates from
-  /// these inputs.
+  /// Returns the checksum of the `dcos_install.sh` that a simulated bootstrap node generates.
+  ///
+  /// `inputs` is the text that lists the DC/OS parameters and genconf files.
   package static func installer(of inputs: String) -> SHA256Sum {
     SHA256Sum(hashing: Array(inputs.utf8))
   }

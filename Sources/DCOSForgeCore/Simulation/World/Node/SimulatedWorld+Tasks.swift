@@ -5,15 +5,14 @@ import ForgeSupport
 
 /// This extension simulates the duration and the effects of node tasks.
 extension SimulatedWorld {
-  /// A simulated task consists of a sequence of these steps.
+  /// A simulated node executes each remote task as a sequence of these steps.
   enum TaskStep: Sendable {
     /// The step takes the given time, and then applies its effect.
     case work(Duration, Effect)
-    /// The step waits until a background process on the node has finished.
     case wait(Waiting)
   }
 
-  /// An effect is the change that a step of a task makes to the simulated world.
+  /// The change that one step of a remote task makes to the simulated node or cluster.
   enum Effect: Sendable {
     case nothing
     case configureTime(TimeSettings)
@@ -56,22 +55,22 @@ extension SimulatedWorld {
     case noDirectory, corrupt, noDocker, unproved
   }
 
-  /// This contains the steps of a running task, and the results that they have produced.
+  /// This contains the steps of a remote task that is running on a simulated node, and the results
+  /// that they have produced.
   struct TaskSchedule: Sendable {
     var steps: [TaskStep] = []
     var reports: [PrerequisiteRecord] = []
-    /// This is nil unless the task refuses to do its work.
+    /// This is the reason why the simulated task refuses to do its work, or nil if it proceeds.
     var refusal: Refusal?
     /// This is Mesos's response to the task's operator API call.
     ///
     /// It stays at status 503 unless the call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
     var trialOutput = ""
-    /// This is true if the task waits for work that another connection has already started.
+    /// This is true if the simulated task waits for a background process that an earlier SSH
+    /// connection started on the node.
     var hasJoined = false
-    /// These are the output lines of DC/OS's preflight.
     var preflight: [String] = []
-    /// This counts the preflight checks that failed.
     var failures: Int { preflight.count { $0.hasPrefix("FAIL") || $0.hasSuffix("FAIL") } }
   }
 
@@ -259,7 +258,7 @@ extension SimulatedWorld {
 
   // MARK: effects
 
-  /// Applies the effect of one step of a task to the node on `disk`.
+  /// Applies to the simulated node on `disk` the change that one step of a remote task makes.
   mutating func apply(_ effect: Effect, _ taskSchedule: inout TaskSchedule, on disk: String) {
     guard let node = machines[disk] else { return }
     switch effect {

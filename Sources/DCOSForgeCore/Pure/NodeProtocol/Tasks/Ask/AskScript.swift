@@ -9,10 +9,8 @@ extension NodeScript {
       PackageResources.ask_sh, encodesBodiesAsBase64: question == .workloads)
   }
 
-  /// Returns a script that sends HTTP requests and prints each response as a record named after its
-  /// request.
-  ///
-  /// If `encodesBodiesAsBase64` is true, the bodies are encoded in Base64.
+  /// Returns a node script that sends HTTP requests and prints each response as a JSON line named
+  /// after its request.
   static func requests(
     _ requests: [(name: String, url: String, body: String)], _ task: [UInt8],
     encodesBodiesAsBase64: Bool = false

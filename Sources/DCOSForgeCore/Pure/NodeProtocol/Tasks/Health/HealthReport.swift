@@ -48,7 +48,7 @@ package struct UnitState: Hashable, Sendable {
 ///
 /// A value is nil or empty if its command had not finished when the node ran out of time.
 package struct HealthReport: Hashable, Sendable {
-  /// This is false if the caller's timeout expired before the script finished.
+  /// This is false if the caller's timeout expired before the node's health script finished.
   package var isComplete = true
   package var installation: InstallationRecord
   /// This is the DC/OS configuration that is active on the node, which the node reports only if it
@@ -56,7 +56,7 @@ package struct HealthReport: Hashable, Sendable {
   ///
   /// The health checks within a run's steps do not request it.
   package var active: ActiveConfiguration?
-  /// This is the node's time at the start and end of the script.
+  /// These are the readings of the node's clock at the start and end of the health script.
   package var time: TimeRecord?
   package var clock: ClockRecord?
   /// These file systems contain the paths that DC/OS writes to.
@@ -84,8 +84,8 @@ package struct HealthReport: Hashable, Sendable {
   package var ages: [String: Int64] = [:]
   /// These are the other masters' ping replies, and the list is empty unless pings were requested.
   package var echoes: [PingReply]
-  /// This has the state, by name, of ``HealthProbe/hostUnits`` and of the units that the node's
-  /// `dcos.target` wants.
+  /// This maps systemd unit names to their states, for Docker, firewalld and the units that the
+  /// node's `dcos.target` wants.
   package var units: [String: UnitState]
   /// This is the response of the master's own ZooKeeper, and is nil on agents.
   package var zooKeeper: ZooKeeperResponse?
@@ -103,7 +103,8 @@ package struct HealthReport: Hashable, Sendable {
   /// systemd timer is running them again.
   package var previousChecks: Int?
   package var probes: [HealthProbe.Kind: HTTPResult]
-  /// This has the failed commands whose results are not stored in another property.
+  /// This holds the outcome of each health command that failed on the node, unless the command has
+  /// a property of its own.
   package var failures: [Question: OutcomeRecord] = [:]
 
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
@@ -174,7 +175,8 @@ package struct HealthReport: Hashable, Sendable {
 
   /// A file system's capacity and free space, as `stat -f` reports them.
   package struct FileSystem: Hashable, Sendable {
-    /// This is the path that was queried, which need not be the mount point.
+    /// The node reported the file system that contains this path, which need not be its mount
+    /// point.
     package var path: String
     /// The free blocks are those available to unprivileged users.
     ///
@@ -242,8 +244,8 @@ package struct HealthReport: Hashable, Sendable {
     readOnly = disk.compactMap { Self.path(in: $0, that: "read-only") }
     unreadable = disk.compactMap { Self.path(in: $0, that: "io-error") }
     unmounted = disk.compactMap { Self.path(in: $0, that: "not-mounted") }
-    // The output of a failed command is ignored, because a partial list would be mistaken for a
-    // complete one.
+    // A health command that failed yields nil, because its partial output would be mistaken for a
+    // complete list.
     func complete(_ question: Question) -> OutcomeRecord? {
       outcome(question).flatMap { $0.status == 0 ? $0 : nil }
     }
@@ -284,8 +286,8 @@ package struct HealthReport: Hashable, Sendable {
     ReportText.lines(outcome?.text ?? "")
   }
 
-  /// Returns the path from a line such as `read-only /var/log`, or nil if the line does not report
-  /// the given state.
+  /// Returns the path from a line such as `read-only /var/log`, or nil if the line's first word is
+  /// not `state`.
   private static func path(in line: Substring, that state: String) -> String? {
     let words = line.split(separator: " ")
     return words.count == 2 && words[0] == state ? String(words[1]) : nil

@@ -33,8 +33,8 @@ package struct NodeDescription: Hashable, Sendable {
     package var isEnterprise = false
     /// This names the cloud provider whose template created the node, and is empty on premises.
     package var provider = ""
-    /// This is true if the node stores dcosforge's list of the configuration inputs that DC/OS was
-    /// installed or generated from.
+    /// This is true if dcosforge has stored on the node a list of the configuration (parameters and
+    /// genconf files) from which DC/OS was generated or installed.
     package var hasRecord = false
     /// This is true if the node's replica of the overlay network's replicated log is empty.
     package var lacksOverlay: Bool?
@@ -61,7 +61,8 @@ package struct NodeDescription: Hashable, Sendable {
     active = ActiveConfiguration(report) ?? ActiveConfiguration()
   }
 
-  /// Returns the output that the node script would print for this description.
+  /// Returns the output that a node would print when asked to describe its cluster, built from the
+  /// given values.
   package static func text(
     _ about: Record, _ installation: InstallationRecord, _ active: ActiveConfiguration
   ) -> String {

@@ -51,7 +51,11 @@ package struct ServedInstallation: Hashable, Sendable {
     installer = sum
   }
 
-  /// Returns the output that the node script would print for these values.
+  /// Returns the output that a master would print after inspecting its bootstrap node's install
+  /// files.
+  ///
+  /// `served` identifies the configuration in those files, and `active` the one that the master
+  /// runs.
   package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
   {
     NodeReport.line(FetchedInstaller.kind, installer)

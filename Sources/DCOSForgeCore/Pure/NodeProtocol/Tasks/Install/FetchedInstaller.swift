@@ -15,7 +15,6 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
   /// This is the SHA-256 of the downloaded file, or empty if nothing was downloaded.
   package var sum: String
 
-  /// Creates a record that defaults to a successful response.
   package init(url: String, sum: String, status: Int = 0, http: Int = 200, error: String = "") {
     self.status = status
     self.http = http

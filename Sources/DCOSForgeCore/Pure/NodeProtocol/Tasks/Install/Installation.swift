@@ -2,13 +2,16 @@ package import ForgeModel
 
 /// The parameters for installing DC/OS on one node.
 package struct Installation: Hashable, Sendable {
-  /// The role is never `bootstrap`.
+  /// DC/OS is installed for this role, which is never `bootstrap`.
   package var role: NodeRole
   package var version: DCOSVersion
   package var bootstrapURL: String
   /// This is the SHA-256 of the served `dcos_install.sh`, as reported by the bootstrap node itself.
   package var installer: SHA256Sum
-  /// The served files were generated from these ``GenerateRequest/inputs``, which the node records.
+  /// This text lists the parameters and genconf files from which the bootstrap node generated the
+  /// install files.
+  ///
+  /// The node stores it so that later configuration changes can be detected.
   package var inputs: String
   /// These are an agent's Mesos attributes, such as `rack:r1`.
   package var attributes: [String]

@@ -12,9 +12,8 @@ package struct LogEntry: Hashable, Sendable {
   package var priority: Int?
   /// This is the program's syslog identifier.
   package var identifier: String?
-  /// The message may have several lines.
   package var message: String
-  /// A later request can resume reading after this cursor.
+  /// A later request for log entries can pass this cursor to resume reading after this entry.
   package var cursor: String
 
   package init(
@@ -84,7 +83,8 @@ struct JournalLine: Decodable {
     let fields = try decoder.container(keyedBy: CodingKeys.self)
     cursor = try fields.decode(JournalField.self, forKey: .cursor)
     time = try fields.decode(JournalField.self, forKey: .time)
-    // A null message exists but is too long to print. Any other null field is treated as absent.
+    // journalctl prints a null `MESSAGE` if the message is too long. Any other null field is
+    // treated as absent.
     message =
       fields.contains(.message) ? try fields.decode(JournalField.self, forKey: .message) : nil
     func optional(_ key: CodingKeys) throws -> JournalField? {

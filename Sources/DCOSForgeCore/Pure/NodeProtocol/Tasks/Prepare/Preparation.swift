@@ -10,7 +10,7 @@ package struct Preparation: Hashable, Sendable {
   package var packages: PackageSpec
   /// yum and Docker use this proxy.
   package var proxy: ProxySpec?
-  /// These additional CA certificates are in PEM format.
+  /// The nodes trust these additional CA certificates, which are concatenated in PEM format.
   package var certificates = ""
 
   package init(role: NodeRole, version: DCOSVersion, packages: PackageSpec) {

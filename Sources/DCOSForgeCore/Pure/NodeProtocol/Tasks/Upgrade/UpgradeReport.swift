@@ -5,13 +5,17 @@ package struct UpgradeReport: Hashable, Sendable {
   package var changed: Bool
   /// The summary is shown on the step's line in the run's output.
   package var summary: String
-  /// This DC/OS version is active on the node after the task.
+  /// This DC/OS version is active on the node after it has fetched or activated the upgrade's
+  /// packages.
   package var release = ""
-  /// This is the task list (``AgentStateReport/note``) that an agent stored before it first
-  /// switched packages, or empty if it stored none.
+  /// This lists the agent's ID and then its tasks, one per line, as the agent stored them before
+  /// its upgrade began.
+  ///
+  /// It is empty if the agent stored no list.
   package var noted = ""
 
-  /// The `upgrade` record, which both upgrade scripts print.
+  /// The JSON line that a node prints after it fetches or activates the packages of a DC/OS
+  /// upgrade.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "upgrade"
 
@@ -25,11 +29,15 @@ package struct UpgradeReport: Hashable, Sendable {
     package var state: String
     /// This is the exit status of the upgrade command, or nil if it did not run or did not finish.
     package var status: Int?
-    /// This DC/OS version is active on the node after the task.
+    /// This DC/OS version is active on the node after it has fetched or activated the upgrade's
+    /// packages.
     package var release: String
     /// This is the end of the upgrade command's output.
     package var log: String
-    /// This carries ``UpgradeReport/noted``, and is nil from scripts that store no task list.
+    /// This lists the agent's ID and then its tasks, one per line, as the agent stored them before
+    /// its upgrade began.
+    ///
+    /// It is nil if the script stores no such list.
     package var noted: String?
 
     package init(state: String, status: Int? = nil, release: String, log: String = "") {
@@ -116,13 +124,13 @@ package struct UpgradeReport: Hashable, Sendable {
         disposition: .retry, code: .installationNotServed)
   }
 
-  /// Returns the output that the node script would print if its download of `dcos_node_upgrade.sh`
-  /// failed or had the wrong checksum.
+  /// Returns the output that a node's upgrade script would print if its download of
+  /// `dcos_node_upgrade.sh` failed or had the wrong checksum.
   package static func text(installer: FetchedInstaller) -> String {
     NodeReport.line(FetchedInstaller.kind, installer) + NodeReport.end
   }
 
-  /// Returns the output that the node script would print for this record.
+  /// Returns the standard output with which a node's upgrade script would report `record`.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }
