@@ -54,7 +54,7 @@ import Testing
 
   /// A list of 100 agents is refetched at most every five seconds, and never while it satisfies the
   /// caller.
-  @Test func cachedAgentListIsRefetchedAtMostEveryFiveSecondsAndOnlyIfACallerNeedsMore() throws {
+  @Test func listOf100AgentsIsRefetchedAtMostEveryFiveSecondsAndOnlyIfACallerNeedsMore() throws {
     let questions = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock
       let listing = AgentListCache()

@@ -108,7 +108,7 @@ import Testing
     ("http_proxy", "http://<host>:3128", "bad-url"),
     ("https_proxy", "http://proxy:PORT", "bad-url"),
   ])
-  func genconfValueThatWouldFailOnlyOnTheNodesIsReportedInAdvance(
+  func genconfValueThatWouldFailOnTheNodesIsReportedInAdvance(
     _ name: String, _ value: String, _ id: String
   ) {
     #expect(findings([("use_proxy", "'true'"), (name, value)]).contains { $0.id == id })

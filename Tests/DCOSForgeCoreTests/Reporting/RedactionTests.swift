@@ -123,7 +123,7 @@ import Testing
     for form in Self.body.filter({ $0.count >= 20 }) + [hexadecimal, hexadecimal.uppercased()] {
       for text in ["\(form).", "x=\(form); y", "'\(form)' y", "A\(form)B."] {
         #expect(text.contains(form) && !redaction.text(text).contains(form.dropFirst()))
-        // A redactor that does not know the cluster's keys recognizes only the first line of the
+        // A redactor that does not know the cluster's keys may recognize only the first line of the
         // key file's body as a secret.
         let isKnown = !Redaction().text(text).contains(Redaction.placeholder)
         #expect(isKnown || form == Self.body[0])

@@ -3,7 +3,7 @@ package struct SiteSpec: Hashable, Sendable {
   package var proxy: ProxySpec?
   /// These are the absolute paths of the PEM files with the site's CA certificates.
   package var certificates: [String] = []
-  /// The operator's scripts run on each node in this order.
+  /// The operator's scripts run in this order on the nodes that they apply to.
   package var scripts: [ScriptSpec] = []
 
   package init() {}

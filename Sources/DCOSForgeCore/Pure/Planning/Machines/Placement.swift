@@ -12,6 +12,7 @@ package struct Placement: Hashable, Sendable {
   ///
   /// It is empty if the cluster has only one hypervisor.
   package private(set) var reasons: [NodeName: String] = [:]
+  /// The hypervisors are in the order of the cluster file.
   private var hosts: [Host]
   /// This lists, for each hypervisor, the first of its agents in the order of the cluster file.
   private var firstAgents: [NodeName] = []

@@ -80,6 +80,7 @@ package struct SimulatedNode: Sendable {
   var scripts: Set<String> = []
   /// This maps paths to content, for the uploaded files and the private host key.
   package internal(set) var files: [String: ByteSource] = [:]
+  /// This maps the path of each file to its permission bits.
   var modes: [String: UInt16] = [:]
   /// These are the settings of the nginx container that serves DC/OS's install files, or nil if
   /// none is running.
