@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that `restore` runs on each master.
+/// These tests cover the script that `restore` runs on the nodes.
 ///
 /// `lab/run drill` runs it against real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {

@@ -248,9 +248,9 @@ final class Provisioner: Sendable {
     try await recordDataPools(of: vm.metadata, on: host)
     try await storeMetadata(vm.metadata, on: host)
     let current = identity.volumes(of: vm.metadata.node, generation: vm.metadata.generation)
-    // In the oldest naming scheme, a volume's name does not show which cluster owns it once the
-    // node has left the cluster file. An empty volume with a name in the current scheme is created
-    // to show that.
+    // In the oldest naming scheme (format 1), a volume's name does not show which cluster owns it
+    // once the node has left the cluster file. An empty volume with a name in the current scheme is
+    // created to show that.
     if identity.volumes(of: vm).seed != current.seed { try await record(current.console, on: host) }
     try await gate.undefine(vm.record)
   }

@@ -37,8 +37,8 @@ struct MachineRefusals {
     ]
   }
 
-  /// Returns a refusal for each hypervisor that would host a majority of the masters once the new
-  /// masters are created.
+  /// Returns a refusal for each hypervisor that gets a new master and would then host a majority of
+  /// the masters.
   ///
   /// This applies only if at least three hypervisors accept new VMs (are not `closed`).
   func majorityRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {

@@ -101,7 +101,8 @@ package struct GenerationInputs: Hashable, Sendable {
   /// parameter has no parsed value.
   ///
   /// The entry has a digest instead of the value if the value is long or secret, or if YAML would
-  /// parse its text as a different value.
+  /// parse its text as a different value. A value in clear text thus cannot be mistaken for the
+  /// source text of another value.
   static func input(of parameter: WrittenParameter) -> Input? {
     guard let value = parameter.value else { return nil }
     let name = parameter.name.filter { !$0.isWhitespace }
@@ -169,7 +170,9 @@ package struct GenerationInputs: Hashable, Sendable {
   /// This describes one input that was added, removed or changed.
   package struct Change: Hashable, Sendable, CustomStringConvertible {
     package var name: String
-    /// This is the input's previous value, or nil if the input was added.
+    /// `old` is the input's previous value, or nil if the input was added.
+    ///
+    /// `new` is nil if the input was removed.
     package var old: String?
     var new: String?
 

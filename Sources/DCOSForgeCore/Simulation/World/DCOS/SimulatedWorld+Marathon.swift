@@ -22,8 +22,8 @@ struct SimulatedMarathon: Sendable {
   var fullAgents: Set<IPv4Address> = []
   /// Mesos silently withholds the offers of these agents, as it does to enforce a quota.
   var unoffered: Set<IPv4Address> = []
-  /// This is true if agents have persistent volumes of apps that the masters no longer know,
-  /// because the masters were reinstalled without their data.
+  /// This is true if agents have persistent volumes of apps that the masters no longer know since
+  /// lost masters were recreated.
   var hasOrphanedVolumes = false
 
   /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list,

@@ -69,7 +69,10 @@ extension FactsReport {
     package var containers = ""
     /// This is the output of `ss -lntup`.
     package var sockets = ""
-    /// This is true if the machine has DC/OS Enterprise.
+    /// `isEnterprise` is true if the machine has DC/OS Enterprise.
+    ///
+    /// `provider` names the cloud provider whose template created the machine, and is empty on
+    /// premises.
     package var isEnterprise: Bool?
     package var provider: String?
 
