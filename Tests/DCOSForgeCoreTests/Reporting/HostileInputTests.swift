@@ -92,7 +92,7 @@ import Testing
     "%TAG !a! b\n",
     "&a ", "*a ", "!a ", "|\n", "é", "\u{2028}", "---\n", "a", "${env:A}", "\u{FEFF}",
   ])
-  func clusterFileThatRepeatsOneTokenThousandsOfTimesIsReadWithoutCrashing(_ unit: String) {
+  func clusterFileThatRepeatsOneFragmentManyTimesIsReadWithoutCrashing(_ unit: String) {
     for head in ["", "version: 1\nnodes:\n", "cluster: "] {
       let count = ((TestSize.isLarge ? 60_000 : 10_000) - head.utf8.count) / unit.utf8.count
       #expect(readsSafely(Array((head + String(repeating: unit, count: count)).utf8)))

@@ -83,6 +83,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var hypervisor: String?
   /// This is the number of the step's attempt, starting at 1.
   package var attempt: Int?
+  /// This is the step's timeout.
   package var limitMilliseconds: Int64?
   /// Lists the steps that this step waited for before it started.
   package var after: [String]?

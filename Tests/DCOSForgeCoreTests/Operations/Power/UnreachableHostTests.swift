@@ -57,7 +57,7 @@ import Testing
     #expect(plan.steps.count == 10 && plan.refusals.isEmpty)
   }
 
-  @Test func stopOfTwoMastersIsRefusedAndStopsNoVMWhileAHypervisorIsUnreachable() throws {
+  @Test func stopIsRefusedIfItWouldLeaveNodesOnAnUnreachableHypervisorWithoutAQuorum() throws {
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let error = #expect(throws: ForgeError.self) {
       try bench.power(.stop, ["lxzk02", "lxzk03", "lxb002", "lxb003"])

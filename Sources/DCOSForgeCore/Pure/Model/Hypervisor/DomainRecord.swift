@@ -89,9 +89,9 @@ package struct DomainRecord: Hashable, Sendable {
   package var metadata: VMMetadata?
   /// This is the hypervisor's name in the cluster file.
   package var hypervisor = ""
-  /// This is the memory size of a running domain that dcosforge did not create.
+  /// This is the memory size of a running domain that lacks dcosforge's metadata.
   ///
-  /// For dcosforge's own domains, the size is in their metadata.
+  /// For other domains, the size is in that metadata.
   package var unmanagedDomainMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []

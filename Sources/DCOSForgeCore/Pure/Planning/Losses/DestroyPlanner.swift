@@ -130,7 +130,7 @@ extension ClusterIdentity {
 
   /// Returns the volumes in the cluster's pool that `destroy` deletes.
   ///
-  /// Volumes whose names contain no content hash come first.
+  /// Volumes with plain names that contain no hash, such as `NODE-N.qcow2`, come first.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)

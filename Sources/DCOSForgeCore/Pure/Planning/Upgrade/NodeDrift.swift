@@ -95,8 +95,7 @@ package struct NodeDrift: Hashable, Sendable {
   /// Returns true if a changed parameter or `genconf/` file can be compared with the node's active
   /// configuration.
   ///
-  /// That requires the node to store it in the same form in which dcosforge recorded it at
-  /// installation.
+  /// That requires the node to store it in the same form in which dcosforge recorded it.
   private static func isComparable(
     _ change: GenerationInputs.Change, by node: RecoveredGenconf, isAdopted: Bool
   ) -> Bool {
