@@ -25,6 +25,7 @@ package struct YAMLEvent {
 
 /// Describes the error that stopped libyaml's parser.
 package struct YAMLParseError: Error {
+  /// This is libyaml's description of the problem.
   package var problem: String
   /// The location is a line and column, both counted from 1, or a byte offset for an encoding
   /// error.

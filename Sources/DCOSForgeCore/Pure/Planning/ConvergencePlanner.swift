@@ -191,8 +191,9 @@ struct ConvergencePlanner {
   private func nodeRefusals() -> [Refusal] {
     let existing = existing(nodeStates)
     let vms = MachineRefusals(inventory: inventory)
-    // If a machine is not adopted, or the bootstrap node blocks an upgrade, report only that,
-    // because no other reason to refuse the plan can be judged until it is resolved.
+    // If nodes of an imported cluster are not adopted yet, or its upgrade needs a bootstrap node
+    // that it lacks, report only that, because no other reason to refuse the plan can be judged
+    // until it is resolved.
     if let refusal = existing.unadoptedRefusal ?? upgrades.bootstrapRefusal {
       return [Refusal(refusal)]
     }

@@ -74,7 +74,7 @@ import Testing
     ("curl 'universe.mesosphere.com/repo'", 1), ("https://mirror/downloads.mesosphere.com/a", 0),
     ("${MIRROR}/downloads.dcos.io/a", 0), ("https://downloads.mesosphere.com.example.org/a", 0),
   ])
-  func defunctVendorDownloadHostIsDetectedOnlyInTheHostPartOfAURL(text: String, count: Int) {
+  func dcosVendorDownloadHostIsDetectedOnlyInTheHostPartOfAURL(text: String, count: Int) {
     #expect(VendorHost.named(in: text).count == count)
   }
 

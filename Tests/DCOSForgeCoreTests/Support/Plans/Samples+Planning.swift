@@ -131,7 +131,8 @@ extension ObservedCluster {
 }
 
 extension Planner {
-  /// Creates a planner for an `up` that finishes an already confirmed wipe of the `wiped` nodes.
+  /// Creates a planner for an `up` that finishes a wipe of the `wiped` nodes, which is already
+  /// recorded as begun.
   init(
     _ wanted: WantedCluster, observed: ObservedCluster, wiped nodes: [NodeName],
     rejoins: Bool = true, force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,

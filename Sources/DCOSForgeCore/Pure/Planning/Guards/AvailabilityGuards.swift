@@ -21,8 +21,8 @@ package struct AvailabilityGuards {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// This is true if the plan takes down nodes, so that it must be computed again once the masters'
-  /// health is known.
+  /// This is true if the plan takes down nodes that must be able to rejoin the cluster, so that it
+  /// must be computed again once the masters' health is known.
   package var needsMasterHealth: Bool {
     !(agents.isEmpty && wipedNodes(after: .quorum).isEmpty && resizedMaster == nil)
   }
