@@ -355,8 +355,8 @@ import Testing
           plan, of: "lab", within: wanted.spec.parallel, as: "up", cluster.context()
         ) { _, _ in .unchanged("") }
       }
-      // New work must wait for two lease renewals after the stall, because a renewal during the
-      // stall may have raced with a takeover by another run.
+      // New work must wait for two lease renewals after the stall, because the first may have raced
+      // with a takeover by another run.
       #expect((.seconds(33) ... .seconds(35)).contains(cluster.clock.now.since(zero)))
       try await cluster.clock.sleep(for: .seconds(2))
     }

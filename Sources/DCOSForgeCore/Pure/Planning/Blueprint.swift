@@ -280,8 +280,9 @@ package enum MachineTransition: Hashable, Sendable {
   case create
   /// The cluster's own VM must be created again, and the string gives the reason.
   ///
-  /// This happens if its first boot was interrupted, if it only served to build a prepared disk
-  /// image, or if it is an agent that gets a new system disk and keeps its data disks.
+  /// Its system disk may have nothing of value, because its first boot was interrupted or it only
+  /// served to build a prepared disk image. Otherwise, it is an agent that gets a new system disk
+  /// and keeps its data disks.
   case remake(DomainRecord, String)
   /// The cluster's own VM is off, paused or disconnected, and must be started.
   ///

@@ -71,8 +71,8 @@ package struct TimelineRecord: Codable, Sendable {
     package var step: String
     /// This names the node that the step applies to, and is absent for a cluster-wide step.
     package var node: String?
-    /// This names the hypervisor that the step applies to, and is present only if the cluster has
-    /// several.
+    /// This names the hypervisor that the step applies to, and is present only if the step applies
+    /// to one of several hypervisors.
     package var hypervisor: String?
     /// This is the step's result: `changed`, `unchanged`, `failed` or `stopped`.
     package var outcome: String

@@ -144,8 +144,8 @@ extension ClusterIdentity {
   /// Returns the complete prepared disk images on the hypervisor that no disk uses as a backing
   /// file.
   ///
-  /// `found` must include the volumes' backing files, which are read only when a removal is
-  /// planned.
+  /// `found` must include the volumes' backing files, which are read when the hypervisor is
+  /// inspected for a removal.
   package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
     guard let pool = found.poolContents else { return [] }
     let usage = DiskUsage(self, domains: found.domains, pools: found.pools, files: found.files)

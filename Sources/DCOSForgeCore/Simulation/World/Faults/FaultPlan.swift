@@ -24,6 +24,7 @@ package enum Fault: Hashable, Sendable {
   case connectionDropped(NodeName, atCommand: Int)
   /// The node reboots during its first task of the given kind.
   case reboot(NodeName, during: TaskKind)
+  /// The node's first boot takes longer by the given duration.
   case slowBoot(NodeName, by: Duration)
   /// The node loses power at the given time after the start of the simulation.
   case powersOff(NodeName, at: Duration)

@@ -25,6 +25,7 @@ package struct FetchReport: Hashable, Sendable {
     /// The path is relative to the bootstrap URL.
     package var path: String
     @InRange<NodeNumbers.Size> package var bytes: Int64
+    /// This is the exit status of `curl`.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     @InRange<NodeNumbers.HTTPStatus> package var http: Int
     @InRange<NodeNumbers.Seconds> package var seconds: Double
