@@ -181,8 +181,10 @@ package struct SimulatedWorld: Sendable {
   /// Calls from earlier runs are refused.
   var run = 0
   package var isRunAlive = false
-  /// The simulated dcosforge run is killed once it has made this many changes to the hypervisors
-  /// and nodes.
+  /// The simulated dcosforge run is killed as soon as `changes`, the total number of changes to the
+  /// hypervisors and nodes, reaches this number.
+  ///
+  /// That total includes the changes of earlier runs.
   var killAtChanges: Int?
   package var hypervisorCalls = 0
   /// This counts the hypervisor calls for each operation name.

@@ -21,7 +21,7 @@ package struct StepRow: Sendable {
   ///
   /// It is false for a step that only checks or waits, even if it updates the VMs' metadata.
   package let changes: Bool
-  /// The step may destroy only these kinds of things.
+  /// The step may cause only these kinds of loss, such as erasing a disk or powering off a VM.
   ///
   /// The planner names the affected objects, and the step cannot affect any others.
   package let losses: Set<Loss.Kind>

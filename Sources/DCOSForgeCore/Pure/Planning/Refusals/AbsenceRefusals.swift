@@ -53,7 +53,7 @@ extension Blueprint {
 }
 
 /// These checks refuse a plan that would recreate or drop a VM, disk or device only because it is
-/// missing from libvirt's definitions or listings.
+/// missing from the state directory, the VM's metadata, or libvirt's definitions or listings.
 struct AbsenceRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }

@@ -17,14 +17,14 @@ package struct GenerateRequest: Hashable, Sendable {
   ///
   /// The bootstrap node continues to serve the files of those versions.
   package var releases: [DCOSVersion] = []
-  /// This is the installer's file name on the bootstrap node.
+  /// This is the installer's file name in ``directory`` on the bootstrap node.
   package var fileName = "dcos_generate_config.sh"
   /// If this is set, the installer must first reproduce a running node's configuration, unless it
   /// has already done so on this bootstrap node.
   package var proof: Proof?
 
   /// A test in which an unverified installer must reproduce a running node's configuration ID from
-  /// that node's `genconf/`, which is uploaded to the bootstrap node.
+  /// that node's `genconf/`, which is uploaded below ``root`` on the bootstrap node.
   package struct Proof: Hashable, Sendable {
     /// This is the ID of a running node's `dcos-config` package, which the installer must
     /// reproduce.
