@@ -71,7 +71,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func refusedSSHLoginIsRetriedOnlyAfterAPauseOfFiveSeconds(isOpenSSH: Bool) async throws {
+  func refusedSSHLoginIsRetriedOnlyAfterAPauseOfMoreThanFiveSeconds(isOpenSSH: Bool) async throws {
     var endpoint = try server.endpoint()
     if isOpenSSH { endpoint.login = try server.operatorLogin() }
     let shell = try shell(isOpenSSH: isOpenSSH)

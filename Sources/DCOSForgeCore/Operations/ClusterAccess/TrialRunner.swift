@@ -44,7 +44,8 @@ package struct TrialRunner: Sendable {
     mesos = MesosClient(spec, connections: connections)
   }
 
-  /// Runs a test task on each agent through Marathon, and returns whether each one passed.
+  /// Runs a test task on each agent through Marathon, and returns whether each one passed, failed
+  /// or was not tested.
   ///
   /// Throws only if the operator interrupts the run.
   package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {

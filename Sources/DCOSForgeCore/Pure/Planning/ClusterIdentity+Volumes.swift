@@ -4,12 +4,13 @@ package import ForgeModel
 package struct MachineVolumes: Hashable, Sendable {
   /// A naming scheme for volumes, as listed in `docs/formats.md`.
   package enum Format: CaseIterable, Sendable {
-    /// Volumes of new VMs are named `NODE-N-DIGEST.qcow2`, where N is the node's wipe counter.
+    /// Volumes of new VMs are named `NODE-N-DIGEST.qcow2` (format 2), where N is the node's wipe
+    /// counter.
     ///
     /// A volume has no metadata, so the digest serves as the sign of ownership: no unrelated file
     /// contains it by chance.
     case digest
-    /// Volumes are named `NODE-N.qcow2`, where N is the node's wipe counter.
+    /// Volumes are named `NODE-N.qcow2` (format 1), where N is the node's wipe counter.
     ///
     /// An unrelated file such as `debian-12.qcow2` can also match this older scheme.
     case plain

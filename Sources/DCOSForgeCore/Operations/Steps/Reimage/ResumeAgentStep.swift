@@ -9,8 +9,8 @@ struct ResumeAgentStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let checkpoint = AgentCheckpoint(agent, context)
-    // Clear the metadata flag that asks for the agent's saved Mesos checkpoint to be restored
-    // before starting the agent, because that checkpoint is outdated as soon as the agent runs.
+    // Before the agent is started, clear the metadata flag that asks for its saved Mesos checkpoint
+    // to be restored, because that checkpoint is outdated as soon as the agent runs.
     try await context.machines.updateMetadata(of: [agent]) { $0.pending.remove(.recovery) }
     try await checkpoint.discard()
     _ = try await StartStep(node: agent, appliesChanges: false).run(context)

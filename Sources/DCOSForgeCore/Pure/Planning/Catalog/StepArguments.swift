@@ -32,8 +32,8 @@ package enum StepArguments: Hashable, Sendable {
   case eraseDisks(guarding: [NodeName])
   /// The step deletes disks.
   ///
-  /// `keptAgents` are the agents that have no VM and whose disks it deletes, which are therefore
-  /// marked gone in Mesos.
+  /// `keptAgents` are former agents of which only disks remain. They are marked gone in Mesos
+  /// because the step erases those disks.
   case deleteDisks(keptAgents: [VMMetadata])
   case reimage(savesCheckpoint: Bool, isForced: Bool)
   /// The step waits until an agent whose system disk was replaced is active again and has its

@@ -20,11 +20,12 @@ package struct Loss: Hashable, Sendable {
     case disk(VolumeID)
     /// The VM loses a device that was attached to it outside dcosforge.
     ///
-    /// A disk is identified by its path, and any other device by its kind.
+    /// A disk is identified by its path, a network interface by its MAC address, and any other
+    /// device by its kind and number.
     case device(String)
     /// The node loses its part of a cluster snapshot, which is identified by its name in libvirt.
     case snapshot(String)
-    /// The step destroys data that is stored on the node's disks, but keeps the disks.
+    /// The step erases or detaches data that is stored on the node's disks, but keeps the disks.
     case data
     /// The step destroys the Mesos persistent volume with this ID.
     case volume(String)

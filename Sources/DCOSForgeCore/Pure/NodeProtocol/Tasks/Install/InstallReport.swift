@@ -2,7 +2,8 @@ package import ForgeModel
 
 /// The result of installing DC/OS on a node.
 package struct InstallReport: Hashable, Sendable {
-  /// This is true if this run installed DC/OS, and false if it was already installed.
+  /// This is true if this run installed DC/OS or waited for an installation in progress, and false
+  /// if DC/OS was already installed.
   package var changed: Bool
   /// This summary is written to the journal of the dcosforge run.
   package var summary: String
