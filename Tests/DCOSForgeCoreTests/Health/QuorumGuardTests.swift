@@ -101,7 +101,7 @@ import Testing
 
   /// If any master sees a serving ZooKeeper server, an ensemble exists regardless of the VMs'
   /// metadata.
-  @Test func ensembleIsAssumedToExistIfAnyMasterSeesAServingZooKeeper() {
+  @Test func ensembleCountsAsPossiblyServingIfAnyMasterSeesAServingZooKeeper() {
     let masters = Samples.spec.nodes(.master)
     func round(_ answer: ZooKeeperResponse) -> QuorumRound {
       QuorumRound([

@@ -47,7 +47,8 @@ package final class ClusterIdentity: Sendable {
   package func poolDirectories(
     on hypervisor: HypervisorSpec, pools: [PoolRecord], domains: [DomainRecord]
   ) -> [String] {
-    // Clusters from early dcosforge builds have their pool at the second path by default.
+    // Clusters from early dcosforge builds (commits 96dbb5d and 52b4c04) have their pool at the
+    // second path by default.
     let defaults = [PoolDefinition.root + spec.name, "/var/lib/libvirt/images/\(poolName)"]
     let path = pool(on: hypervisor, pools: pools, domains: domains).path
     guard hypervisor.poolPath == nil, owned(among: domains).isEmpty else { return [path] }

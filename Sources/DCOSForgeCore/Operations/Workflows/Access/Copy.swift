@@ -43,6 +43,7 @@ package struct Copy: Sendable {
   let connections: NodeConnections
 
   package struct Copied: Hashable, Sendable {
+    /// This is the path that the file or directory was copied to.
     package var path: String
     /// This is the file's size.
     ///

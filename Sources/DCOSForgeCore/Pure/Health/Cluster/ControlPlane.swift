@@ -10,6 +10,7 @@ import ForgeSupport
 /// can affect the result.
 struct ControlPlane {
   private let masters: [NodeSpec]
+  /// These masters have no running VM, because it is stopped, missing or not the cluster's.
   private var stoppedMasters: Set<NodeName> = []
   /// On these masters, the probes of both ZooKeeper and Mesos were conclusive, with either a
   /// response or a refused connection.

@@ -51,8 +51,8 @@ struct HostChecks {
     let own = nodeStates.filter {
       $0.node.existing == nil && inventory.placement[$0.node.name] == name
     }
-    // These nodes need more memory on the hypervisor than they use now. Each one's `size.memory` is
-    // only the additional amount.
+    // These nodes' VMs are about to be started or restarted. Each one's `size.memory` is only the
+    // amount that it needs in addition to its current use.
     let starting = own.compactMap { nodeState -> NodeSpec? in
       var node = nodeState.node
       switch nodeState.transition {

@@ -74,10 +74,10 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns the pending change of SSH user or port that may explain why the persistent volumes on
-  /// an agent's old system disk could not be listed.
+  /// Returns the pending change of SSH user or port if the persistent volumes on an agent's old
+  /// system disk could not be listed, and nil otherwise.
   ///
-  /// Returns nil unless that listing failed.
+  /// The system on that disk may not accept the new login, which would explain the failure.
   private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
     guard case .failure? = nodeState.systemVolumes else { return nil }
     return nodeState.reimageChanges(to: blueprint).first {

@@ -278,6 +278,7 @@ package struct ServicesReport: Hashable, Sendable {
   }
 
   package var leader: String
+  /// The services are sorted by name.
   package var services: [Service]
 
   /// Parses the response to ``ClusterQuery/services``.
