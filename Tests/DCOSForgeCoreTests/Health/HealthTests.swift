@@ -46,7 +46,7 @@ import Testing
           part.evidence == "slow: \(known.count) of \(parts.count) checks completed within 3s")
       }
     }
-    // // The expected numbers of checks exclude the name server check, for which the sample has no
+    // The expected numbers of checks exclude the name server check, for which the sample has no
     // data.
     #expect(last == (name == "lxzk02" ? 15 : 11))
   }
@@ -146,7 +146,7 @@ import Testing
 
   @Test func rootCauseIsTheEarliestFailureInTroubleshootingOrder() {
     var sample = HealthSample()
-    // // The scenario has Mesos-DNS and the services that are checked after it fail on one master.
+    // The scenario has Mesos-DNS and the services that are checked after it fail on one master.
     // Another master and an agent also have one failure each.
     for kind in [HealthProbe.Kind.marathon, .jobs, .adminRouter, .leaderName] {
       sample.answer("lxzk03", kind) { $0.http = 502 }
@@ -198,7 +198,7 @@ import Testing
     for name in ["lxzk02", "lxzk03"] { sample.change(name) { $0.zooKeeper = .notServing } }
     #expect(sample.health.verdict == .down)
     #expect(sample.health.firstCause?.description == "exhibitor on lxzk02")
-    // // When two of three ZooKeeper servers are stopped, the third is not the root cause, because
+    // When two of three ZooKeeper servers are stopped, the third is not the root cause, because
     // it only waits for a majority.
     var stopped = HealthSample()
     for name in ["lxzk02", "lxzk03"] {
@@ -208,7 +208,7 @@ import Testing
     #expect(stopped.health.firstCause?.description == "exhibitor on lxzk02")
     #expect(stopped.health.nodes[0][.exhibitor]?.waitsOn == stopped.health.firstCause)
     #expect(stopped.health.nodes[2][.exhibitor]?.waitsOn == nil)
-    // // The quorum survives the loss of one ZooKeeper server of three.
+    // The quorum survives the loss of one ZooKeeper server of three.
     var one = HealthSample()
     one.change("lxzk02") { $0.zooKeeper = .notServing }
     #expect(one.health.verdict == .degraded)

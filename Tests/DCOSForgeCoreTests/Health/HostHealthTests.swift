@@ -44,7 +44,7 @@ import Testing
     sample.kill("lxzk03")
     sample.seen[Samples.name("lxzk03")]?.machine = .absent
     #expect(sample.health.verdict == .down)
-    // // With two masters unreachable, the cluster's health is unknown rather than down, because
+    // With two masters unreachable, the cluster's health is unknown rather than down, because
     // they may still be serving.
     var unread = HealthSample()
     unread.kill("lxzk02")
@@ -77,7 +77,7 @@ import Testing
     for component in [HealthComponent.machine, .ssh] {
       #expect(part(health, "lxb001", component)?.waitsOn == health.firstCause, "\(component)")
     }
-    // // With a second master down on an unreachable hypervisor, the cluster's health is unknown,
+    // With a second master down on an unreachable hypervisor, the cluster's health is unknown,
     // because that master may still be serving.
     sample.kill("lxzk03")
     sample.seen[Samples.name("lxzk03")]?.machine = .unknown("hypervisor hv2: no route")
@@ -270,7 +270,7 @@ import Testing
     #expect(stuck.health.summary.contains("timed out"))
     stuck.change("lxb001") { $0.docker = nil }
     #expect(part(stuck.health, "lxb001", .docker)?.state == .unknown)
-    // // Exit status 127 of the Docker probe means that the node has no curl, so Docker's health is
+    // Exit status 127 of the Docker probe means that the node has no curl, so Docker's health is
     // judged by its systemd unit alone.
     stuck.change("lxb001") { $0.docker = .init(status: 127) }
     #expect(stuck.health.verdict == .healthy)

@@ -170,7 +170,7 @@ import Testing
       let step = max(1, places.count * 20 / max(700, HostileNumberTests.count))
       let numbers = stride(from: 0, to: places.count, by: step)
       let sampled = TestSize.every(6, of: numbers)
-      // // Control characters are inserted only at a sample of positions in a node script's output,
+      // Control characters are inserted only at a sample of positions in a node script's output,
       // which may miss every string that is shown to the operator. In that case, more positions are
       // tested until the characters reach a displayed string.
       for number in numbers

@@ -102,7 +102,7 @@ import Testing
     var files = Self.manifest
     files["c.json"] = #"{"architecture": "\#(name)"}"#
     let bytes = try await archive(of: files)
-    // // The archive is fetched twice, so that the second result comes from dcosforge's cache of
+    // The archive is fetched twice, so that the second result comes from dcosforge's cache of
     // files.
     for _ in 1...2 {
       let summary = try await fetch(bytes, as: .nginxArchive).damage?.summary

@@ -46,7 +46,7 @@ import Testing
   @Test func waitForCloudInitContinuesAfterOneOfItsEarlyBootStagesFails() async throws {
     try sandbox.unit("cloud-config", active: "failed")
     let result = #"{"v1": {"errors": []}}"#
-    // // cloud-init's `result.json` appears only after the waiting script has checked for it twice.
+    // cloud-init's `result.json` appears only after the waiting script has checked for it twice.
     let report = try await wait(
       before: """
         sleep() {

@@ -69,7 +69,7 @@ package struct RunEstimate: Hashable, Sendable {
     let count = min(Self.maximumSimulations, max(5, Self.steps / plan.steps.count))
     let beginning = Scheduler(plan: plan, limits: limits)
     let lengths = (0..<count).map { draw in
-      // // The estimate's simulations cycle through the past runs and use evenly spaced speed
+      // The estimate's simulations cycle through the past runs and use evenly spaced speed
       // factors, because random sampling would add noise to the estimated range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
       let speed = 100 - Self.speedSpreadPercent + (2 * draw + 1) * Self.speedSpreadPercent / count

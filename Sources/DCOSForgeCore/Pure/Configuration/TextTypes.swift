@@ -46,7 +46,7 @@ extension ScalarType where Value == String {
         + "with a letter or digit at each end",
       pattern: "^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$"
     ) { name in
-      // // The name follows the rules for node names, except that an underscore is allowed wherever
+      // The name follows the rules for node names, except that an underscore is allowed wherever
       // a hyphen is.
       NodeName(String(name.map { $0 == "_" ? "-" : $0 })) != nil
     }

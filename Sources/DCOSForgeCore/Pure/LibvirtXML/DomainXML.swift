@@ -242,7 +242,7 @@ package enum DomainXML {
     metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
     let pending = root["pending"]?.split(separator: " ") ?? []
     metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
-    // // dcosforge up to 0.3.0 writes the single flag `wipe` for both `replacement` and `wiping`,
+    // dcosforge up to 0.3.0 writes the single flag `wipe` for both `replacement` and `wiping`,
     // and erases the disks of any VM that has that flag.
     if pending.contains("wipe") { metadata.pending.formUnion([.replacement, .wiping]) }
     return metadata

@@ -223,7 +223,7 @@ struct SecretScanner {
     isInElement = false
     valueLines = 0
     let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
-    // // A secret's name at the start of the line is treated like a key in a configuration file,
+    // A secret's name at the start of the line is treated like a key in a configuration file,
     // whose value is the rest of the line.
     let isFirstInLine = bytes[start..<name.lowerBound].last { !Self.lead.contains($0) } == nil
     guard value < end else {

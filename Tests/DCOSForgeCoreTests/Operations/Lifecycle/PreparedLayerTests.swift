@@ -61,7 +61,7 @@ import Testing
       keys.append(key(other))
     }
     #expect(Set(keys).count == changes.count + 1)
-    // // A node's address and wipe counter (`generation`) do not affect the name of its
+    // A node's address and wipe counter (`generation`) do not affect the name of its
     // preinstalled disk image.
     var same = wanted
     same.spec.nodes[4].address = Samples.address("10.1.1.77")
@@ -176,7 +176,7 @@ import Testing
     var spec = Samples.spec
     spec.parallel.preparations = 2
     var times: [Bool: Duration] = [:]
-    // // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
+    // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
     // from its disk's name, and a preinstalled disk image's name changes with the inputs from which
     // it is built.
     for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })

@@ -24,7 +24,7 @@ struct AdvisedCommand: Sendable {
     if let action = PowerAction(rawValue: words[0]) { return .power(action, Set(nodes)) }
     return switch (words[0], words.dropFirst().first) {
     case ("snapshot", "create"): .power(.stop, Set(nodes))
-    // // For the invariant checks, a snapshot restore counts as `destroy`, because both may power
+    // For the invariant checks, a snapshot restore counts as `destroy`, because both may power
     // off all masters.
     case ("snapshot", "restore"), ("destroy", _), ("disks", _): .destroy
     case ("wipe", _): words.contains("--keep-data-disks") ? .reimage(Set(nodes)) : .wipe(Set(nodes))
@@ -72,7 +72,7 @@ struct AdvisedCommand: Sendable {
     case ("snapshot", "restore"): try await snapshots.restore(words[2], delegate: delegate)
     case ("snapshot", "delete"): try await snapshots.delete(words[2], delegate: delegate)
     case ("plan", _), ("logs", _), ("events", _), ("disks", nil), ("wait", _), ("backup", _): break
-    // // `adopt` is not simulated, because no simulated fault damages dcosforge's state directory.
+    // `adopt` is not simulated, because no simulated fault damages dcosforge's state directory.
     // `ssh` and `exec` need a person.
     default: throw ForgeError(.internalFault, "is not simulated")
     }

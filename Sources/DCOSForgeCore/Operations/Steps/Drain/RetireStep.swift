@@ -34,7 +34,7 @@ struct RetireStep: Step {
         return .send(.drain(agent: listed.id))
       }
     }
-    // // A master is stopped without checking the quorum, because it may be removed from the
+    // A master is stopped without checking the quorum, because it may be removed from the
     // cluster only if it has never been part of the quorum.
     let isMember = node.role.isAgent && vm.metadata.hasCompletedFirstBoot
     _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)

@@ -41,7 +41,7 @@ struct LoadDatabaseStep: Step {
       let master = context.spec.nodes(.master)[0]
       return .changed("restored" + (try await context.restore(part, on: master)))
     } catch {
-      // // A failure to load the backup is marked as retryable, because the database may still be
+      // A failure to load the backup is marked as retryable, because the database may still be
       // starting.
       var error = error
       if error.category == .step { error.disposition = .retry }

@@ -223,7 +223,7 @@ struct GenconfReview {
       .compactMap { name in
         guard let text = given[name], !reported.contains(name) else { return nil }
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        // // Trailing whitespace after the duration's unit is ignored, because systemd strips it
+        // Trailing whitespace after the duration's unit is ignored, because systemd strips it
         // from a value.
         let unit = String(
           text.dropFirst(number.count).reversed().drop(while: \.isWhitespace).reversed())

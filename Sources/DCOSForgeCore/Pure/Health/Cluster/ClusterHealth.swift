@@ -214,7 +214,7 @@ extension ClusterHealth {
   private var firstUnknown: HealthCause? {
     nodes.lazy.compactMap { node in
       let unknown = node.components.filter { $0.state == .unknown }
-      // // Among the checks with an unknown result, the address check is named last, because it
+      // Among the checks with an unknown result, the address check is named last, because it
       // gives no reason when a node sent no health report.
       return (unknown.first { $0.component != .address } ?? unknown.first).map {
         HealthCause(node: node.node, component: $0.component)

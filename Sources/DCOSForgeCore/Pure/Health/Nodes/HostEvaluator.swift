@@ -126,7 +126,7 @@ struct HostEvaluator {
       Firewall(reading: reading, node: node, release: release, cluster: seen.clusterAddresses)
         .observation
     case .installer: installer(reading)
-    // // These checks pass for now. They need the health reports of several nodes, so their
+    // These checks pass for now. They need the health reports of several nodes, so their
     // failures are added once all nodes have been evaluated.
     case .connectivity: reading.failures[.paths] == nil ? .ok() : reading.timedOut("a TCP probe")
     case .frameworks, .taskLaunch: .ok()

@@ -127,7 +127,7 @@ final class ClusterInventory: Sendable {
     guard let metadata = vm(of: agent.name)?.metadata, metadata.pending.contains(.installation),
       metadata.agentID == nil, !metadata.isReimaging
     else { return true }
-    // // dcosforge installs no agent before it has first verified the masters' quorum, so none can
+    // dcosforge installs no agent before it has first verified the masters' quorum, so none can
     // have registered until then.
     let awaitsFirstQuorum = spec.nodes(.master).allSatisfy { master in
       vm(of: master.name).map {

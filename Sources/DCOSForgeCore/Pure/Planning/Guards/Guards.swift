@@ -142,7 +142,7 @@ struct Guards {
     let order = observed.masterOrder
     let going = order.filter(selected.contains)
     guard action == .stop else {
-      // // Before a restart of several nodes begins, only ZooKeeper and the network paths are
+      // Before a restart of several nodes begins, only ZooKeeper and the network paths are
       // checked. The masters' other databases are waited for later, by each step of the restart.
       guard order.count > 1, let first = going.first(where: { !unlocated.contains($0) }),
         on.contains(first)

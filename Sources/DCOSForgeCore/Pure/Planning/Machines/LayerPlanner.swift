@@ -78,7 +78,7 @@ struct LayerPlanner {
       }
       guard let builder = candidates.first?.name else { continue }
       let previous = lastBuilders.updateValue(builder, forKey: usable[0])
-      // // Some nodes install their own prerequisites instead of waiting for the preinstalled disk
+      // Some nodes install their own prerequisites instead of waiting for the preinstalled disk
       // image. They use the `parallel.preparations` capacity that would be idle while the VM that
       // builds the image waits for DC/OS's packages and unpacks them.
       let idle = serve == nil ? 0 : (slots ?? 1) - 1

@@ -30,7 +30,7 @@ struct InterfaceChecks {
     return starting.compactMap { node in
       let isLoopback = node.address.rawValue >> 24 == 127
       guard let holder = holders[node.address], !isLoopback else { return nil }
-      // // A node whose VM is already running may share its address with the workstation, because
+      // A node whose VM is already running may share its address with the workstation, because
       // dcosforge may be running on that node itself.
       guard inventory.vm(of: node.name)?.record.state != .running else { return nil }
       return ForgeError(
@@ -49,7 +49,7 @@ struct InterfaceChecks {
     var check = HostCheck(.network, seen: "nodes use host bridge \(name)")
     guard hypervisor.isLocal, !interfaces.isEmpty else { return check }
     guard let bridge = interfaces[name] else {
-      // // A missing bridge is only a warning, because dcosforge may run in a container whose local
+      // A missing bridge is only a warning, because dcosforge may run in a container whose local
       // libvirt socket leads to the host.
       if startsVMs { check.warnings = ["this machine has no bridge \(name): VMs may not start"] }
       return check

@@ -142,7 +142,7 @@ struct MissingDiskReview {
       let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
     else { return nil }
     let unlisted = inventory.attachedDisks(of: vm).first { id, disk in
-      // // A disk whose pool cannot be listed is not reported if its path lies in another, active
+      // A disk whose pool cannot be listed is not reported if its path lies in another, active
       // pool, because it may have been moved there.
       !erased.contains(id) && inventory.presence(of: id) == .unlisted
         && !pools.contains { $0.isActive && $0.containsPath(disk.path) }

@@ -113,7 +113,7 @@ package struct SnapshotCatalog {
         .refused, "is being wiped, which deletes its part of the snapshot", on: "\(metadata.node)",
         next: [.run("up", to: "finish the wipe")])
     }
-    // // Restoring a snapshot removes the agents that are no longer in the cluster file. Any other
+    // Restoring a snapshot removes the agents that are no longer in the cluster file. Any other
     // agent must be in the snapshot, or the restored Marathon would destroy its persistent volumes.
     let retiring = machines.map(\.metadata).filter { $0.mayRetire && spec.node($0.node) == nil }
     let missing = snapshot.missing.filter { !retiring.map(\.node).contains($0) }

@@ -50,7 +50,7 @@ struct SnapshotPlanner {
       }
     } catch {
       var error = error
-      // // If the snapshot's restore is already unfinished, the error suggests abandoning it,
+      // If the snapshot's restore is already unfinished, the error suggests abandoning it,
       // because other commands are refused until it is finished or abandoned.
       if phase == .restore,
         inventory.owned.contains(where: { $0.metadata.pendingSnapshotRestore == name })
@@ -66,7 +66,7 @@ struct SnapshotPlanner {
     let waiting = inventory.owned.filter { $0.metadata.pendingSnapshotRestore == name }.map(
       \.metadata.node.description)
     if waiting.isEmpty { return plan(deletingSnapshot: try catalog.find(name).id, labeled: name) }
-    // // The snapshot may no longer exist, because someone may have deleted it with virsh.
+    // The snapshot may no longer exist, because someone may have deleted it with virsh.
     var plan = plan(deletingSnapshot: (try? catalog.find(name))?.id ?? name, labeled: name)
     plan.commit = .abandonRestore(snapshot: name)
     plan.steps[0].losses.append(

@@ -38,7 +38,7 @@ package struct NodeDrift: Hashable, Sendable {
       let isAdopted = !GenerationInputs.isGenerated(record.inputs)
       let translator = RecordTranslator(actual, GenconfFiles(recovered), others: known)
       inputs = GenerationInputs(text: translator.translate(record.inputs))
-      // // Changing a parameter that DC/OS does not use leaves DC/OS's configuration ID unchanged.
+      // Changing a parameter that DC/OS does not use leaves DC/OS's configuration ID unchanged.
       // The node's files then keep the old value, which must not be reported as a manual edit.
       let isIDUnchanged = !isAdopted && record.recordedID == record.id
       let values = Set(known.flatMap { GenerationInputs.inputs(of: $0.parameters) })
@@ -47,7 +47,7 @@ package struct NodeDrift: Hashable, Sendable {
           Self.isComparable(change, by: recovered, isAdopted: isAdopted),
           !known.contains(where: { Self.differsOnlyInLineEndings($0, change.name, of: recovered) })
         else { return false }
-        // // Some parameters are recorded only as a hash. A recorded hash that matches no known
+        // Some parameters are recorded only as a hash. A recorded hash that matches no known
         // value is not reported as a change, because it may stand for another spelling of the same
         // value.
         guard !isAdopted, !hasOtherID, let old = change.old, change.new != nil else { return true }

@@ -97,7 +97,7 @@ package struct UpgradeDecision: Sendable {
     let foreign = nodes.filter { !generated.contains($0.name) }
     changesForeignNodes = !foreign.isEmpty
     interruptedAgents = unfinished.filter(\.role.isAgent)
-    // // Masters are upgraded first. So while any master still needs the upgrade, an upgraded agent
+    // Masters are upgraded first. So while any master still needs the upgrade, an upgraded agent
     // does not prove that the upgrade has begun and that its initial health check and backup can be
     // skipped.
     let changesMasters = nodes.contains { $0.role == .master }

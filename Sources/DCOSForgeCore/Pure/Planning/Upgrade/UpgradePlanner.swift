@@ -70,7 +70,7 @@ struct UpgradePlanner {
           [.external(.changeArguments, "omit --drain: tasks keep running during the upgrade")])
       ]
     }
-    // // A pending upgrade blocks runs that select only some nodes. It also blocks a wipe, but only
+    // A pending upgrade blocks runs that select only some nodes. It also blocks a wipe, but only
     // until the upgrade has begun, so that a node whose upgrade fails can be recreated.
     let selectsAllNodes = nodeStates.count == spec.nodes.count
     let wipesBeforeUpgrade = !blueprint.replacement.nodes.isEmpty && !upgrade.isBegun
@@ -224,7 +224,7 @@ extension ObservedCluster {
       if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
     }
     let records = Set(reports.compactMap(\.1.installedFrom))
-    // // If a node lost its record of the DC/OS configuration that it was installed from, it is
+    // If a node lost its record of the DC/OS configuration that it was installed from, it is
     // assumed to match the other nodes, provided that their records all agree.
     let common = records.count == 1 ? records.first ?? "" : ""
     return reports.filter(\.1.dcos.isFinished).map { ($0, $1.installedFrom ?? common, $1.release) }

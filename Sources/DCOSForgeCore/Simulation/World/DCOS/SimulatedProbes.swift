@@ -32,7 +32,7 @@ struct SimulatedProbes: Hashable {
         world.served(at: url) == nil
         ? HTTPResult(status: status, http: 0, url: url) : HTTPResult(url: url)
     }
-    // // Steps that wait for a healthy cluster poll so often that the simulation must be able to
+    // Steps that wait for a healthy cluster poll so often that the simulation must be able to
     // cache their health reports. Those reports therefore list a failed port probe only if packets
     // are dropped. All other reports are complete.
     let isFull = !request.runsChecks
@@ -58,7 +58,7 @@ struct SimulatedProbes: Hashable {
       guard let unit = component.units(for: request.role).first,
         let age = world.unitAge(component, on: node)
       else { continue }
-      // // The systemd unit's age is rounded down to whole minutes, so that the simulated health
+      // The systemd unit's age is rounded down to whole minutes, so that the simulated health
       // report can be cached.
       ages += "\(unit) \(min(300, age.wholeSeconds / 60 * 60))\n"
     }
