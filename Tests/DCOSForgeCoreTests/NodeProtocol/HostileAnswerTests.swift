@@ -72,7 +72,7 @@ import Testing
     }
   }
 
-  @Test func excerptOfANodesErrorOutputIgnoresTextBeforeAFixedLengthSuffix() {
+  @Test func errorExcerptUsesOnlyTheLastBytesOfANodesOutput() {
     for (blanks, expected) in [(ReportText.tailLimit - 2, "a\nb"), (ReportText.tailLimit, "b")] {
       let text = "a" + String(repeating: "\n", count: blanks) + "b"
       #expect(ReportText.tail(text) == expected)

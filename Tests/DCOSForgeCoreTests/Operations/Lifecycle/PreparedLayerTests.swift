@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover preinstalled disk images (prepared layers), which already contain DC/OS's
+/// These tests cover prepared disk images (prepared layers), which already contain DC/OS's
 /// prerequisites.
 ///
 /// Such an image is built by `wipe`, or by an `up` that can set up only a few nodes at a time.
@@ -36,7 +36,7 @@ import Testing
 
   // MARK: layer names
 
-  @Test func preinstalledDiskImageNameChangesWithItsContentsButNotWithNodeIdentity() throws {
+  @Test func preparedDiskImageNameChangesWithItsContentsButNotWithNodeIdentity() throws {
     let wanted = Samples.wanted()
     let nodes = wanted.spec.nodes
     func key(_ wanted: WantedCluster, _ index: Int = 4) -> String {
@@ -62,7 +62,7 @@ import Testing
     }
     #expect(Set(keys).count == changes.count + 1)
     // A node's address and wipe counter (`generation`) do not affect the name of its
-    // preinstalled disk image.
+    // prepared disk image.
     var same = wanted
     same.spec.nodes[4].address = Samples.address("10.1.1.77")
     same.keys.hosts[Self.agent]?.generation = 7
@@ -74,7 +74,7 @@ import Testing
     ("prepared-0123456789abcdef", false), ("prepared-1.qcow2", false),
     ("prepared-0123456789abcdeg.qcow2", false), ("0123456789abcdef.qcow2", false),
   ])
-  func preinstalledDiskImagesAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool)
+  func preparedDiskImagesAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool)
   {
     #expect(PreparedLayer.owns(name) == isLayer)
   }
@@ -97,7 +97,7 @@ import Testing
       .filter { $0.kind == .preparedLayer }
   }
 
-  @Test func wipePlansToBuildEachMissingOrIncompletePreinstalledDiskImageOnce() {
+  @Test func wipePlansToBuildEachMissingOrIncompletePreparedDiskImageOnce() {
     let blueprint = Blueprint(Samples.wanted())
     let layer = blueprint.layer(blueprint.wanted.spec.nodes[4])
     let first = StepID(.preparedLayer, Self.agent)
@@ -111,9 +111,9 @@ import Testing
     }
   }
 
-  /// The VM that began to build the preinstalled disk image may still be running on the disk that a
+  /// The VM that began to build the prepared disk image may still be running on the disk that a
   /// new build would recreate.
-  @Test func preinstalledDiskImageIsNotBuiltWhileAnotherVMsBuildOfItIsUnfinished() {
+  @Test func preparedDiskImageIsNotBuiltWhileAnotherVMsBuildOfItIsUnfinished() {
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
@@ -122,14 +122,14 @@ import Testing
     }
   }
 
-  @Test func upBuildsNoPreinstalledDiskImageWhenTheDCOSInstallerIsSmall() {
+  @Test func upBuildsNoPreparedDiskImageWhenTheDCOSInstallerIsSmall() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
 
   // MARK: simulated runs
 
-  @Test func secondWipeReusesThePreinstalledDiskImageThatTheFirstWipeBuilt() throws {
+  @Test func secondWipeReusesThePreparedDiskImageThatTheFirstWipeBuilt() throws {
     let bench = try Bench.installed()
     #expect(layers(bench) == [])
     #expect(try bench.wipe(["lxb001"]).status == .success)
@@ -149,9 +149,9 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// The test compares the simulated durations of a wipe without a preinstalled disk image, a wipe
+  /// The test compares the simulated durations of a wipe without a prepared disk image, a wipe
   /// that builds the image, and a wipe that reuses it.
-  @Test func wipeIsFasterOnceThePreinstalledDiskImageExists() throws {
+  @Test func wipeIsFasterOnceThePreparedDiskImageExists() throws {
     var bench = try Bench.installed()
     bench.usesLayer = false
     func prepared(_ report: RunReport) throws -> Duration {
@@ -172,12 +172,12 @@ import Testing
 
   /// Emulated VMs are set up only a few at a time, so sharing one disk image with DC/OS's
   /// prerequisites preinstalled makes them all ready sooner.
-  @Test func upBuildsAPreinstalledDiskImageAndIsFasterWhenFewNodesCanBeSetUpAtOnce() throws {
+  @Test func upBuildsAPreparedDiskImageAndIsFasterWhenFewNodesCanBeSetUpAtOnce() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 2
     var times: [Bool: Duration] = [:]
     // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
-    // from its disk's name, and a preinstalled disk image's name changes with the inputs from which
+    // from its disk's name, and a prepared disk image's name changes with the inputs from which
     // it is built.
     for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })
     {
@@ -198,7 +198,7 @@ import Testing
     #expect(with < without * 0.95, "\(with / without)")
   }
 
-  @Test func wipeUsesTheBaseImageWhenPreinstalledDiskImagesAreDisabled() throws {
+  @Test func wipeUsesTheBaseImageWhenPreparedDiskImagesAreDisabled() throws {
     var bench = try Bench.installed()
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
@@ -206,9 +206,9 @@ import Testing
     #expect(try backingVolume(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
   }
 
-  /// The preinstalled disk image must not be built again, because other disks may already use it as
+  /// The prepared disk image must not be built again, because other disks may already use it as
   /// their backing volume.
-  @Test func preinstalledDiskImageThatAnotherRunBuiltAfterPlanningIsNotBuiltAgain() throws {
+  @Test func preparedDiskImageThatAnotherRunBuiltAfterPlanningIsNotBuiltAgain() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let ring = bench.ring
@@ -230,7 +230,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb001") == there && backingVolume(bench, "lxb002") == there)
   }
 
-  @Test func upCreatesANewAgentFromAnExistingPreinstalledDiskImage() throws {
+  @Test func upCreatesANewAgentFromAnExistingPreparedDiskImage() throws {
     var spec = Samples.spec
     let last = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -240,7 +240,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb003") == layers(bench).first)
   }
 
-  @Test func wipingAllNodesBuildsOnePreinstalledDiskImagePerKindOfNode() throws {
+  @Test func wipingAllNodesBuildsOnePreparedDiskImagePerKindOfNode() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
@@ -248,7 +248,7 @@ import Testing
     #expect(layers(bench).count == 4 && bench.volumes.count == 5)
   }
 
-  @Test func failedBuildOfAPreinstalledDiskImageIsReportedAndTheNodeUsesTheBaseImage() throws {
+  @Test func failedBuildOfAPreparedDiskImageIsReportedAndTheNodeUsesTheBaseImage() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.prerequisiteFails(Self.agent, times: nil))
     let report = try bench.wipe(["lxb001"])
@@ -262,7 +262,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func buildingAPreinstalledDiskImageTimesOutIfTheVMNeverPowersOff() throws {
+  @Test func buildingAPreparedDiskImageTimesOutIfTheVMNeverPowersOff() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Self.agent))
     let report = try bench.wipe(["lxb001"])
@@ -272,7 +272,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func fullDiskLeavesNoIncompletePreinstalledDiskImageBehind() throws {
+  @Test func fullDiskLeavesNoIncompletePreparedDiskImageBehind() throws {
     let bench = try Bench.installed()
     // The disk fills up at the third volume that the wipe creates, because the first two are copies
     // of the old VM's metadata.
@@ -284,7 +284,7 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// A temporary VM that only builds a preinstalled disk image must never be mistaken for the
+  /// A temporary VM that only builds a prepared disk image must never be mistaken for the
   /// node's real VM.
   @Test func vmLeftFromAnUnfinishedDiskImageBuildIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()

@@ -120,6 +120,18 @@ import Testing
     #expect(bench.cluster.state.changes == changes)
   }
 
+  @Test func restoreDuringAnUnfinishedWipeAdvisesTheUndoThatKeepsTheSnapshot() throws {
+    let bench = try Bench.installed()
+    try on(bench) { try await $0.create("old") }
+    #expect(try isHealthy(bench))
+    bench.commitWipe(Samples.name("lxb001"))
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+    #expect(error?.next.first?.command == "dcosforge wipe lxb001 --undo")
+    try bench.undoWipe(["lxb001"]).check()
+    try on(bench) { try await $0.restore("old") }
+    #expect(try isHealthy(bench))
+  }
+
   /// Wherever the restore is killed, `up` must never start a mixture of restored and unrestored
   /// VMs.
   @Test(arguments: TestSize.every(2, of: [1, 5, 9, 14, 17, 20, 23]))

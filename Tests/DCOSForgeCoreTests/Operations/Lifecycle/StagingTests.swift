@@ -165,7 +165,7 @@ import Testing
 
   /// The hypervisors build their images one after another because they may share the pool's
   /// directory, and because the masters probe one agent on each hypervisor.
-  @Test func hypervisorsBuildPreinstalledImagesInTurnAndOnlyIfNodeSetupParallelismIsLow() {
+  @Test func hypervisorsBuildPreparedDiskImagesInTurnAndOnlyIfNodeSetupParallelismIsLow() {
     var wanted = Samples.wanted(Samples.spec(on: 2)).withInstaller(size: 900_000_000)
     func builds() -> [PlannedStep] {
       Planner(wanted, observed: Samples.empty(on: 2)).plan().steps.filter {

@@ -3,7 +3,7 @@ import ForgeModel
 /// This describes the build of a prepared layer (a disk image with the prerequisites installed)
 /// that a node waits for before its VM is created.
 struct LayerBuild: Hashable {
-  /// The temporary VM that builds the preinstalled disk image runs in the place of this node's VM.
+  /// The temporary VM that builds the prepared disk image runs in the place of this node's VM.
   var builder: NodeName
   var isStaged: Bool
   /// This is the step that starts serving DC/OS's packages, or nil if the disk image's build does
