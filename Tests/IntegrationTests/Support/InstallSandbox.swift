@@ -45,8 +45,8 @@ struct InstallSandbox {
   /// Returns shell code that simulates a lost SSH connection, to pass as `before` when running a
   /// script in the sandbox.
   ///
-  /// The code starts `script` and kills it once the stub DC/OS script is running in `unit`. It
-  /// releases ``waitUntilLogIsFollowed`` as soon as the next script runs `tail` on the unit's log.
+  /// The code starts `script` and kills it once the stub DC/OS script is running in `unit`. A stub
+  /// that calls ``waitUntilLogIsFollowed`` then blocks until the retry starts to follow its log.
   func simulateLostConnection(_ script: String, unit: String) throws -> String {
     try node.write("var/stub/first", script)
     return """

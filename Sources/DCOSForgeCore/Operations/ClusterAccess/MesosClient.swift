@@ -27,9 +27,7 @@ package struct MesosClient: Sendable {
     via master: NodeSpec, id: String? = nil
   ) async throws(ForgeError) -> AgentsReport {
     let result = try await run(.listAgents(at: master.address, only: id), on: master)
-    return try result.reading(with: master.address) { () throws(ForgeError) in
-      try AgentsReport(result, at: master.address, on: master.name)
-    }
+    return try AgentsReport(result, at: master.address, on: master.name)
   }
 
   /// Returns the full list of agents through the ``AgentListCache``, or nil if no sufficiently
@@ -144,9 +142,7 @@ package struct MesosClient: Sendable {
 
   /// Returns an agent's ID and tasks, read from the agent's own `/state` endpoint.
   package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
-    try await query(.agentState, on: agent).reading(on: agent.name) {
-      (result, _) throws(ForgeError) in try AgentStateReport(result, on: agent)
-    }
+    try AgentStateReport(await query(.agentState, on: agent), on: agent)
   }
 
   private func query(

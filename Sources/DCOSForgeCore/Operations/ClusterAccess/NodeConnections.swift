@@ -139,7 +139,7 @@ package actor NodeConnections {
     let readings = await onEach(some ?? masters) { (master) async throws(ForgeError) in
       let result = try await self.run(
         .readQuorum(masters: addresses), on: master, timeout: self.queryTimeout)
-      return try result.reading(on: master.name, QuorumReport.init(_:on:))
+      return try QuorumReport(result, on: master.name)
     }
     return QuorumRound(readings)
   }

@@ -249,7 +249,7 @@ package struct Observer: Sendable {
       let result = try await connections.run(
         .facts(blueprint.factsRequest(node)), on: node,
         timeout: max(Self.factsTimeout, blueprint.wanted.spec.limits.answer))
-      let report = try result.reading(on: node.name, FactsReport.init(_:on:))
+      let report = try FactsReport(result, on: node.name)
       return .facts(report)
     } catch {
       return .unreachable(error)

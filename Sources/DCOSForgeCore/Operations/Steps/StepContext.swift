@@ -143,8 +143,9 @@ struct StepContext: Sendable {
   }
 
   func facts(of node: NodeSpec) async throws(ForgeError) -> FactsReport {
-    try await run(.facts(blueprint.factsRequest(node)), on: node, timeout: connections.queryTimeout)
-      .reading(on: node.name, FactsReport.init(_:on:))
+    let result = try await run(
+      .facts(blueprint.factsRequest(node)), on: node, timeout: connections.queryTimeout)
+    return try FactsReport(result, on: node.name)
   }
 }
 

@@ -1,7 +1,7 @@
 package import ForgeKeys
 package import ForgeModel
 package import ForgePorts
-package import ForgeSupport
+import ForgeSupport
 
 /// This simulates a whole cluster, including its hypervisors, VMs, ZooKeeper, time and faults,
 /// deterministically from a seed.

@@ -87,7 +87,7 @@ import Testing
   ///
   /// The test also checks that the simulation would flag such a start if it were allowed.
   @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
-  func vmStartIsRefusedIfTheVMWasClonedOrItsDiskBecameOutdatedAfterPlanning(
+  func vmStartIsRefusedIfVirshClonedTheVMOrPutAnOverlayOnItsDiskAfterPlanning(
     _ action: VirshAction, _ violation: String
   ) throws {
     let bench = try running()

@@ -10,9 +10,7 @@ struct FetchStep: Step {
     let url = context.blueprint.wanted.bootstrapURL
     let result = try await context.run(
       .fetchServed(url: url), on: node, timeout: context.limits.preflight)
-    let report = try result.reading(with: url) { () throws(ForgeError) in
-      try FetchReport(result, url: url, on: node.name)
-    }
+    let report = try FetchReport(result, url: url, on: node.name)
     return .unchanged(report.summary)
   }
 }

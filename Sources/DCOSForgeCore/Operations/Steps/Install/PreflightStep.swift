@@ -12,9 +12,7 @@ struct PreflightStep: Step {
     let installation = Installation(of: node, installer: try installer.get(), context)
     let result = try await context.run(
       .preflight(installation), on: node, timeout: context.limits.preflight)
-    let report = try result.reading(with: installation) { () throws(ForgeError) in
-      try PreflightReport(result, for: installation, on: node.name)
-    }
+    let report = try PreflightReport(result, for: installation, on: node.name)
     let failures = report.failures
     guard failures.isEmpty else {
       var error = ForgeError(

@@ -17,7 +17,7 @@ struct AuthorizedKeysStep: Step {
     // Keys that this run authorizes again are removed from the revocation lists of all VMs.
     // Otherwise, a list on a node that the run does not reach would make the next command revoke
     // those keys everywhere.
-    if case let lifted = context.blueprint.wanted.revocations.lifted, !lifted.isEmpty,
+    if case let lifted = context.blueprint.wanted.revocations.reauthorized, !lifted.isEmpty,
       node.role == .master
     {
       let vms = context.spec.nodes.filter { $0.existing == nil }

@@ -97,7 +97,7 @@ struct ReachableStep: Step {
       () async throws(ForgeError) -> PollResult<FactsReport> in
       let result = try await context.run(
         .facts(request), on: node, timeout: context.deadline.since(context.now))
-      let facts = try result.reading(on: node.name, FactsReport.init(_:on:))
+      let facts = try FactsReport(result, on: node.name)
       let docker = facts.prerequisites.first { $0.needsFix && $0.item == "docker:service" }
       if awaitsDocker, docker == nil {
         awaitsDocker = false

@@ -10,7 +10,7 @@ struct PrerequisitesStep: Step {
     let preparation = context.blueprint.preparation(node)
     let result = try await context.runWithProgress(
       .prepare(preparation), on: node, timeout: context.limits.prerequisites)
-    let report = try result.reading(on: node.name, PrepareReport.init(_:on:))
+    let report = try PrepareReport(result, on: node.name)
     if let failure = report.failure(on: node.name, packages: preparation.packages) { throw failure }
     let fixed = report.items.filter { $0.state == .fixed }
     return fixed.isEmpty

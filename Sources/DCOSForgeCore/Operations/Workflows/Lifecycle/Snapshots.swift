@@ -32,7 +32,7 @@ package struct Snapshots: Sendable {
     try await delegate.supervise { show in
       func finish(_ phase: Request.SnapshotPhase) async throws(ForgeError) -> RunReport {
         let next = try await prepare(phase, name)
-        return try await unstoppable(delegate).run(
+        return try await unstoppable(delegate).commitAndExecute(
           next, within: Consent(to: next.plan.losses), show: show)
       }
       var report = try await runner.commitAndExecute(prepared, within: consent, show: show)

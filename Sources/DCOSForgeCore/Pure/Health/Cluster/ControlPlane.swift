@@ -127,7 +127,6 @@ struct ControlPlane {
 extension HealthReport {
   /// Returns the metrics of the node's Mesos master, or nil if it did not respond.
   var masterMetrics: MesosMetrics? {
-    func read() -> MesosMetrics? { probes[.mesosMaster].flatMap(MesosMetrics.init) }
-    return cache?.value(of: HealthProbe.Kind.mesosMaster, read) ?? read()
+    probes[.mesosMaster].flatMap(MesosMetrics.init)
   }
 }

@@ -193,10 +193,7 @@ extension HealthReport {
   /// Returns the addresses to which the node's Mesos-DNS resolves `leader.mesos`.
   var leaderAddresses: [String] {
     struct Host: Decodable { var ip: String }
-    func read() -> [String] {
-      let hosts = probes[.leaderName].flatMap { ReportText.decode([Host].self, from: $0.text) }
-      return (hosts ?? []).map(\.ip).filter { !$0.isEmpty }
-    }
-    return cache?.value(of: HealthProbe.Kind.leaderName, read) ?? read()
+    let hosts = probes[.leaderName].flatMap { ReportText.decode([Host].self, from: $0.text) }
+    return (hosts ?? []).map(\.ip).filter { !$0.isEmpty }
   }
 }

@@ -1,4 +1,4 @@
-package import ForgeSupport
+import ForgeSupport
 
 /// A command's exit status and output.
 package struct CommandResult: Hashable, Sendable {
@@ -35,28 +35,4 @@ package struct CommandResult: Hashable, Sendable {
   }
 
   package var succeeded: Bool { status == .exited(0) }
-
-  /// Parses a node's standard output with `read`, unless the result is already cached.
-  package func reading<Value>(
-    on node: NodeName, _ read: (Self, NodeName) throws(ForgeError) -> Value
-  ) throws(ForgeError) -> Value {
-    guard let cache, succeeded else { return try read(self, node) }
-    return try cache.value(of: standardOutput) { () throws(ForgeError) in try read(self, node) }
-  }
-
-  /// Parses the standard output with `read`, unless a result for the same output and the same
-  /// `more` is cached.
-  ///
-  /// `more` stands for any other input on which `read` depends.
-  package func reading<More: Hashable, Value>(
-    with more: More, _ read: () throws(ForgeError) -> Value
-  ) throws(ForgeError) -> Value {
-    guard let cache, succeeded else { return try read() }
-    return try cache.value(of: Key(output: standardOutput, more: more), read)
-  }
-
-  private struct Key<More: Hashable>: Hashable {
-    var output: String
-    var more: More
-  }
 }

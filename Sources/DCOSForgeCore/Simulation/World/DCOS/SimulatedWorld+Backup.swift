@@ -6,8 +6,8 @@ package struct SimulatedData: Hashable, Sendable {
   package var content = "initial"
   /// The epoch increases with each election, and the data with the highest epoch wins the next one.
   var epoch = 0
-  /// These are the master addresses that a restore from a backup has written into the member lists
-  /// in the data.
+  /// These are the master addresses that a restore from a backup has recorded in ZooKeeper as the
+  /// members of CockroachDB and etcd.
   var members: [IPv4Address] = []
   /// This is true if ZooKeeper's `currentEpoch` file is empty, as after an interrupted write.
   var hasTornEpoch = false

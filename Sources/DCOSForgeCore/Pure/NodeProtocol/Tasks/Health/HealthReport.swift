@@ -1,5 +1,5 @@
 package import ForgeModel
-package import ForgeSupport
+import ForgeSupport
 
 /// A systemd unit's state, as `systemctl show` prints it.
 package struct UnitState: Hashable, Sendable {
