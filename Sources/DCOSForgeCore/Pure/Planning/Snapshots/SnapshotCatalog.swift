@@ -111,7 +111,10 @@ package struct SnapshotCatalog {
     {
       throw ForgeError(
         .refused, "is being wiped, which deletes its part of the snapshot", on: "\(metadata.node)",
-        next: [.run("up", to: "finish the wipe")])
+        next: [
+          .undoWipe("\(metadata.node)", to: "undo the wipe, and keep the snapshot"),
+          .run("up", to: "finish the wipe"),
+        ])
     }
     // Restoring a snapshot removes the agents that are no longer in the cluster file. Any other
     // agent must be in the snapshot, or the restored Marathon would destroy its persistent volumes.
