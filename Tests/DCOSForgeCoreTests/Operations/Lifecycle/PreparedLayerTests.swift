@@ -74,8 +74,7 @@ import Testing
     ("prepared-0123456789abcdef", false), ("prepared-1.qcow2", false),
     ("prepared-0123456789abcdeg.qcow2", false), ("0123456789abcdef.qcow2", false),
   ])
-  func preparedDiskImagesAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool)
-  {
+  func preparedDiskImagesAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool) {
     #expect(PreparedLayer.owns(name) == isLayer)
   }
 
