@@ -24,21 +24,26 @@ after_stage() {
   hits=0 attempts=0
 }
 
-# killed LIMIT COMMAND...: runs the command and kills it after up to LIMIT milliseconds; it may end
-# before. The limits suit native nodes; emulated ones take eight times as long.
+# killed LIMIT COMMAND...: runs the command and kills it after up to LIMIT milliseconds. The limits
+# suit native nodes; emulated ones take eight times as long. On a fast host the command can end
+# first, and is then repeated with its own duration as the limit.
 killed() {
-  local limit=$1 after status=0
+  local limit=$1 after status began
   shift
   [ "$DCOSFORGE_LAB_NODES" != emulated ] || limit=$((limit * 8))
-  after=$((RANDOM * 32768 + RANDOM))
-  after=$((after % limit + 1)) # 0 would disable the timeout
-  # With --foreground, the command's children survive it.
-  timeout --foreground -s KILL "$((after / 1000)).$(printf %03d $((after % 1000)))" "$@" \
-    >"$work/out" 2>&1 </dev/null || status=$?
-  printf 'killed after %6d ms (status %3d)  %s\n' "$after" "$status" "${*:2}"
   attempts=$((attempts + 1))
-  [ "$status" != 137 ] || hits=$((hits + 1))
-  foreign_objects_are_unchanged
+  for _ in 1 2 3; do
+    after=$((RANDOM * 32768 + RANDOM))
+    after=$((after % limit + 1)) # 0 would disable the timeout
+    status=0 began=$(date +%s%3N)
+    # With --foreground, the command's children survive it.
+    timeout --foreground -s KILL "$((after / 1000)).$(printf %03d $((after % 1000)))" "$@" \
+      >"$work/out" 2>&1 </dev/null || status=$?
+    limit=$(($(date +%s%3N) - began + 1))
+    printf 'killed after %6d ms (status %3d)  %s\n' "$after" "$status" "${*:2}"
+    foreign_objects_are_unchanged
+    [ "$status" != 137 ] || { hits=$((hits + 1)) && return; }
+  done
 }
 
 # counted: exactly one domain, disk, seed, console log and metadata volume per node, one base image,
