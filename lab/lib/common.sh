@@ -40,7 +40,7 @@ write_cluster_directory() {
   {
     echo "# The sizes suit the lab. A node of real DC/OS needs 8 GiB of memory or more."
     perl -ne 'next if /^#|^  genconf:/;
-      s/\$\{env:(\w+)(?::-([^}]*))?\}/$ENV{$1} || $2/ge;
+      s/\$\{env:(\w+)(?::-([^}]*))?\}/$ENV{$1} || $2 || die "$1 is not set"/ge;
       s/"(\w+)\[1-1\]"/${1}1/;
       print' "$DCOSFORGE_CONFIG"
   } >"$partial/dcosforge.yaml"
