@@ -29,8 +29,8 @@ interrupted_wipe() {
 # Runs the command that the last one printed for undoing the wipe.
 undo_as_printed() {
   local words
-  printed 'undo it: dcosforge'
-  read -ra words <<<"$(sed -n 's/.*undo it: //p' "$work/out" | tail -n 1)"
+  printed ': dcosforge wipe .* --undo'
+  read -ra words <<<"$(grep -o 'dcosforge wipe .* --undo' "$work/out" | tail -n 1)"
   expect 0 "${words[*]}" "${words[@]}" "$@"
   cat "$work/out"
 }
@@ -83,6 +83,7 @@ stage_old-vm() {
   done
   cp "$work/advice" "$work/out"
   undo_as_printed
+  printed 'The wipe is undone'
   expect 0 "the task of /db is ended, so that another reads" on $agent "pkill -xf 'sleep 86400'"
   app_reads_its_data "$before"
 }
@@ -115,6 +116,7 @@ stage_keep-data-disks() {
 stage_marked-gone() {
   local words
   expect 130 "a wipe is interrupted late" interrupted_wipe 'mark-gone +done' --rejoin
+  printed 'Mesos will refuse the old agent: dcosforge wipe'
   cp "$work/out" "$work/advice"
   expect 0 "Mesos tells Marathon to give up the volume" mesos_state "task['state']
     for framework in doc['frameworks'] for task in framework['completed_tasks']"

@@ -99,8 +99,11 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
         Console.standard.printNote("Stopped. To \($0.purpose): \($0.command)")
       }?.status ?? .success
     }
-    if !rejoin, !keepDataDisks {
-      Console.standard.printNote("Next: dcosforge \(undo ? "status" : "up")")
+    if undo {
+      // A node whose VM was started again needs some time to rejoin.
+      Console.standard.printNote("The wipe is undone. Next: dcosforge status --watch")
+    } else if !rejoin, !keepDataDisks {
+      Console.standard.printNote("Next: dcosforge up")
     }
   }
 }

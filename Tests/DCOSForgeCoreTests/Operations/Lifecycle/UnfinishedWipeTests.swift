@@ -137,6 +137,17 @@ import Testing
     #expect(pointsWithoutAdvice <= 1)
   }
 
+  @Test(arguments: [(StepKind.remove, false), (.markGone, true)])
+  func adviceToUndoAWipeSaysWhetherMesosWillRefuseTheAgent(after step: StepKind, isRefused: Bool)
+    throws
+  {
+    let bench = try installed()
+    kill(wipe("lxb001"), on: bench, after: step)
+    let undo = try #require(try unfinishedWipes(bench).first?.error.next.first)
+    #expect(undo.command == "dcosforge wipe lxb001 --undo")
+    #expect(undo.purpose.contains("Mesos will refuse") == isRefused)
+  }
+
   @Test func wipeUndoThatWasKilledRestoresTheOldDiskWhenRunAgain() throws {
     func reinstalled() throws -> Bench {
       let bench = try installed(draining: true)

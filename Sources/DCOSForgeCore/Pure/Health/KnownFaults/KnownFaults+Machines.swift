@@ -329,7 +329,7 @@ extension KnownFaults {
       "probe-failed", "a health check could not run",
       cause: "a program that the check needs is missing or failed; the service may be healthy",
       fix: "install or fix the program that the check names",
-      source: "the troubleshooting guide (`man dcosforge`)"),
+      source: "bash(1): EXIT STATUS"),
     KnownFault(
       "probe-timeout", "a health check timed out",
       cause: "the service is busy or hung; it counts as hung after 30 s",

@@ -17,6 +17,8 @@ package struct UnfinishedWipe: Hashable, Sendable {
   package let node: NodeName
   let progress: Progress
   var canBeUndone = true
+  /// Mesos never admits an agent again that was marked gone, so an undo only gives its files back.
+  var isMarkedGone = false
   /// This names the old VM's disks that the wipe was going to erase.
   ///
   /// It is empty if the wipe was going to erase every disk left by the node's removed VMs.
@@ -38,7 +40,9 @@ package struct UnfinishedWipe: Hashable, Sendable {
       let metadata = vms[node]?.metadata
       if let metadata, metadata.isPendingReplacement, metadata.generation < generation {
         let hostKey = metadata.parts[.hostKey].flatMap(HostKey.publicKey)
-        return UnfinishedWipe(node: node, progress: .oldVMExists, hostKey: hostKey)
+        return UnfinishedWipe(
+          node: node, progress: .oldVMExists, isMarkedGone: metadata.pending.contains(.gone),
+          hostKey: hostKey)
       }
       if metadata?.isReimageUndoable == true {
         return UnfinishedWipe(node: node, progress: .reimaging)
@@ -49,6 +53,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
       return UnfinishedWipe(
         node: node, progress: isInstalled ? .reinstalled : .reinstalling,
         canBeUndone: left.contains(where: \.isSystemDisk),
+        isMarkedGone: left.max { $0.generation < $1.generation }?.isOfGoneAgent == true,
         diskNames: left.count == kept[node]?.count ? [] : left.map(\.id.name))
     }
   }
@@ -73,7 +78,9 @@ package struct UnfinishedWipe: Hashable, Sendable {
           .reimage("\(node)", to: "finish it")
         )
       }
-    let undo = Remedy.undoWipe("\(node)", to: "undo it")
+    let undo = Remedy.undoWipe(
+      "\(node)",
+      to: isMarkedGone ? "save its old files, although Mesos will refuse the old agent" : "undo it")
     return ForgeError(
       .unreachable, "a wipe is unfinished", on: "\(node)", observed: observed,
       next: (canBeUndone ? [undo] : []) + [finish], disposition: .final)

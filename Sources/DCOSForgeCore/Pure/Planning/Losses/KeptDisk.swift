@@ -37,6 +37,8 @@ package struct KeptDisk: Hashable, Sendable {
   /// This is true if an interrupted `wipe` was going to erase the disk.
   var isLeftByWipe: Bool { metadata?.pending.contains(.wiping) == true }
 
+  var isOfGoneAgent: Bool { metadata?.pending.contains(.gone) == true }
+
   fileprivate var wasReplacedAsBroken: Bool {
     guard let metadata else { return false }
     return metadata.isPendingReplacement
