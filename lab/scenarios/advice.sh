@@ -18,8 +18,9 @@ fatal_line() {
   not_printed 'systemctl restart|start the unit|remains running'
 }
 
+# auto_repaired PATTERN OPTION...
 auto_repaired() {
-  expect 0 "repair --auto" dcosforge repair --auto
+  expect 0 "repair --auto" dcosforge repair --auto "${@:2}"
   cat "$work/out"
   printed "$1"
 }
@@ -42,7 +43,8 @@ stage_lost-log() {
   expect 8 "the last replica is not wiped" dcosforge wipe lxzk03 --yes
   printed 'replicated log without a majority'
   printed 'repair --auto'
-  auto_repaired 'lost on lxzk01, lxzk02, and survives only on lxzk03'
+  expect 8 "repair asks before it copies a minority's log" dcosforge repair --auto
+  auto_repaired 'lost on lxzk01, lxzk02, and survives only on lxzk03' --yes
   printed 'may lack the last changes'
   [ "$(agent_id)" = "$id" ]
   expect 0 "the registry is the old one" mesos_api GET_WEIGHTS
