@@ -168,7 +168,7 @@ stage_majority() {
   expect 8 "up installs no empty majority" dcosforge up --yes
   follow 0 --yes
   cat "$work/out"
-  not_printed 'persistent volume db'
+  not_printed 'persistent volume (of app /)?db'
   expect 0 "Mesos's log is the old one" mesos_api GET_WEIGHTS
   printed old
   expect 0 "so is etcd" etcdctl_on lxzk01 get /lab/key

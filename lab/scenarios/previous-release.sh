@@ -156,8 +156,8 @@ stage_reimage() {
   printed 'dcosforge wipe lxb001 --keep-data-disks'
   expect 8 "which names what will be lost, and asks" dcosforge wipe lxb001 --keep-data-disks
   cat "$work/out"
-  printed 'persistent volume scratch#'
-  not_printed "persistent volume $app#|mark gone"
+  printed 'persistent volume of app /scratch '
+  not_printed "persistent volume of app /$app |mark gone"
   expect 0 "the agent is reimaged" dcosforge wipe lxb001 --keep-data-disks --yes
   expect 0 "it has a new system disk" on lxb001 'test ! -e /root/old-system'
   expect 0 "on the new image" virsh dumpxml dcos-lab-lxb001
