@@ -96,6 +96,15 @@ import Testing
     #expect(found.count { $0.resolution == .stepClock } == steps)
   }
 
+  @Test func repairStepsAnUnsynchronizedClockTooWhenItStepsTheBootstrapNodes() throws {
+    let bench = try Bench.installed()
+    let disk = try bench.node("lxzk01").disk
+    bench.cluster.plant(.clockJumps(Samples.name("lxcm02")))
+    bench.cluster.change { $0.machines[disk]?.isClockSynchronised = false }
+    let stepped = try problems(bench).filter { $0.resolution == .stepClock }.compactMap(\.node)
+    #expect(Set(stepped) == Set(bench.spec.nodes.map(\.name)))
+  }
+
   @Test(arguments: [1, 2, 3])
   func repairReplacesCorruptZooKeeperDataOnlyFromAnIntactMaster(count: Int) throws {
     let bench = try Bench.installed()

@@ -132,11 +132,11 @@ extension Repair {
     guard problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) else {
       return problems
     }
-    // If the bootstrap node's clock is wrong, all other clocks are stepped too, even those that
-    // passed the check. The check compares each clock with the median of all, which is itself wrong
-    // if most of them have jumped.
+    // If the bootstrap node's clock is wrong, every reachable node is stepped, whatever its check
+    // found. The check compares each clock with the median of all, which is itself wrong if most of
+    // them have jumped, and chronyd needs twelve minutes to make up each minute without a step.
     let others = health.nodes.filter { node in
-      node[.clock]?.state.isGood == true && !problems.contains { $0.node == node.node }
+      node[.ssh]?.state.isGood == true && !problems.contains { $0.node == node.node }
     }
     return problems
       + others.map {
