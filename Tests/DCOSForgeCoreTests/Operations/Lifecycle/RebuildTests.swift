@@ -161,7 +161,7 @@ import Testing
       let report: RunReport
       do {
         report = try repair(bench)
-      } catch let error as ForgeError where cuttingPower && error.summary.contains("not confirmed")
+      } catch let error as ForgeError where cuttingPower && error.summary.contains("not agreed to")
       {
         report = try repair(bench)
       }
