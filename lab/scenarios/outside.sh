@@ -122,7 +122,8 @@ stage_sleep() {
   sleep_for 70 lxcm02 lxzk01 $agent
   wait_until_healthy
   expect 1 "the app is behind" app_is_on_time
-  status_says 0 "without an outside source, status warns"
+  # After a pause, the kernel's error estimate can exceed DC/OS's limit until chronyd's next poll.
+  expect 0 "without an outside source, status warns" until_true 300 findings
   printed 'clock warn: the nodes agree, but are .* behind this machine'
   workstation_clock no
   expect 0 "repair does not trust an unsynchronized workstation" dcosforge repair --auto
