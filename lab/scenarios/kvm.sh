@@ -227,6 +227,8 @@ stage_wipe() {
   old=$(data_disk_path)
   expect $no_boot "wipe" packaged wipe $agent --yes --force --no-prepared-layer
   printed 'created, KVM'
+  expect 0 "a wipe whose new VM does not boot keeps the old data disk" kvm_root test -e "$old"
+  expect 0 "disks delete" packaged disks delete $agent --yes
   expect 0 "the old data disk is gone" kvm_root test ! -e "$old"
   expect 0 "the new one is empty" data_disk_has 0
   all_run_on_kvm
