@@ -203,4 +203,8 @@ import Testing
     let bytes = Array("a\u{1B}[2Jé".utf8) + [0x9B, 0x33, 0x31, 0x6D, 0xC3]
     #expect(TerminalText(bytes: bytes).content == "a\u{FFFD}[2Jé\u{FFFD}31m\u{FFFD}")
   }
+
+  @Test func clearingLinesStartsAtTheFirstColumnSoThatEchoedKeysLeaveNoFragment() {
+    #expect(TerminalText.clear(lines: 3).content == "\r\u{1B}[3A\u{1B}[J")
+  }
 }
