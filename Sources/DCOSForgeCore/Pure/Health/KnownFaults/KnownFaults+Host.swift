@@ -42,7 +42,8 @@ extension KnownFaults {
       cause: "the daemon is stopped or not installed",
       fix:
         "on the host: `systemctl enable --now libvirtd.socket`; with modular daemons, enable "
-        + "virtqemud.socket, virtstoraged.socket and virtnetworkd.socket",
+        + "virtqemud.socket, virtstoraged.socket and virtnetworkd.socket, and virtproxyd.socket "
+        + "for remote access",
       command: "systemctl status libvirtd.socket virtqemud.socket",
       source: "libvirt src/rpc/virnetsocket.c"),
     KnownFault(

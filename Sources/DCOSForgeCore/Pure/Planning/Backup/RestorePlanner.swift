@@ -70,8 +70,9 @@ struct RestorePlanner {
       steps[index].arguments = .stageOverlay
     }
     return [
-      "the overlay network's subnets are restored: afterwards, run `dcosforge restart` to renew "
-        + "its routes; on each agent that was installed since the backup, \(cure)"
+      "the overlay network's subnets are restored: afterwards, reboot the nodes one at a time to "
+        + "renew its routes (`dcosforge restart` reboots VMs); on each agent that was installed "
+        + "since the backup, \(cure)"
     ]
   }
 
