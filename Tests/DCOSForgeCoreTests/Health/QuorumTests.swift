@@ -185,6 +185,15 @@ struct QuorumSample {
         + "as seen from lxzk01, lxzk02")
   }
 
+  /// A ZooKeeper follower closes its client connections when it loses its leader.
+  @Test func deadLeaderIsReportedBeforeAFollowerThatDroppedOneConnection() {
+    var sample = QuorumSample()
+    for waiting in [0, 1] { sample.set(.notServing, of: waiting, seenBy: [0, 1, 2]) }
+    sample.set(.unreachable("connection closed without a response"), of: 0, seenBy: [1])
+    sample.set(.refused, of: 2, seenBy: [0, 1, 2])
+    #expect(sample.reasons.first?.hasPrefix("lxzk03: ") == true)
+  }
+
   /// One master is unreachable, and the other two have not formed a quorum yet, as every master
   /// reports.
   @Test(arguments: [

@@ -179,13 +179,18 @@ struct QuorumEvaluator {
         observations.append((answer, [name]))
       }
     }
+    let answersAnotherMaster = readings.contains { observer, reading in
+      let answer = reading.servers[server.address]
+      return observer.name != server.name && (answer?.mode != nil || answer == .notServing)
+    }
     return observations.map { answer, observers in
       let seen = answer?.observation ?? "was not queried"
       let names = observers.joined(separator: ", ")
-      // A server that does not respond at all is the most likely cause. One that refuses
-      // connections may still be starting, and one that runs without a quorum is only waiting for
-      // the others.
-      let severity = if answer == .notServing { 0 } else if answer == .refused { 1 } else { 2 }
+      // A server that responds to no other master is the most likely cause. One that refuses
+      // connections may still be starting, one that answers some masters may have dropped a
+      // connection in an election, and one that runs without a quorum is waiting for the others.
+      let mayRecover = answer == .refused || answersAnotherMaster
+      let severity = if answer == .notServing { 0 } else if mayRecover { 1 } else { 2 }
       let weight = observers.count + severity * masters.count
       let code: FaultCode? =
         switch answer {
