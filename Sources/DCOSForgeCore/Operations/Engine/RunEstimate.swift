@@ -42,8 +42,9 @@ package struct RunEstimate: Hashable, Sendable {
   private static let maximumSimulations = 100
   private static let steps = 50_000
   /// A whole run may be this many percent faster or slower than earlier runs, because the load on
-  /// the machines varies. The value is calibrated so that the range holds 80% of a simulated
-  /// cluster's runs.
+  /// the machines varies.
+  ///
+  /// The value is calibrated so that the range holds 80% of a simulated cluster's runs.
   private static let speedSpreadPercent = 24
   private static let usualVerification = Duration.seconds(10)
   /// Recorded durations are capped at this value.
