@@ -3,7 +3,7 @@
 # Then keys, resolvers, attributes and the image change. It needs the Git history.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-commit=fe680ae
+commit=a1ae0ba
 # shellcheck source=lab/lib/released.sh
 source "$LAB_SOURCE/lib/released.sh"
 # shellcheck source=lab/lib/imported.sh

@@ -12,7 +12,7 @@ import Testing
 /// A release is a published commit of dcosforge whose state and output are recorded under
 /// `Released/Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
-  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516"]
+  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516", "a1ae0ba"]
     .map(Release.init)
   /// These releases support data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
