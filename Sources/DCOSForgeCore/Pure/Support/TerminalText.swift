@@ -41,7 +41,7 @@ package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
   /// Returns the sequence that moves the cursor up `count` lines and clears the screen from there
   /// down.
   ///
-  /// It first returns to the start of the line, because an echoed key such as `^C` moves the cursor.
+  /// It first returns to the first column, because an echoed key such as `^C` moves the cursor.
   package static func clear(lines count: Int) -> TerminalText {
     TerminalText(sequence: "\r\u{1B}[\(count)A\u{1B}[J")
   }
