@@ -93,9 +93,8 @@ extension SimulatedWorld {
   /// Returns the `reserved_resources_full` JSON member, in which both the agent and the Mesos
   /// leader list the agent's persistent volumes.
   func reservedResources(of agent: NodeName?) -> String {
-    var volumes: [String] = []
-    for case .hasVolume(agent, let id) in faults {
-      volumes.append(#"{"name":"disk","disk":{"persistence":{"id":"\#(id)"}}}"#)
+    let volumes = persistentVolumes(on: agent).map {
+      #"{"name":"disk","disk":{"persistence":{"id":"\#($0)"}}}"#
     }
     return #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}"#
   }

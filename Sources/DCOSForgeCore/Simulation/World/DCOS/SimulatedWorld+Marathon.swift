@@ -17,6 +17,10 @@ struct SimulatedMarathon: Sendable {
   }
 
   var apps: [String: App] = [:]
+  /// The apps that have a persistent volume, by name.
+  var residents: [String: ResidentApp] = [:]
+  /// The number of persistent volumes ever created, which makes each ID unique.
+  var volumeCount = 0
   /// The next requests to Marathon fail with these HTTP status codes, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []

@@ -69,12 +69,12 @@ extension SimulatedWorld {
   func repairedMesos(_ repair: MesosRepair, _ node: SimulatedNode) -> CommandResult {
     if case .listVolumes = repair {
       // A simulated agent with data disks keeps its volumes on them, so its system disk has none.
-      var ids: [String] = []
+      var ids = node.mountPoint(of: SimulatedNode.volumesPath) == nil ? node.residentVolumes : []
       for case .hasVolume(node.name, let id) in faults where node.mounted.isEmpty { ids.append(id) }
       return Self.printed(SystemVolumes(ids: ids).text)
     }
     var findings = faults.contains(.executorsRemain(node.name)) ? " tasks" : ""
-    for case .hasVolume(node.name, _) in faults { findings += " reservations" }
+    if !persistentVolumes(on: node.name).isEmpty { findings += " reservations" }
     return Self.printed(MaintenanceReport(detail: repair == .inspectAgent ? findings : "").text)
   }
 }
