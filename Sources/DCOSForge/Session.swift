@@ -144,6 +144,13 @@ struct Session {
     _ command: String, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
+    try await withInterrupts { try await holdingLocks(command, options, policy: policy, body) }
+  }
+
+  private func holdingLocks<Value: Sendable>(
+    _ command: String, _ options: LockOptions, policy: LeasePolicy?,
+    _ body: @escaping @Sendable (Session) async throws -> Value
+  ) async throws -> Value {
     let clock = ContinuousSystemClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
     let holder = LockHolder.current(command, clock: clock)
@@ -201,7 +208,7 @@ struct Session {
         try stateDirectory.save(userKey: user)
         return try await SeedImage.build(files)
       },
-      sink: sink, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
+      sink: sink, stop: Interrupts.stop, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
       backups: stateDirectory.backupsPath)
     context.download = { (file) async throws(ForgeError) in try await fetch(file) }
     return context

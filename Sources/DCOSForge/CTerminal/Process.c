@@ -1,6 +1,9 @@
+#define _GNU_SOURCE
 #include "CTerminal.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stddef.h>
 #include <sys/resource.h>
@@ -37,7 +40,36 @@ void ct_restore(void) {
   setrlimit(RLIMIT_NOFILE, &usual_files);
 }
 
-int ct_ignores(int number) {
-  struct sigaction now;
-  return sigaction(number, NULL, &now) == 0 && now.sa_handler == SIG_IGN;
+static int signal_pipe[2];
+static void (*on_interrupt)(void);
+
+static void note_signal(int number) {
+  int saved = errno;
+  char byte = (char)number;
+  while (write(signal_pipe[1], &byte, 1) < 0 && errno == EINTR) continue;
+  errno = saved;
+}
+
+// libdispatch's threads block all signals, so this one must not.
+static void *deliver_signals(void *unused) {
+  sigset_t none;
+  sigemptyset(&none);
+  pthread_sigmask(SIG_SETMASK, &none, NULL);
+  char byte;
+  for (ssize_t count; (count = read(signal_pipe[0], &byte, 1)) != 0;) {
+    if (count == 1) on_interrupt();
+  }
+  return unused;
+}
+
+void ct_catch_interrupts(void (*handler)(void)) {
+  pthread_t thread;
+  on_interrupt = handler;
+  if (pipe2(signal_pipe, O_CLOEXEC) != 0) return;
+  if (pthread_create(&thread, NULL, deliver_signals, NULL) != 0) return;
+  struct sigaction note = {.sa_handler = note_signal, .sa_flags = SA_RESTART}, hangup;
+  sigaction(SIGINT, &note, NULL);
+  sigaction(SIGTERM, &note, NULL);
+  sigaction(SIGHUP, NULL, &hangup);
+  if (hangup.sa_handler != SIG_IGN) sigaction(SIGHUP, &note, NULL);
 }

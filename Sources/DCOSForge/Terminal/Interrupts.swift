@@ -2,67 +2,77 @@ import CTerminal
 import Dispatch
 import ForgeEngine
 import ForgeEvents
+import ForgeModel
+import ForgeSupport
 import Glibc
 
-/// This error is thrown when the operator cancels a command with Ctrl-C or a termination signal.
+/// The error of a command that the operator cancels with Ctrl-C or a termination signal.
 struct Interrupted: Error {}
 
-/// Runs `body`, and throws ``Interrupted`` if Ctrl-C cancels it.
+/// Runs `body`, and throws ``Interrupted`` if a signal cancels it or has arrived before.
 ///
-/// If `run` is nil, the first Ctrl-C cancels `body`. Otherwise, the first Ctrl-C lets the running
-/// steps finish, and the second one cancels them.
+/// If `run` is nil, the first signal cancels `body`. Otherwise, the first lets the running steps
+/// finish, and the second cancels them. Calls may be nested; the innermost hears the signal.
 func withInterrupts<Value: Sendable>(
   to run: ForgeContext? = nil, _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
-  let interrupts = Interrupts()
-  let stream = interrupts.stream
-  defer { interrupts.end() }
-  return try await withThrowingTaskGroup(of: Value?.self) { group in
+  let (cancellations, canceller) = AsyncStream<Void>.makeStream()
+  Interrupts.push(.init(run: run, canceller: canceller))
+  defer { Interrupts.pop() }
+  guard !Interrupts.stop.isRaised else { throw Interrupted() }
+  return try await withThrowingTaskGroup(of: Value.self) { group in
     group.addTask { try await body() }
     group.addTask {
-      for await _ in stream {
-        let cancels = run?.stop.isRaised ?? true
-        run?.emit(.interrupted(again: cancels))
-        if cancels { throw Interrupted() }
-        run?.stop.raise()
-      }
-      return nil
+      for await _ in cancellations { break }
+      throw Interrupted()
     }
     defer { group.cancelAll() }
-    while let value = try await group.next() {
-      if let value { return value }
-    }
-    throw Interrupted()
+    guard let value = try await group.next() else { throw Interrupted() }
+    return value
   }
 }
 
-/// Delivers SIGINT, SIGTERM and SIGHUP as an asynchronous stream.
-private struct Interrupts {
-  let stream: AsyncStream<Void>
-  private let numbers: [Int32]
-  private let sources: [any DispatchSourceSignal]
-  private let continuation: AsyncStream<Void>.Continuation
-
-  init() {
-    let (stream, continuation) = AsyncStream<Void>.makeStream()
-    let queue = DispatchQueue(label: "dcosforge.signals")
-    // Leave SIGHUP alone if it is already ignored, as it is under nohup.
-    numbers = [SIGINT, SIGTERM, SIGHUP].filter { $0 != SIGHUP || ct_ignores($0) == 0 }
-    sources = numbers.map { number in
-      signal(number, SIG_IGN)
-      let source = DispatchSource.makeSignalSource(signal: number, queue: queue)
-      source.setEventHandler { @Sendable in continuation.yield() }
-      source.resume()
-      return source
-    }
-    self.stream = stream
-    self.continuation = continuation
+/// The process's handler of SIGINT, SIGTERM and SIGHUP.
+///
+/// It stays until the process ends, so that no signal falls between two runs of a command.
+enum Interrupts {
+  fileprivate struct Listener {
+    let run: ForgeContext?
+    let canceller: AsyncStream<Void>.Continuation
   }
 
-  /// Finishes the stream and restores the default signal handlers.
-  func end() {
-    for source in sources { source.cancel() }
-    continuation.finish()
-    for number in numbers { signal(number, SIG_DFL) }
+  /// The request to stop, which the first signal raises for the rest of the command.
+  static let stop = StopSignal()
+
+  /// The time that canceled work has to release its lease and end its remote commands, which get
+  /// SIGKILL after 5 s. A call into libvirt cannot be canceled.
+  private static let cancellationLimit = DispatchTimeInterval.seconds(8)
+
+  private static let state = Locked<(listeners: [Listener], isCanceled: Bool)>(([], false))
+  private static let installation: Void = ct_catch_interrupts { receive() }
+
+  fileprivate static func push(_ listener: Listener) {
+    state.withLock { $0.listeners.append(listener) }
+    installation
+  }
+
+  fileprivate static func pop() { state.withLock { _ = $0.listeners.popLast() } }
+
+  private static func receive() {
+    let isFirst = !stop.isRaised
+    stop.raise()
+    let (listeners, isCanceled) = state.withLock(\.self)
+    guard let listener = listeners.last, !isCanceled else { exit() }
+    listener.run?.emit(.interrupted(again: !isFirst))
+    if isFirst, listener.run != nil { return }
+    state.withLock { $0.isCanceled = true }
+    listener.canceller.yield()
+    DispatchQueue.global().asyncAfter(deadline: .now() + cancellationLimit) { exit() }
+  }
+
+  /// Ends the process as a kill would, which every command is built to survive.
+  private static func exit() -> Never {
+    _ = OutputQueue.standard.finish(within: 1)
+    _exit(ExitStatus.interrupted.rawValue)
   }
 }

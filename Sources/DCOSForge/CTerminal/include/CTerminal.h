@@ -15,8 +15,9 @@ unsigned long ct_prepare(void) __attribute__((warn_unused_result));
 /// Takes ``ct_prepare`` back, for a program that takes over.
 void ct_restore(void);
 
-/// Returns true if the process ignores the signal.
-int ct_ignores(int number) __attribute__((warn_unused_result));
+/// Calls `handler` on a thread of its own for each SIGINT, SIGTERM and SIGHUP until the process
+/// ends. SIGHUP stays ignored under nohup. Without a thread or a pipe, the signals end the process.
+void ct_catch_interrupts(void (*handler)(void));
 
 /// Hands every key of the terminal on standard input through, unseen and not echoed.
 ///

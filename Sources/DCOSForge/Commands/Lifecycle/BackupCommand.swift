@@ -44,9 +44,7 @@ struct BackupCommand: AsyncParsableCommand {
     let (archive, missing) = try await session.locked("backup", lock) { session in
       let path = try file?.asPath ?? defaultPath(session)
       let backup = Backup(session.spec, keys: session.keys, context: try session.context())
-      return try await withInterrupts {
-        try await backup.run(to: path, progress: Console.standard.printProgress)
-      }
+      return try await backup.run(to: path, progress: Console.standard.printProgress)
     }
     let lacking = missing.split(separator: ", ").map(String.init)
     let databases = [("iam.sql", BackupStore.users), ("etcd.db", .etcd)]

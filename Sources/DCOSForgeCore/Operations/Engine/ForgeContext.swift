@@ -42,6 +42,13 @@ package struct ForgeContext: Sendable {
     self.start = clock.now
   }
 
+  /// A copy that only a second Ctrl-C stops, for putting back what a stopped run has taken down.
+  package var ignoringStop: ForgeContext {
+    var context = self
+    context.stop = StopSignal()
+    return context
+  }
+
   /// Sends an event that is stamped with the current time.
   package func emit(_ kind: Event.Kind, idle: Duration = .zero) {
     var event = Event(

@@ -109,7 +109,7 @@ struct PlanRunner: Sendable {
   /// directory has its nodes' incremented wipe counters. Before that point, the next `up` cancels
   /// it.
   private func commit(_ prepared: PreparedRun) async throws(ForgeError) -> PreparedRun {
-    guard let commit = prepared.plan.commit else { return prepared }
+    guard let commit = prepared.plan.commit, !context.stop.isRaised else { return prepared }
     let vms = prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
     func write(_ change: (VMMetadata) -> VMMetadata?) async throws(ForgeError) {
       for (record, old) in vms {

@@ -31,8 +31,12 @@ package struct Snapshots: Sendable {
     let (prepared, consent) = try await runner.confirm(try await prepare(.create(id: id), name))
     try await delegate.supervise { show in
       func finish(_ phase: Request.SnapshotPhase) async throws(ForgeError) -> RunReport {
-        let next = try await prepare(phase, name)
-        return try await unstoppable(delegate).commitAndExecute(
+        // The VMs are started again even after a first Ctrl-C.
+        let context = context.ignoringStop
+        let next = try await Workflow(
+          Request(.snapshot(phase, name: name)), wanted, context: context
+        ).prepare()
+        return try await PlanRunner(context, delegate).commitAndExecute(
           next, within: Consent(to: next.plan.losses), show: show)
       }
       var report = try await runner.commitAndExecute(prepared, within: consent, show: show)
@@ -48,7 +52,7 @@ package struct Snapshots: Sendable {
 
   /// Reverts every VM to the snapshot, and starts the VMs.
   package func restore(_ name: String, delegate: some RunDelegate) async throws {
-    try await unstoppable(delegate).run(try await prepare(.restore, name)).check()
+    try await PlanRunner(context, delegate).run(try await prepare(.restore, name)).check()
     let key = Blueprint.userKeyPart(wanted.keys.userPublicLine)
     let vms = ClusterIdentity(wanted.spec).owned(among: try await context.hypervisors.domains())
     guard vms.contains(where: { $0.metadata.parts[.userKey] != key }) else {
@@ -76,12 +80,5 @@ package struct Snapshots: Sendable {
     -> PreparedRun
   {
     try await Workflow(Request(.snapshot(phase, name: name)), wanted, context: context).prepare()
-  }
-
-  /// Returns a runner that ignores the first Ctrl-C, for work that must finish once it has started.
-  private func unstoppable(_ delegate: some RunDelegate) -> PlanRunner {
-    var runner = PlanRunner(context, delegate)
-    runner.context.stop = StopSignal()
-    return runner
   }
 }

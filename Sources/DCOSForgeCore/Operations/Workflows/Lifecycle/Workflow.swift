@@ -104,6 +104,7 @@ package struct Workflow: Sendable {
   func observe(reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool)
     async throws(ForgeError) -> (ObservedCluster, NodeConnections)
   {
+    if context.stop.isRaised { throw .stopped }
     if let refusal = request.selectionRefusal(wanted.spec, replacing: replacement.nodes) {
       throw refusal
     }
