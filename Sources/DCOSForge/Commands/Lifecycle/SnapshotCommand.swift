@@ -61,14 +61,10 @@ struct SnapshotOptions: ParsableArguments {
     let limit = timeout.duration
     let health = try await session.locked("snapshot", lock) { session in
       let delegate = try session.quietDelegate(confirmation, output)
-      try await body(
-        Snapshots(session.spec, keys: session.keys, context: delegate.view.context), delegate)
-      let context = try session.context()
-      let wait = Wait(session.spec, keys: session.keys, context: context)
-      return try await withInterrupts {
-        try await wait.until(.healthy, within: limit) {
-          Console.standard.printNote(TerminalText("waiting: \($0)"))
-        }
+      let snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
+      try await body(snapshots, delegate)
+      return try await snapshots.awaitHealth(within: limit) {
+        Console.standard.printNote(TerminalText("waiting: \($0)"))
       }
     }
     switch output {

@@ -4,22 +4,25 @@ import ForgeModel
 import ForgePlanning
 import ForgeSimulation
 
-/// This delegate approves every plan as `--yes` does, and tells the invariant checker which losses
+/// The delegate of a command without a terminal, which tells the invariant checker which losses
 /// the plan showed to the operator.
 struct SimulatedOperator: RunDelegate {
   let invariants: Invariants
   let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
   let restore: @Sendable ([NodeName: Int]) -> ClusterKeys
 
+  var isPreapproved = true
   var isAttended: Bool { false }
-
-  var isPreapproved: Bool { true }
+  var canConfirm: Bool { isPreapproved }
 
   func showRefusals(of plan: Plan) {}
 
   func show(_ losses: [Loss]) { invariants.agree(to: losses) }
 
-  func confirm(_ plan: Plan) -> Approval { .preapproved }
+  func confirm(_ plan: Plan) throws(ForgeError) -> Approval {
+    guard isPreapproved else { throw ForgeError(.refused, "not confirmed, nothing was changed") }
+    return .preapproved
+  }
 
   func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)

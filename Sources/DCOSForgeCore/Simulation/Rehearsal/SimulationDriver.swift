@@ -26,9 +26,6 @@ struct SimulationDriver {
   var simulationRun: SimulationRun
   /// Set this to collect the events of every command in ``simulationRun``.
   var keepsEvents = false
-  /// This is the simulated mistake that currently affects the cluster file or the state directory,
-  /// if any.
-  var fileAccident: Accident?
 
   /// The driver makes at most this many attempts to bring the cluster up while the injected faults
   /// are active.
@@ -105,8 +102,7 @@ struct SimulationDriver {
     close()
   }
 
-  /// Runs the scenario's command, runs `up` until the cluster is healthy, applies the scenario's
-  /// operator or host mistake if there is one, and destroys the cluster.
+  /// Runs the scenario's command, runs `up` until the cluster is healthy, and destroys the cluster.
   mutating func runWholeScenario() {
     let scenario = simulationRun.scenario
     act()
@@ -114,7 +110,6 @@ struct SimulationDriver {
     cluster.removeFaults()
     if !isUp { upWithoutFaults() }
     if isUp { up(changing: []) }
-    if isUp, let accident = scenario.accident { runAccident(accident) }
     if scenario.keepsImage { destroy(killedAfter: nil, keepingImage: true) }
     destroy(killedAfter: scenario.destroyKillAtChange)
     if simulationRun.violation == nil { simulationRun.violation = invariants.leftovers(cluster) }
@@ -194,7 +189,7 @@ struct SimulationDriver {
   // MARK: runs
 
   var wanted: WantedCluster {
-    rehearsal.wanted(keys.current, after: simulationRun.scenario.act).with(fileAccident)
+    rehearsal.wanted(keys.current, after: simulationRun.scenario.act)
   }
 
   func request(_ action: Request.Action) -> Request {

@@ -156,6 +156,10 @@ extension SimulatedWorld {
     machines[disk] = node
     groupsToWake.append(node.group)
     if let address = node.address {
+      if node.hasRegistered, !node.isGone, ensemble.silentSince[address] == nil {
+        let isAwaited = ensemble.mesosLeader != nil && !ensemble.registered.contains(address)
+        ensemble.silentSince[address] = isAwaited ? ensemble.mesosElected : now
+      }
       ensemble.registered.removeAll { $0 == address }
       // Mesos lists an unresponsive agent for several minutes. The simulation models that only for
       // a drained agent, where it matters.

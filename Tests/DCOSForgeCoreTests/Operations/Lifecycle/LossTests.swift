@@ -54,36 +54,6 @@ import Testing
     return error
   }
 
-  private static let accidents: [Accident] =
-    [
-      .missingLine(agent), .unmountedPool, .undefined(agent), .undefined(Samples.name("lxzk01")),
-      .attachedDisk(agent), .missingVolume(agent), .sharedDisk(agent), .foreignWipe(agent),
-    ] + VirshAction.allCases.map { .virsh($0, agent) }
-
-  private static let onOneHost = Rehearsal(spec)
-  private static let onTwoHosts = Rehearsal(Samples.spec(on: 2))
-
-  /// An accident is an everyday operator or hypervisor mistake between two runs.
-  ///
-  /// The random seed selects the command that runs after the accident.
-  @Test(arguments: accidents)
-  func noCommandDestroysAnythingWithoutConsentAfterAnOperatorOrHypervisorMishap(
-    _ accident: Accident
-  ) throws {
-    let isMigration = [VirshAction.migrate, .migrateAndUndefine, .move].contains {
-      accident == .virsh($0, Self.agent)
-    }
-    let rehearsal = isMigration ? Self.onTwoHosts : Self.onOneHost
-    let healthy = try #require(rehearsal.healthyCluster())
-    for seed in TestSize.every(3, of: 1...8 as ClosedRange<UInt64>) {
-      var driver = SimulationDriver(rehearsal, Scenario(seed: seed, of: .healthy), healthy)
-      driver.runAccident(accident)
-      let run = driver.simulationRun
-      #expect(run.violation == nil, "seed \(seed): \(run.commandRuns.map(\.command))")
-      #expect(run.commandRuns.count == 3)
-    }
-  }
-
   @Test func removedAgentRejoinsWithItsOldDisksWhenAddedBack() throws {
     var bench = try running(1)
     let disk = try bench.node("lxb001").disk

@@ -47,7 +47,6 @@ package struct RehearsalText: Sendable {
     if let interruption = scenario.interruption {
       lines.append("then     \(interruption.phrase)")
     }
-    if let accident = scenario.accident { lines.append("later    \(accident.phrase)") }
     return lines
   }
 

@@ -38,10 +38,7 @@ package struct Wait: Sendable {
   package func until(
     _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration, seen: (String) -> Void
   ) async throws(ForgeError) -> ClusterHealth {
-    // The wait ignores the first Ctrl-C, because `snapshot restore` also uses it and must be able
-    // to finish. Only task cancellation ends it.
-    var context = reader.context
-    context.stop = StopSignal()
+    let context = reader.context
     let deadline = context.clock.now.advanced(by: timeout)
     return try await reader.connections.closing { () async throws(ForgeError) in
       var watch = FaultWatch(reader.spec, connections: reader.connections, clock: context.clock)

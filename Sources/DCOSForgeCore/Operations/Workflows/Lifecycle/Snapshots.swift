@@ -1,5 +1,6 @@
 import ForgeClusterAccess
 package import ForgeEngine
+package import ForgeHealth
 package import ForgeModel
 package import ForgePlanning
 import ForgePorts
@@ -63,6 +64,14 @@ package struct Snapshots: Sendable {
       on: wanted.spec.name,
       next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")],
       advice: "they accept the snapshot's ssh.authorized_keys until the next `dcosforge up`")
+  }
+
+  /// Waits until the cluster is healthy again after `create` or `restore`.
+  package func awaitHealth(within limit: Duration, seen: (String) -> Void = { _ in })
+    async throws(ForgeError) -> ClusterHealth
+  {
+    try await Wait(wanted.spec, keys: wanted.keys, context: context)
+      .until(.healthy, within: limit, seen: seen)
   }
 
   /// Deletes the snapshot, and abandons an unfinished restore of it.

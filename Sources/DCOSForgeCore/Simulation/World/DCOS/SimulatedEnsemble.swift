@@ -37,6 +37,11 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var registered: [IPv4Address] = []
   /// These agents have stopped, but the Mesos leader still lists them until they register again.
   var disconnected: Set<IPv4Address> = []
+  /// The moment at which each stopped agent was last in touch with a Mesos leader.
+  ///
+  /// An agent stays in the registry until it has missed its pings, so a new leader awaits it.
+  var silentSince: [IPv4Address: Moment] = [:]
+
   /// A drain has deactivated these agents.
   package internal(set) var drained: Set<IPv4Address> = []
   /// These drained agents are still in Mesos's `DRAINING` state.
@@ -265,6 +270,7 @@ extension SimulatedWorld {
     }
     ensemble.registered = (ensemble.registered + [address]).sorted()
     ensemble.disconnected.remove(address)
+    ensemble.silentSince[address] = nil
     // A node that has never registered gets a new agent ID.
     let highest = ensemble.agentNumbers[address] ?? -1
     let number = node.hasRegistered ? node.agentNumber : highest + 1

@@ -26,6 +26,7 @@ struct SimulatedHealth: Hashable {
   /// This is true in the first five seconds of each minute, when DC/OS runs its periodic checks.
   private let isChecking: Bool
   private let failed: [HealthComponent]
+  private let hasLostEtcdMembership: Bool
   private let overrides: [Override]
   private let zooKeeper: ZooKeeperResponse.Record?
   private let probes: SimulatedProbes
@@ -53,6 +54,7 @@ struct SimulatedHealth: Hashable {
     mesosLeader = world.ensemble.mesosLeader?.description ?? ""
     var detected = address
     var overrides: [Override] = []
+    hasLostEtcdMembership = world.hasLostEtcdMembership(node)
     var failed: [HealthComponent] = []
     for fault in world.faults {
       switch fault {
@@ -149,7 +151,9 @@ struct SimulatedHealth: Hashable {
         }
       return "Id=\(name)\nLoadState=loaded\n" + state
     }
-    let broken = failed.flatMap { $0.units(for: request.role) }
+    let broken =
+      failed.flatMap { $0.units(for: request.role) }
+      + (hasLostEtcdMembership ? ["dcos-etcd.service"] : [])
     let units = installedRole == request.role ? DCOSUnit.list(for: request.role, version) : []
     let others = units.map { unit in
       let runs = isHealthy || unit.name == "dcos-exhibitor.service" && runsExhibitor
@@ -175,7 +179,7 @@ struct SimulatedHealth: Hashable {
     case .marathonInfo: text = #"{"frameworkId":"F-marathon"}"#
     case .cosmos where probe.kind.accept?.hasPrefix("application/vnd.dcos.capabilities+") != true:
       return HTTPResult(http: 400, url: probe.url)
-    case .etcd where !version.hasCalico: return refused
+    case .etcd where !version.hasCalico || hasLostEtcdMembership: return refused
     case .mesosDNS, .jobs, .cosmos, .etcd: text = ""
     case .leaderName: text = "[{\"ip\":\"\(mesosLeader)\"}]"
     case .marathon: text = "{\"leader\":\"\(mesosLeader):8080\"}"

@@ -133,6 +133,7 @@ extension SimulatedWorld {
         node.hasMesosLog = true
       }
       if let staged = node.stagedData.take() {
+        node.replacedEtcdMembers = []
         node.replacedData.append(node.data.content)
         node.data = staged
         faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }

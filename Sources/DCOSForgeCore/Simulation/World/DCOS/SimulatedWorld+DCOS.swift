@@ -225,6 +225,7 @@ extension SimulatedWorld {
       return schedule(.zooKeeperStarts(started), after: .seconds(30), disk: disk)
     }
     machines[disk]?.runsZooKeeper = true
+    if node.data.isEmpty { replaceEtcdMember(with: node) }
     violation = violation ?? emptyQuorumViolation
     machines[disk]?.electing = now
     // Exhibitor's polling interval does not start until the previous poll has finished, which adds
@@ -235,6 +236,22 @@ extension SimulatedWorld {
     if ensemble.mesosLeader != nil {
       schedule(.settles, within: timings.settling, disk: disk)
     }
+  }
+
+  /// Makes the other masters forget the etcd member that had a new master's address
+  /// (`etcd_discovery.py` in dcos/dcos).
+  private mutating func replaceEtcdMember(with new: SimulatedNode) {
+    let masters = machines.values.filter { $0.installedRole == .master }
+    let earlier = masters.filter { $0.name == new.name && $0.disk != new.disk }.map(\.disk)
+    for peer in masters where peer.isUp && peer.name != new.name {
+      machines[peer.disk]?.replacedEtcdMembers.formUnion(earlier)
+    }
+  }
+
+  /// Returns whether the master's etcd exits at each start, because its member has been removed.
+  func hasLostEtcdMembership(_ master: SimulatedNode) -> Bool {
+    master.installedRole == .master
+      && machines.values.contains { $0.isUp && $0.replacedEtcdMembers.contains(master.disk) }
   }
 
   mutating func settle(_ disk: String) {

@@ -15,6 +15,9 @@ extension SimulatedWorld {
   /// A new leader waits this long for the agents in its registry to register again
   /// (`agent_reregister_timeout`).
   private static let reregistration = Duration.seconds(600)
+  /// The time after which a leader declares a silent agent unreachable: 20 pings of 15 s.
+  private static let pingTimeout = Duration.seconds(300)
+
   /// Every agent reports this Unix time as its start time.
   ///
   /// The simulation models only whether an agent registered before or after it.
@@ -150,8 +153,12 @@ extension SimulatedWorld {
     let candidates =
       only.map { [disk(at: $0).flatMap { machines[$0] }].compactMap(\.self) } ?? nodes
     let known = Set(listed)
-    return candidates.filter { $0.isUp && $0.hasRegistered && !$0.isGone }
-      .compactMap(\.address).filter { !known.contains($0) }
+    let running = candidates.filter { $0.isUp && $0.hasRegistered && !$0.isGone }
+    let silent = ensemble.silentSince.filter { address, since in
+      address == only ?? address && since <= ensemble.mesosElected
+        && ensemble.mesosElected.since(since) < Self.pingTimeout
+    }
+    return Set(running.compactMap(\.address) + silent.keys).subtracting(known).sorted()
   }
 
   // MARK: calls
@@ -224,6 +231,10 @@ extension SimulatedWorld {
 
   /// Marks the agent with this ID as gone, so that it can never register again.
   private mutating func markGone(_ id: String) {
+    // A leader keeps awaiting an agent that it has recovered from the registry (MESOS-9739).
+    ensemble.silentSince = ensemble.silentSince.filter { address, since in
+      since <= ensemble.mesosElected || !(id + "-").hasPrefix("S-\(address)-")
+    }
     guard let (disk, number) = ensemble.admitted[id], let node = machines[disk],
       node.hasRegistered, node.agentNumber == number, !node.isGone
     else { return }

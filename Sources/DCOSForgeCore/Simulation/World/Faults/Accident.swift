@@ -11,65 +11,21 @@ package enum Accident: Hashable, Sendable {
   /// The node's domain was removed with `virsh undefine`, and logrotate has renamed its console
   /// log.
   case undefined(NodeName)
-  /// A disk was attached to the VM by hand, and the cluster file changes the node's memory.
+  /// A disk was attached to the VM by hand.
   case attachedDisk(NodeName)
   /// The VM is off, and its first data disk is missing from the pool.
   case missingVolume(NodeName)
   /// Another domain also uses the node's system disk.
   case sharedDisk(NodeName)
-  /// The state directory records a wipe of a node with the same name in another cluster.
-  case foreignWipe(NodeName)
   case virsh(VirshAction, NodeName)
-
-  /// Returns the random accident for a seed, or nil for two thirds of the seeds and for a cluster
-  /// without agents.
-  ///
-  /// It uses a separate random stream, so it does not affect the scenario's other draws.
-  static func drawn(seed: UInt64, among nodes: [NodeSpec]) -> Accident? {
-    var draw = SeededGenerator(seed: seed, stream: "accident")
-    let agents = nodes.filter(\.role.isAgent).map(\.name)
-    guard draw.chance(percent: 33), !agents.isEmpty else { return nil }
-    let agent = agents[draw.index(below: agents.count)]
-    let node = nodes[draw.index(below: nodes.count)].name
-    // Only agents are migrated, because migrating a master could give one host a majority of the
-    // masters, which the invariants forbid.
-    let all: [Accident] =
-      [
-        .missingLine(agent), .unmountedPool, .undefined(node), .attachedDisk(node),
-        .missingVolume(agent), .sharedDisk(agent), .foreignWipe(node),
-      ] + VirshAction.allCases.map { .virsh($0, $0 == .move ? agent : node) }
-    return all[draw.index(below: all.count)]
-  }
 
   /// This is the affected node, or nil if the accident affects the whole pool.
   package var node: NodeName? {
     switch self {
     case .unmountedPool: nil
     case .missingLine(let node), .undefined(let node), .attachedDisk(let node),
-      .missingVolume(let node), .sharedDisk(let node), .foreignWipe(let node), .virsh(_, let node):
+      .missingVolume(let node), .sharedDisk(let node), .virsh(_, let node):
       node
-    }
-  }
-
-  /// This is true if the accident comes with an intended change of the node's memory in the cluster
-  /// file.
-  package var resizes: Bool {
-    switch self {
-    case .attachedDisk, .virsh(.snapshot, _), .virsh(.save, _): true
-    default: false
-    }
-  }
-
-  package var phrase: String {
-    switch self {
-    case .virsh(let action, let node): "\(node) \(action.rawValue)"
-    case .missingLine(let node): "\(node) is missing from the cluster file"
-    case .unmountedPool: "the pool's file system is not mounted"
-    case .undefined(let node): "the domain of \(node) is undefined"
-    case .attachedDisk(let node): "a disk is attached to \(node) by hand, then it is resized"
-    case .missingVolume(let node): "a data volume of \(node) is missing"
-    case .sharedDisk(let node): "another domain uses the disk of \(node)"
-    case .foreignWipe(let node): "the state directory counts another cluster's wipe of \(node)"
     }
   }
 }
@@ -115,7 +71,7 @@ extension SimulatedWorld {
       let pool = try? activePool(definition.pool, on: domain.record.hypervisor)
     else { return }
     switch accident {
-    case .missingLine, .foreignWipe, .unmountedPool: break
+    case .missingLine, .unmountedPool: break
     case .virsh(let action, _): perform(action, on: domain, clone: foreignDomainUUID)
     case .undefined:
       powerOff(disk)

@@ -76,8 +76,6 @@ package struct Scenario: Hashable, Sendable {
   package var destroyKillAtChange: Int?
   /// If this is true, `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
-  /// This simulated operator or host mistake happens once the cluster is healthy.
-  package var accident: Accident?
 
   /// Creates a simulated test run that injects exactly the given faults, and no random ones.
   package init(
@@ -126,7 +124,6 @@ package struct Scenario: Hashable, Sendable {
     let destroyKillAtChange = 1 + draw.index(below: 2 * spec.nodes.count + 2)
     scenario.destroyKillAtChange = draw.chance(percent: 40) ? destroyKillAtChange : nil
     scenario.keepsImage = draw.chance(percent: 10)
-    scenario.accident = .drawn(seed: seed, among: spec.nodes)
     if case .upgrade = scenario.act, !spec.nodes.isEmpty, draw.chance(percent: 30) {
       let name = spec.nodes[draw.index(below: spec.nodes.count)].name
       let kinds = UpgradeFault.allCases

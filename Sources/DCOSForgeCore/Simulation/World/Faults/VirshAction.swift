@@ -1,19 +1,21 @@
 import ForgeModel
 
 /// These are the changes that an operator can make to a VM with libvirt's own tools.
-package enum VirshAction: String, CaseIterable, Sendable {
-  case snapshot = "gets an external snapshot, then it is resized"
-  case snapshotAndUndefine = "gets an external snapshot, then it is undefined"
-  case save = "is saved, then it is resized"
-  /// This simulates `virsh migrate --persistent --copy-storage-all`.
+package enum VirshAction: CaseIterable, Sendable {
+  /// An external snapshot, which puts an overlay on each disk.
+  case snapshot
+  case snapshotAndUndefine
+  case save
+  /// `virsh migrate --persistent --copy-storage-all`, after which the VM loses power.
   ///
   /// If the cluster has only one hypervisor, no copy of the VM is left behind.
-  case migrate = "is migrated and stays defined on its source, then it loses power"
-  case migrateAndUndefine = "is migrated, then it is undefined"
-  /// This follows the procedure in `docs/hosts.md` to move the VM to the first other hypervisor
-  /// that has the cluster's pool.
-  case move = "is migrated with its disks"
-  case clone = "is off while a clone of it runs"
+  case migrate
+  case migrateAndUndefine
+  /// The procedure in `docs/hosts.md` that moves the VM to the first other hypervisor that has the
+  /// cluster's pool.
+  case move
+  /// A clone that runs while the VM is off.
+  case clone
 }
 
 extension SimulatedWorld {

@@ -76,8 +76,7 @@ extension InvariantState {
     if let user { return "loss: \(volume.name) is erased although \(user.record.name) uses it" }
     let owner = identity.owner(of: volume.name)
     let isReimaged = owner.map(reimaging.contains) == true && !volume.name.contains(".data-")
-    let wiped: Set<NodeName> = if case .wipe(let nodes) = act { nodes } else { [] }
-    guard act == .destroy || isReimaged || owner.map(wiped.contains) == true else {
+    guard act == .destroy || isReimaged || owner.map(replacedNodes.contains) == true else {
       return "loss: \(volume.name) is erased, but this run does not wipe its node"
     }
     return checkLossAgreed(.erase, .disk(volume), of: owner)

@@ -92,9 +92,10 @@ extension InvariantState {
   private var changing: Set<NodeName>? {
     switch act {
     case .up(let nodes): nodes
-    case .wipe(let nodes): nodes.count == spec.nodes.count || accident != nil ? nil : nodes
+    case .wipe(let nodes), .undo(let nodes):
+      nodes.count == spec.nodes.count || accident != nil ? nil : nodes
     case .power(_, let nodes): accident == nil ? nodes : nil
-    case .destroy, .reimage: nil
+    case .destroy, .reimage, .partialUp: nil
     }
   }
 

@@ -81,7 +81,8 @@ extension InvariantState {
       return "once: \(object) is recreated although its VM has already booted"
     }
     if verb == "undefine-domain", let gone = world.undefined, let metadata = gone.record.metadata {
-      if act == .destroy {
+      // An undone wipe's generation is used again by the next wipe.
+      if act == .destroy || isUndoing {
         forget(gone, metadata)
       } else if !metadata.hasCompletedFirstBoot {
         defined[metadata.node]?.remove(metadata)

@@ -72,7 +72,7 @@ extension InvariantState {
   /// The check is skipped within a minute of a boot, power-off or injected fault, which the run may
   /// not have seen.
   private func checkReportedSuccess(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
-    guard command == "up" || reportedHealthy && !act.isPartial, status == .success,
+    guard command == "up" || reportedHealthy, !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)
     else {
       return nil

@@ -17,8 +17,12 @@ package final class Invariants: Sendable {
     ///
     /// If `changing` is not nil, it may change only those nodes.
     case up(changing: Set<NodeName>?)
+    /// The run is an `up` of some nodes, or one that ends before its health check.
+    case partialUp
     /// The run wipes and recreates these nodes.
     case wipe(Set<NodeName>)
+    /// The run returns these nodes to their earlier disks.
+    case undo(Set<NodeName>)
     /// The run gives these agents new system disks, and keeps their data disks.
     case reimage(Set<NodeName>)
     /// The run stops, starts or restarts these nodes.
@@ -29,7 +33,7 @@ package final class Invariants: Sendable {
     /// name on the command line.
     var isPartial: Bool {
       switch self {
-      case .power, .reimage: true
+      case .power, .reimage, .undo, .partialUp: true
       case .up, .wipe, .destroy: false
       }
     }
@@ -246,8 +250,18 @@ package struct InvariantState: Sendable {
       wipingNodes = []
       reportedHealthy = false
     }
-    if case .wipe(let nodes) = act { wipingNodes.formUnion(nodes) }
+    wipingNodes.formUnion(replacedNodes)
   }
+
+  /// The nodes whose VMs and disks the current run may erase.
+  var replacedNodes: Set<NodeName> {
+    switch act {
+    case .wipe(let nodes), .undo(let nodes): nodes
+    case .up, .partialUp, .reimage, .power, .destroy: []
+    }
+  }
+
+  var isUndoing: Bool { if case .undo = act { true } else { false } }
 
   /// Returns the domain that has the node's domain name, even if the cluster does not own it.
   func domain(_ node: NodeName, _ world: SimulatedWorld) -> SimulatedWorld.Domain? {

@@ -181,6 +181,9 @@ package struct SimulatedNode: Sendable {
   var masters: [IPv4Address] = []
   /// This is true if the master has a complete replica of Mesos's replicated log.
   var hasMesosLog = false
+  /// The system disks of earlier masters whose place this master's etcd has given to a new VM.
+  var replacedEtcdMembers: Set<String> = []
+
   /// This counts the commands and file transfers that have started on the node.
   package internal(set) var commandCount = 0
   /// Tasks that wait for an event on this node sleep in this group of the virtual clock, so they

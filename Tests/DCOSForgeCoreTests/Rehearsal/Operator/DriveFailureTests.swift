@@ -57,7 +57,7 @@ import Testing
     layout: Layout, failure: DriveFailure
   ) throws {
     let rehearsal = try #require(Self.rehearsals[layout])
-    var user = AdvisedOperator(rehearsal, seed: 1, [])
+    var user = RandomOperator(rehearsal, seed: 1)
     user.acceptsErasures = true
     if let fault = try recover(&user, from: failure, rehearsal.spec) {
       Issue.record("\(fault)\n\(user.log.joined(separator: "\n"))")
@@ -79,7 +79,7 @@ import Testing
   ) throws {
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     func changes(killedAt point: Int?) throws -> Int {
-      var user = AdvisedOperator(rehearsal, seed: 2, [])
+      var user = RandomOperator(rehearsal, seed: 2)
       _ = loss.0.inject(user.cluster, rehearsal.spec)
       _ = DriveFailure(nodes: loss.1.map(Samples.name), data: .gone).inject(
         user.cluster, rehearsal.spec)
@@ -88,7 +88,7 @@ import Testing
         "repair --auto --replace-missing-disks", interruptedBy: point.map { .killAtChange($0) })
       let changes = user.cluster.state.changes - start.changes
       if cuttingPower { Self.everyNode.forEach(user.cluster.powerOff) }
-      let fault = try user.follow("up")
+      let fault = user.violation { try $0.follow("up") }
       #expect(fault == nil, "killed at \(point ?? 0): \(user.log.joined(separator: "\n"))")
       let inUse = Set(user.cluster.state.nodes.flatMap { PlantedContent.on($0) })
       #expect(
@@ -103,7 +103,7 @@ import Testing
   @Test func unattendedRepairDoesNotDiscardAMissingDiskThatMayHaveReappeared() throws {
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     let agent = Samples.name("a2")
-    var user = AdvisedOperator(rehearsal, seed: 1, [])
+    var user = RandomOperator(rehearsal, seed: 1)
     let before = DriveFailure(nodes: [agent], system: .away).inject(user.cluster, rehearsal.spec)
     user.cluster.plant(.neverBoots(agent))
     _ = try user.run("repair --auto")
@@ -129,12 +129,12 @@ import Testing
     masters: Int
   ) throws {
     let spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)
-    var user = AdvisedOperator(Rehearsal(spec), seed: 1, [])
+    var user = RandomOperator(Rehearsal(spec), seed: 1)
     spec.nodes.map(\.name).forEach(user.cluster.powerOff)
     user.cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.data.hasTornEpoch = true }
     }
-    let fault = try user.recover(with: "repair --auto")
+    let fault = user.violation { try $0.recover(with: "repair --auto") }
     #expect(fault == nil, "\(user.log.joined(separator: "\n"))")
     #expect(user.cluster.state.nodes.allSatisfy { $0.replacedData.isEmpty })
   }
@@ -145,14 +145,14 @@ import Testing
   /// Then restores them and follows dcosforge's advice. Returns a description of what went wrong,
   /// or nil.
   private func recover(
-    _ user: inout AdvisedOperator, from failure: DriveFailure, _ spec: ClusterSpec
+    _ user: inout RandomOperator, from failure: DriveFailure, _ spec: ClusterSpec
   ) throws -> String? {
     let before = failure.inject(user.cluster, spec)
     if failure.hasTemporaryLoss {
       _ = try user.run("repair --auto")
       failure.end(user.cluster, spec, from: before)
     }
-    if let fault = try user.follow("up") { return fault }
+    if let fault = user.violation(in: { try $0.follow("up") }) { return fault }
     let after = user.cluster.state
     let existing = PlantedContent.anywhere(in: after)
     for node in before.nodes {
@@ -180,5 +180,13 @@ import Testing
       }
     }
     return user.log.first { $0.contains("→") && $0.contains("(erases") }
+  }
+}
+
+extension RandomOperator {
+  /// Runs `body`, and describes the rule that it breaks, if any.
+  fileprivate mutating func violation(in body: (inout RandomOperator) throws -> Void) -> String? {
+    do { try body(&self) } catch { return "\(error)" }
+    return nil
   }
 }

@@ -23,9 +23,45 @@ enum PlantedContent {
     }
   }
 
+  /// Starts an app with a persistent volume, and returns its name unless the agent takes no tasks.
+  static func startApp(on agent: NodeName, _ cluster: SimulatedCluster) -> String? {
+    cluster.change { world in
+      let app = "app\(world.marathon.volumeCount + 1)x"
+      guard world.startResidentApp(app, on: agent, writing: "\(agent):\(app)"),
+        let volume = world.marathon.residents[app]?.volume
+      else { return nil }
+      for disk in world.ensemble.serving.compactMap(world.disk) {
+        world.machines[disk]?.data.content += " " + volume
+      }
+      return app
+    }
+  }
+
+  /// Returns the nodes that hold the content, whose name begins with that of its agent.
+  static func owners(of content: String, _ spec: ClusterSpec) -> [NodeName] {
+    content == zooKeeper
+      ? spec.nodes(.master).map(\.name)
+      : [NodeName(String(content.prefix { $0 != ":" }))]
+        .compactMap(\.self)
+  }
+
+  /// Returns the ID of the persistent volume in which an app wrote the content, if one did.
+  static func volume(of content: String, in world: SimulatedWorld) -> String? {
+    let app = content.drop { $0 != ":" }.dropFirst()
+    return world.machines.values.flatMap(\.residentVolumes).filter { $0.hasPrefix(app + "#") }
+      .min { ($0.count, $0) < ($1.count, $1) }
+  }
+
+  /// Returns the test data on the disks that the nodes' VMs use.
+  static func inUse(in world: SimulatedWorld) -> Set<String> {
+    Set(world.nodes.flatMap { on($0) })
+  }
+
   static func on(_ disk: SimulatedFileSystem) -> Set<String> {
-    var found: Set = disk.zooKeeper.content == zooKeeper ? [zooKeeper] : []
-    for case (let path, .bytes(let bytes)) in disk.files where path.hasSuffix("/planted") {
+    var found: Set = disk.zooKeeper.content.hasPrefix(zooKeeper) ? [zooKeeper] : []
+    for case (let path, .bytes(let bytes)) in disk.files
+    where path.hasSuffix("/planted") || path.hasPrefix(SimulatedNode.volumesPath) && !bytes.isEmpty
+    {
       found.insert(String(decoding: bytes, as: UTF8.self))
     }
     return found

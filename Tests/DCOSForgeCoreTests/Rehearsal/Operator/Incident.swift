@@ -1,5 +1,6 @@
 @testable import ForgeDCOS
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
@@ -17,22 +18,40 @@ struct Incident: Sendable, CustomStringConvertible {
     case powerCut, hostDown, hostFull
     case unmountedPool, undefinedPool, reinstalledHost, missingVolume, overlay, migration, clone
     case failedRevert
+    case halfInstalled, attachedDisk, sharedDisk, foreignWipe
+    case externalSnapshot, saved, migratedAndUndefined, moved
 
     /// Each of these incidents rearranges the storage pools, so a random scenario includes at most
     /// one of them.
     static let storage: [Kind] = [
       .unmountedPool, .undefinedPool, .reinstalledHost, .missingVolume, .overlay, .migration,
-      .clone, .failedRevert,
+      .clone, .failedRevert, .sharedDisk, .externalSnapshot, .migratedAndUndefined, .moved,
     ]
 
+    /// Whether the incident leaves nothing behind once `up` has started the VM.
+    var isTransient: Bool {
+      [.off, .paused, .linkDown, .powerCut, .saved, .undefined, .halfInstalled, .attachedDisk]
+        .contains(self)
+    }
+
+    /// Whether dcosforge's advice can end the incident; the operator puts the others right alone.
+    var isAdvisedOn: Bool {
+      ![.sharedDisk, .foreignWipe, .externalSnapshot, .migratedAndUndefined].contains(self)
+    }
+
+    var hidesDisks: Bool { Self.storage.contains(self) || self == .hostDown }
+
     var losesDisk: Bool { self == .systemDiskLost || self == .machineLost }
-    var losesReplica: Bool { losesDisk || self == .tornZooKeeper || self == .lostLog }
+    var losesReplica: Bool {
+      losesDisk || [.tornZooKeeper, .lostLog, .halfInstalled].contains(self)
+    }
 
     func fits(_ role: NodeRole) -> Bool {
       switch self {
       case .tornZooKeeper, .lostLog, .portsBlocked, .missingMaster: role == .master
-      case .tornCheckpoint, .missingLine, .otherAddress, .missingVolume: role == .agent
-      case .serviceDown, .clock: role != .bootstrap
+      case .tornCheckpoint, .missingLine, .otherAddress, .missingVolume, .moved, .sharedDisk:
+        role == .agent
+      case .serviceDown, .clock, .halfInstalled: role != .bootstrap
       default: true
       }
     }
@@ -42,34 +61,28 @@ struct Incident: Sendable, CustomStringConvertible {
   let node: NodeSpec
   var description: String { "\(kind) \(node.name)" }
 
-  /// Returns one to three random incidents, each on a different node.
+  /// Returns whether the incident is possible and survivable beside those that are still open.
   ///
   /// At least one master keeps all its replicated data.
-  static func drawn(seed: UInt64, for spec: ClusterSpec) -> [Incident] {
-    var draw = SeededGenerator(seed: seed, stream: "incidents")
-    let count = 1 + draw.index(below: 3)
-    let masters = spec.nodes(.master).count
-    var all: [Incident] = []
-    while all.count < count {
-      // Sometimes repeat the previous kind of incident, because the masters lose their majority
-      // only when the same incident hits a second node.
-      let kind = draw.chance(percent: 30) ? all.last?.kind : nil
-      let next = Incident(
-        kind: kind ?? Kind.allCases[draw.index(below: Kind.allCases.count)],
-        node: spec.nodes[draw.index(below: spec.nodes.count)])
-      let more = all + [next]
-      guard next.kind.fits(next.node.role), !all.contains(where: { $0.node == next.node }),
-        more.count(where: { Kind.storage.contains($0.kind) }) < 2,
-        more.count(where: { [.missingLine, .missingMaster, .addedMasters].contains($0.kind) }) < 2,
-        more.count(where: { $0.kind.losesReplica && $0.node.role == .master }) < masters,
-        // dcosforge cannot detect that a VM was migrated to a hypervisor that is down. See
-        // docs/hosts.md.
-        !Set(more.map(\.kind)).isSuperset(of: [.hostDown, .migration]),
-        masters > 1 || ![.missingMaster, .portsBlocked].contains(next.kind)
-      else { continue }
-      all = more
+  func canHappen(in world: SimulatedWorld, beside open: [Incident], _ spec: ClusterSpec) -> Bool {
+    let kinds = open.map(\.kind) + [kind]
+    let masters = spec.nodes(.master)
+    let hasOtherReplica = masters.contains { master in
+      master.name != node.name && world.node(master.name)?.hasMesosLog == true
+        && !open.contains { $0.kind.losesReplica && $0.node.name == master.name }
     }
-    return Kind.allCases.flatMap { kind in all.filter { $0.kind == kind } }
+    guard let machine = world.node(node.name), machine.isUp,
+      node.role == .bootstrap || machine.installedRole != nil
+    else { return [.powerCut, .filesDeleted].contains(kind) }
+    return !open.contains { $0.node.name == node.name && !$0.kind.isTransient }
+      && kinds.count(where: Kind.storage.contains) < 2
+      && kinds.count(where: [Kind.missingLine, .missingMaster, .addedMasters].contains) < 2
+      && (!kind.losesReplica || node.role != .master || hasOtherReplica)
+      // dcosforge cannot detect that a VM was migrated to a hypervisor that is down. See
+      // docs/hosts.md.
+      && !(kinds.contains(.hostDown)
+        && kinds.contains(where: [Kind.migration, .migratedAndUndefined, .moved].contains))
+      && (masters.count > 1 || ![.missingMaster, .portsBlocked].contains(kind))
   }
 
   /// Applies the part of the incident that affects the operator's cluster file and input files.
@@ -124,7 +137,9 @@ struct Incident: Sendable, CustomStringConvertible {
   /// files.
   ///
   /// Returns a closure that undoes them as an operator would.
-  func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
+  func inject(_ driver: SimulationDriver) -> @Sendable () -> Void {
+    let cluster = driver.cluster
+    let spec = driver.rehearsal.spec
     let name = node.name
     let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record
     let host = vm?.hypervisor ?? ""
@@ -172,6 +187,26 @@ struct Incident: Sendable, CustomStringConvertible {
     case .overlay: return cluster.applyAccident(.virsh(.snapshotAndUndefine, name))
     case .migration: return cluster.applyAccident(.virsh(.migrate, name))
     case .clone: return cluster.applyAccident(.virsh(.clone, name))
+    case .attachedDisk: _ = cluster.applyAccident(.attachedDisk(name))
+    case .sharedDisk: return cluster.applyAccident(.sharedDisk(name))
+    case .externalSnapshot: return cluster.applyAccident(.virsh(.snapshot, name))
+    case .saved: _ = cluster.applyAccident(.virsh(.save, name))
+    case .migratedAndUndefined: return cluster.applyAccident(.virsh(.migrateAndUndefine, name))
+    case .moved: _ = cluster.applyAccident(.virsh(.move, name))
+    case .halfInstalled:
+      cluster.change { world in
+        guard let disk = world.node(name)?.disk else { return }
+        world.machines[disk]?.dcos = .broken("dcos-setup.service is missing")
+        world.reboot(disk)
+      }
+    case .foreignWipe:
+      // The state directory counts a wipe of another cluster's node, until `adopt` corrects it.
+      let restore = driver.delegate.restore
+      _ = restore([name: (vm?.metadata?.generation ?? 1) + 1])
+      return {
+        let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record.metadata
+        if let vm, !vm.isPendingReplacement { _ = restore([name: vm.generation]) }
+      }
     case .missingLine, .otherAddress, .smallerDisk, .missingMaster, .addedMasters, .otherUser,
       .filesDeleted, .failedRevert:
       break

@@ -1,0 +1,150 @@
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeRehearsal
+@testable import ForgeSimulation
+
+/// A broken rule. A sequence is shrunk only to one that breaks the same rule.
+struct Violation: Error, CustomStringConvertible {
+  let rule: String
+  let detail: String
+
+  init(_ rule: String, _ detail: String = "") {
+    self.rule = rule
+    self.detail = detail
+  }
+
+  var description: String { "\(rule): \(detail)" }
+}
+
+/// Judges one command by the simulated world before and after it, never by dcosforge's own checks.
+struct Judge {
+  let command: OperatorCommand
+  let run: SimulationRun.CommandRun
+  /// The losses that the command printed.
+  let listed: Set<Loss.Key>
+  let spec: ClusterSpec
+  let before: SimulatedWorld
+  let after: SimulatedWorld
+
+  func check() throws(Violation) {
+    try checkContent()
+    if run.succeeded { try checkSuccess() }
+    if command.isUndo { try checkUndo() }
+  }
+
+  // MARK: content
+
+  private func checkContent() throws(Violation) {
+    let existing = PlantedContent.anywhere(in: after)
+    for content in PlantedContent.anywhere(in: before).subtracting(existing).sorted() {
+      let owners = PlantedContent.owners(of: content, spec)
+      let volume = PlantedContent.volume(of: content, in: before)
+      let isListed = listed.contains { key in
+        guard key.kind == .erase, key.node.map(owners.contains) == true else { return false }
+        return switch key.object {
+        case .data: true
+        case .volume(let id): id == volume
+        case .disk: volume == nil
+        default: false
+        }
+      }
+      guard isListed else { throw Violation("erases what it did not list", content) }
+      try checkNamed(owners, content)
+      if command.isUndo, !command.has("--force"), volume != nil {
+        throw Violation("an undo erases a volume without --force", content)
+      }
+    }
+    let used = PlantedContent.inUse(in: after)
+    for content in PlantedContent.inUse(in: before).subtracting(used).sorted() {
+      let owners = PlantedContent.owners(of: content, spec)
+      guard listed.contains(where: { $0.kind.isPermanent && $0.node.map(owners.contains) == true })
+      else { throw Violation("takes content out of use without listing that", content) }
+      try checkNamed(owners, content)
+    }
+    guard command.converges else { return }
+    for agent in spec.nodes.filter(\.role.isAgent).compactMap({ before.node($0.name) })
+    where agent.isUp && agent.installedRole != nil && !agent.isFenced {
+      guard PlantedContent.on(agent).isSubset(of: PlantedContent.on(after.node(agent.name))) else {
+        throw Violation("replaces a running agent that no wipe has touched", "\(agent.name)")
+      }
+    }
+  }
+
+  private func checkNamed(_ owners: [NodeName], _ content: String) throws(Violation) {
+    guard command.namesNodes, !owners.contains(where: command.nodes.contains) else { return }
+    throw Violation("takes content from a node that it does not name", content)
+  }
+
+  // MARK: truth
+
+  private var error: ForgeError? { run.error }
+
+  private func checkSuccess() throws(Violation) {
+    let uninspected = run.report?.plan.uninspected ?? []
+    let promisesHealth =
+      command.name == "up" && !command.has("--until") || command.has("--rejoin")
+      || command.has("--keep-data-disks")
+    for node in spec.nodes where !uninspected.contains(node.name) {
+      let machine = after.node(node.name)
+      if promisesHealth, !after.serves(node) {
+        throw Violation("exits with 0 although a node does not serve", "\(node.name)")
+      }
+      guard command.nodes.contains(node.name) else { continue }
+      let state = machine.flatMap { after.domains.on(disk: $0.disk) }?.record.state
+      if command.name == "stop" && state?.isOn == true
+        || (command.name == "start" || command.isUndo) && state != .running
+      {
+        throw Violation("exits with 0 although a VM is in the wrong state", "\(node.name)")
+      }
+      if command.isWipe, let old = before.node(node.name),
+        !Set(old.residentVolumes).isDisjoint(with: machine?.residentVolumes ?? [])
+      {
+        throw Violation("exits with 0 although a node is not wiped", "\(node.name)")
+      }
+    }
+  }
+
+  private func checkUndo() throws(Violation) {
+    func keptContent(of node: NodeName) -> Bool {
+      after.machines.values.contains {
+        $0.name == node && $0.disk != after.node(node)?.disk && !PlantedContent.on($0).isEmpty
+      }
+    }
+    if error?.summary == "has no earlier system disk to return to",
+      let node = error.flatMap({ NodeName($0.subject) }), keptContent(of: node)
+    {
+      throw Violation("an undo denies a kept disk", "\(node)")
+    }
+    guard run.succeeded else { return }
+    for node in command.nodes.compactMap(after.node) {
+      if node.dcos == .absent, keptContent(of: node.name),
+        before.node(node.name)?.disk != node.disk
+      {
+        throw Violation("an undo returns to a blank disk", "\(node.name)")
+      }
+    }
+  }
+}
+
+extension SimulationRun.CommandRun {
+  /// The error that the command printed first.
+  var error: ForgeError? {
+    if case .threw(let error) = ending { return error }
+    return report?.records.compactMap(\.failure).first
+  }
+}
+
+extension SimulatedWorld {
+  /// Returns whether the node does its job: an agent takes tasks, and a master can be relied on.
+  func serves(_ node: NodeSpec) -> Bool {
+    guard let machine = self.node(node.name), machine.isUp else { return false }
+    return switch node.role {
+    case .bootstrap: true
+    case .master: ensemble.serving.contains(node.address)
+    case .agent, .publicAgent:
+      ensemble.registered.contains(node.address) && !ensemble.drained.contains(node.address)
+    }
+  }
+}

@@ -1,0 +1,180 @@
+@testable import ForgeModel
+@testable import ForgeSimulation
+@testable import ForgeSupport
+
+/// One thing that the random operator does, or that happens to its cluster.
+enum Move: Sendable, CustomStringConvertible {
+  /// A command line without `dcosforge`. It is confirmed unless it ends in `</dev/null`.
+  case run(String, Scenario.Interruption? = nil)
+  /// One of the commands that were last advised, chosen by its index modulo their number.
+  case takeAdvice(Int, Scenario.Interruption? = nil)
+  case incident(Incident)
+  /// The operator notices the oldest open incident, and puts it right.
+  case mend
+  case edit(Edit)
+  /// A new app gets a persistent volume on the agent, and writes unique content to it.
+  case startApp(NodeName)
+  /// The next command follows at once, instead of after five minutes.
+  case hurry
+
+  /// An intended change of the cluster file or of `genconf/`.
+  enum Edit: Sendable {
+    case memory(NodeName), attribute(NodeName), parameter
+  }
+
+  var description: String {
+    func text(_ interruption: Scenario.Interruption?) -> String {
+      interruption.map { ", .\($0)" } ?? ""
+    }
+    return switch self {
+    case .run(let line, let interruption): ".run(\"\(line)\"\(text(interruption)))"
+    case .takeAdvice(let index, let interruption): ".takeAdvice(\(index)\(text(interruption)))"
+    case .incident(let incident): ".incident(\(incident))"
+    case .mend: ".mend"
+    case .edit(let edit): ".edit(.\(edit))"
+    case .startApp(let agent): ".startApp(\(agent))"
+    case .hurry: ".hurry"
+    }
+  }
+
+  /// The same move without its interruption, or nil if it has none.
+  var uninterrupted: Move? {
+    switch self {
+    case .run(let line, _?): .run(line)
+    case .takeAdvice(let index, _?): .takeAdvice(index)
+    default: nil
+    }
+  }
+}
+
+/// Draws the moves of one seed.
+///
+/// Each seed first draws its own weights, and leaves some kinds of move out, because a fault that
+/// needs three similar moves in a row is rare in an even mixture (Groce et al., "Swarm Testing",
+/// 2012). No move depends on the cluster's state, so any of them can be dropped from a sequence.
+struct MoveGenerator {
+  private enum Kind: CaseIterable {
+    case converge, wipe, undo, power, snapshot, erase, restore, advice, incident, edit, app
+  }
+
+  private let spec: ClusterSpec
+  private var draw: SeededGenerator
+  private var kinds: [Kind] = []
+  /// The nodes that most moves concern, so that the moves meet.
+  private var favorites: [NodeName] = []
+  private var interruptedPercent = 0
+  private var forcedPercent = 0
+
+  static func moves(seed: UInt64, for spec: ClusterSpec) -> [Move] {
+    var generator = MoveGenerator(spec: spec, draw: SeededGenerator(seed: seed, stream: "moves"))
+    return generator.moves()
+  }
+
+  private init(spec: ClusterSpec, draw: SeededGenerator) {
+    self.spec = spec
+    self.draw = draw
+  }
+
+  private mutating func moves() -> [Move] {
+    for kind in Kind.allCases {
+      let isCommon = [.converge, .wipe, .undo, .advice].contains(kind)
+      kinds += Array(repeating: kind, count: pick(isCommon ? [0, 2, 3, 5] : [0, 0, 1, 2]))
+    }
+    kinds.append(.incident)
+    let members = spec.members.map(\.name)
+    favorites = [pick(members), pick(members)]
+    interruptedPercent = pick([20, 60, 90])
+    forcedPercent = pick([0, 0, 0, 25])
+    let apps = agents.filter { _ in draw.chance(percent: 70) }.map(Move.startApp)
+    return apps + (0..<pick([4, 8, 12, 20])).flatMap { _ in next() }
+  }
+
+  private var agents: [NodeName] { spec.nodes.filter(\.role.isAgent).map(\.name) }
+
+  private mutating func pick<Value>(_ values: [Value]) -> Value {
+    values[draw.index(below: values.count)]
+  }
+
+  private mutating func node() -> NodeName {
+    pick(draw.chance(percent: 75) ? favorites : spec.nodes.map(\.name))
+  }
+
+  private mutating func agent() -> NodeName {
+    let node = node()
+    return agents.contains(node) ? node : pick(agents)
+  }
+
+  private mutating func selection(all: Int = 8) -> String {
+    if draw.chance(percent: all) { return "--all" }
+    let names = draw.chance(percent: 80) ? [node()] : Set([node(), node()]).sorted()
+    return names.map(\.description).joined(separator: " ")
+  }
+
+  private mutating func option(_ name: String, percent: Int) -> String {
+    draw.chance(percent: percent) ? " " + name : ""
+  }
+
+  private mutating func force() -> String { option("--force", percent: forcedPercent) }
+
+  /// Returns a kill or a Ctrl-C, most often early, where a command takes things away.
+  private mutating func interruption(percent: Int) -> Scenario.Interruption? {
+    guard draw.chance(percent: percent) else { return nil }
+    let point = 1 + draw.index(below: pick([8, 20, 20, 40, 120]))
+    return pick([
+      .stopAtRecord(point), .stopAtRecord(point), .cancelAtRecord(point), .killAtRecord(point),
+      .killAtChange(1 + point / 2),
+    ])
+  }
+
+  private mutating func run(_ line: String) -> [Move] {
+    let percent = line.hasPrefix("wipe") && !line.contains("--undo") ? interruptedPercent : 15
+    let move = Move.run(line, interruption(percent: percent))
+    return draw.chance(percent: 15) ? [.hurry, move] : [move]
+  }
+
+  private mutating func next() -> [Move] {
+    switch pick(kinds) {
+    case .converge:
+      let line = pick([
+        "up", "up", "up", "up \(agent())", "up --drain", "up --until quorum", "repair --auto",
+        "repair --auto",
+      ])
+      return run(line + option("</dev/null", percent: 20))
+    case .wipe:
+      if draw.chance(percent: 15) {
+        let names = draw.chance(percent: 70) ? [agent()] : agents
+        return run("wipe \(names.map(\.description).joined(separator: " ")) --keep-data-disks")
+      }
+      let options = option("--rejoin", percent: 75) + option("--no-prepared-layer", percent: 50)
+      return run("wipe \(selection())" + options + force())
+    case .undo: return run("wipe \(selection()) --undo" + force())
+    case .power:
+      let action = pick(["stop", "stop", "start", "start", "restart"])
+      let options = action == "restart" ? option("--drain", percent: 40) : ""
+      return run("\(action) \(selection(all: 50))" + options + (action == "start" ? "" : force()))
+    case .snapshot: return run("snapshot \(pick(["create", "create", "restore", "delete"])) old")
+    case .erase:
+      return run(
+        draw.chance(percent: 15)
+          ? "destroy" + option("--keep-image", percent: 50) : "disks delete \(selection(all: 30))")
+    case .restore: return run("restore BACKUP")
+    case .advice: return [.takeAdvice(draw.index(below: 6), interruption(percent: 10))]
+    case .incident: return draw.chance(percent: 25) ? [.mend] : incidents()
+    case .edit:
+      return [.edit(pick([.memory(node()), .memory(node()), .attribute(agent()), .parameter]))]
+    case .app: return [.startApp(agent())]
+    }
+  }
+
+  /// Returns an incident, and sometimes the same one on a second node, because only that costs the
+  /// masters their majority.
+  private mutating func incidents() -> [Move] {
+    let kind = pick(Incident.Kind.allCases + [.powerCut, .powerCut, .halfInstalled])
+    let nodes = spec.nodes.filter { kind.fits($0.role) }
+    let favorite = node()
+    let first = nodes.first { $0.name == favorite } ?? pick(nodes)
+    return ([first] + (draw.chance(percent: 30) ? [pick(nodes)] : [])).map {
+      .incident(Incident(kind: kind, node: $0))
+    }
+  }
+}

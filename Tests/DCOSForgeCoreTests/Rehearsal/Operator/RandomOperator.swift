@@ -1,0 +1,311 @@
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
+
+/// An operator who makes any ``Move`` on a simulated cluster, and has each command judged.
+struct RandomOperator {
+  private var driver: SimulationDriver
+  private var open: [(incident: Incident, undo: @Sendable () -> Void)] = []
+  private var edits: [Move.Edit] = []
+  private var incidentCount = 0
+  private var isHurrying = false
+  /// The remedies that the last command printed, unless something has happened since.
+  private var printed: [Remedy] = []
+  /// The volumes that some command has listed by their app's name.
+  private var namedVolumes: Set<String> = []
+  private(set) var log: [String] = []
+  /// Whether the way back to health may erase something, because a command has agreed to that.
+  var acceptsErasures = false
+
+  var cluster: SimulatedCluster { driver.cluster }
+
+  init(_ rehearsal: Rehearsal, seed: UInt64) {
+    var scenario = Scenario(seed: seed)
+    scenario.beginning = .healthy
+    driver = SimulationDriver(rehearsal, scenario, rehearsal.healthyCluster())
+    PlantedContent.plant(on: driver.cluster)
+  }
+
+  private var wanted: WantedCluster {
+    var wanted = driver.wanted
+    for (incident, _) in open { incident.edit(&wanted) }
+    for (number, edit) in edits.enumerated() { edit.apply(to: &wanted, number: number) }
+    return wanted
+  }
+
+  private func parse(_ line: String) -> OperatorCommand {
+    OperatorCommand(line, wanted, known: driver.rehearsal.spec.nodes.map(\.name))
+  }
+
+  // MARK: moves
+
+  mutating func make(_ move: Move) throws {
+    switch move {
+    case .run(let line, let interruption): try run(line, interruptedBy: interruption)
+    case .takeAdvice(let index, let interruption): try takeAdvice(index, interruption)
+    case .hurry: isHurrying = true
+    case .incident(let incident):
+      guard incident.canHappen(in: cluster.state, beside: open.map(\.incident), wanted.spec) else {
+        return
+      }
+      if incident.kind == .failedRevert {
+        try run("snapshot create old")
+        cluster.plant(.revertFails(incident.node.name))
+        open.append((incident, {}))
+        try run("snapshot restore old")
+        open.removeLast()
+      }
+      incidentCount += 1
+      open.append((incident, incident.inject(driver)))
+      note("\(incident)")
+    case .mend:
+      guard !open.isEmpty else { return }
+      note("mended: \(open[0].incident)")
+      open.removeFirst().undo()
+    case .edit(let edit):
+      edits.append(edit)
+      note("edit: \(edit)")
+    case .startApp(let agent):
+      try wait()
+      if let app = PlantedContent.startApp(on: agent, cluster) { note("app \(app) on \(agent)") }
+    }
+  }
+
+  private mutating func note(_ event: String) {
+    log.append("# " + event)
+    printed = []
+  }
+
+  private mutating func wait() throws {
+    defer { isHurrying = false }
+    guard !isHurrying else { return }
+    _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(300)) }
+  }
+
+  /// Runs and judges a command, and returns the remedies that it advises, or nil if it succeeds.
+  @discardableResult
+  mutating func run(_ line: String, interruptedBy interruption: Scenario.Interruption? = nil) throws
+    -> [Remedy]?
+  {
+    // The invariants let `start` change the libvirt network and pool only after an accident.
+    let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
+    driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: cluster)
+    try wait()
+    if line == "diagnose" {
+      let diagnosis = try driver.diagnose(wanted)
+      log.append("dcosforge diagnose: \(diagnosis.health.summary)")
+      printed = diagnosis.health.isHealthy ? [] : diagnosis.next
+      return diagnosis.health.isHealthy ? nil : printed
+    }
+    let command = parse(line)
+    var delegate = driver.delegate
+    delegate.isPreapproved = !command.has("</dev/null")
+    let before = cluster.state
+    let generations = wanted.keys.hosts.mapValues(\.generation)
+    driver.run(line, command.act, interruption) { [delegate] in try await command.run($0, delegate)
+    }
+    guard let last = driver.simulationRun.commandRuns.last else { return [] }
+    log.append("dcosforge \(line)" + (interruption.map { " (\($0))" } ?? "") + " " + last.summary)
+    if let violation = driver.simulationRun.violation {
+      throw Violation("invariant " + violation.rule, violation)
+    }
+    let listed = driver.invariants.knowledge.agreed
+    for case .volume(let id) in listed.map(\.object) { namedVolumes.insert(id) }
+    if last.changes > 0, listed.contains(where: { $0.kind == .erase }) { acceptsErasures = true }
+    try Judge(
+      command: command, run: last, listed: listed, spec: wanted.spec, before: before,
+      after: cluster.state
+    ).check()
+    try checkMastersWentTogether(command, from: generations)
+    try checkWaits(last)
+    try checkStatus()
+    let remedies = last.error.map {
+      $0.next.isEmpty ? KnownFaults.of($0)?.nextWithoutNode ?? [] : $0.next
+    }
+    printed = remedies ?? []
+    return remedies
+  }
+
+  // MARK: checks
+
+  private func checkMastersWentTogether(_ command: OperatorCommand, from old: [NodeName: Int])
+    throws(Violation)
+  {
+    let wanted = wanted
+    let masters = wanted.spec.nodes(.master).map(\.name).filter(command.nodes.contains)
+    guard command.isWipe,
+      Set(masters.map { wanted.keys.hosts[$0]?.generation == old[$0] }).count > 1
+    else { return }
+    throw Violation("a wipe takes hold of only some of its masters")
+  }
+
+  /// Whether something is wrong that no command of dcosforge puts right.
+  private var needsOperator: Bool {
+    let world = cluster.state
+    return open.contains { !$0.incident.kind.isTransient } || !world.faults.isEmpty
+      || world.nodes.contains(where: \.isGone)
+  }
+
+  private func checkWaits(_ run: SimulationRun.CommandRun) throws(Violation) {
+    let errors = (run.report?.records.compactMap(\.failure) ?? []) + [run.error].compactMap(\.self)
+    guard let timeout = errors.first(where: { $0.category == .timeout }), !needsOperator else {
+      return
+    }
+    throw Violation("waits for what nobody starts", "\(timeout)")
+  }
+
+  private func status() throws -> ClusterHealth {
+    let wanted = wanted
+    return try Simulation.run(on: cluster) { cluster in
+      let context = ForgeContext(
+        hypervisors: cluster.hypervisors(of: wanted.spec), shell: cluster.shell,
+        clock: cluster.clock, buildSeed: SimulatedCluster.buildSeed, sink: { _ in })
+      return await Status(wanted.spec, keys: wanted.keys, context: context).read()
+    }.value
+  }
+
+  private func checkStatus() throws {
+    let world = cluster.state
+    let waiting = world.marathon.residents.values.filter { app in
+      let holders = world.machines.values.filter { $0.residentVolumes.contains(app.volume) }
+      let isReplaced = world.node(app.agent) != nil || wanted.spec.node(app.agent) == nil
+      return isReplaced && !holders.isEmpty && !holders.contains(where: \.exists)
+    }
+    guard !waiting.isEmpty, !open.contains(where: \.incident.kind.hidesDisks)
+    else { return }
+    let text = StatusText(wanted.spec, try status()).closingLines.dropLast().joined(separator: "\n")
+    for app in waiting.sorted(by: { $0.name < $1.name }) {
+      guard text.contains("kept") || text.contains("wipe") else {
+        throw Violation("status hides a kept disk", "/\(app.name) on \(app.agent)\n\(text)")
+      }
+      if namedVolumes.contains(app.volume), !text.contains("/\(app.name)") {
+        throw Violation("status does not name the app on a kept disk", "/\(app.name)\n\(text)")
+      }
+    }
+  }
+
+  // MARK: advice
+
+  private mutating func takeAdvice(_ index: Int, _ interruption: Scenario.Interruption?) throws {
+    try wait()
+    let health = try status()
+    var remedies = printed + health.unfinishedWipes.flatMap(\.next)
+    if remedies.isEmpty, !health.isHealthy { remedies = try driver.diagnose(wanted).next }
+    let lines = remedies.compactMap { remedy -> String? in
+      if case .run(let line) = remedy.action, parse(line).isSimulated { line } else { nil }
+    }
+    guard !lines.isEmpty else { return }
+    let line = lines[index % lines.count]
+    log.append("# as advised:")
+    let wasTroubled = needsOperator
+    try run(line, interruptedBy: interruption)
+    guard line != "diagnose", interruption == nil else { return }
+    if case .threw(let error)? = driver.simulationRun.commandRuns.last?.ending, !wasTroubled,
+      [.refused, .configuration].contains(error.category)
+    {
+      throw Violation("advice is refused", "\(line): \(error)")
+    }
+    guard health.isHealthy, !line.hasPrefix("stop") else { return }
+    try wait()
+    if case let now = try status(), !now.isHealthy {
+      throw Violation("advice makes a healthy cluster unhealthy", "\(line): \(now.summary)")
+    }
+  }
+
+  /// Runs `goal` and follows the advice until the cluster is healthy, first with the open incidents
+  /// and then without the wrong edits.
+  mutating func recover(with goal: String = "up") throws {
+    for entry in open where !entry.incident.kind.isAdvisedOn { entry.undo() }
+    open.removeAll { !$0.incident.kind.isAdvisedOn }
+    let content = PlantedContent.inUse(in: cluster.state)
+    let mustKeep = !acceptsErasures && !open.contains { $0.incident.kind == .halfInstalled }
+    try follow(goal)
+    open.removeAll(where: \.incident.isEdit)
+    try follow("up")
+    if mustKeep, let lost = content.subtracting(PlantedContent.inUse(in: cluster.state)).min() {
+      throw Violation("recovery leaves content unused", lost)
+    }
+  }
+
+  mutating func follow(_ goal: String) throws {
+    // An incident may need a command, a diagnosis, an action outside dcosforge, and a repair.
+    let limit = 2 + 4 * (max(1, incidentCount) + (acceptsErasures ? 2 : 0))
+    var command = goal
+    var seen = Set<String>()
+    for _ in 0...limit {
+      var remedies = try run(command)
+      if remedies == nil, command != "diagnose" {
+        command = "diagnose"
+        remedies = try run(command)
+      }
+      guard let remedies else { return }
+      guard let remedy = remedies.first(where: isPossible) else {
+        throw Violation("dead end", remedies.text)
+      }
+      guard acceptsErasures || remedy.erases.isEmpty else {
+        throw Violation("advises an erasure", remedy.text)
+      }
+      guard seen.insert("\(command) \(remedy) \(open.count) \(cluster.read(\.changes))").inserted
+      else { throw Violation("advice repeats without progress", remedy.text) }
+      log.append("  → \(remedy.text)")
+      if let index = open.firstIndex(where: { $0.incident.isResolved(by: remedy) }) {
+        open.remove(at: index).undo()
+      } else if case .run(let line) = remedy.action {
+        command = line
+      }
+    }
+    throw Violation("advice does not end in health", "after \(limit) remedies")
+  }
+
+  private func isPossible(_ remedy: Remedy) -> Bool {
+    if open.contains(where: { $0.incident.isResolved(by: remedy) }) { return true }
+    return switch remedy.action {
+    case .run(let line): parse(line).isSimulated
+    case .retry(let options): options.isEmpty
+    default: false
+    }
+  }
+}
+
+extension Move.Edit {
+  fileprivate func apply(to wanted: inout WantedCluster, number: Int) {
+    for (index, node) in wanted.spec.nodes.enumerated() {
+      switch self {
+      case .memory(node.name):
+        wanted.spec.nodes[index].size.memory = ByteCount(bytes: node.size.memory.bytes - (1 << 20))
+      case .attribute(node.name): wanted.spec.nodes[index].attributes = ["rack:r\(number)"]
+      default: break
+      }
+    }
+    guard case .parameter = self else { return }
+    let line = "dns_search: d\(number).example\n"
+    let lines = wanted.genconf.config.split(separator: 10).filter {
+      !$0.starts(with: "dns_search".utf8)
+    }
+    wanted.genconf = wanted.genconf.with(config: lines.flatMap { $0 + [10] } + line.utf8)
+  }
+}
+
+extension String {
+  /// The name of the invariant in a violation of the form `[EVENT: ]NAME: DETAIL`.
+  fileprivate var rule: String {
+    firstMatch(of: #/(?:^|: )([a-z]+): /#).map { String($0.1) } ?? self
+  }
+}
+
+extension SimulationRun.CommandRun {
+  /// The outcome and, for a stopped run, the last step that it finished.
+  fileprivate var summary: String {
+    guard case .ended(.interrupted) = ending else { return outcome }
+    let last = report?.records.last { $0.outcome.isGood }
+    return "stopped" + (last.map { " after \($0.step.id)" } ?? "")
+  }
+}
