@@ -2,6 +2,7 @@
 
 import os
 import signal
+import time
 import unittest
 
 import clusters
@@ -19,7 +20,7 @@ RESIDENT = {
 }
 
 
-class Volumes(test_frameworks.Frameworks):
+class OneAgent(test_frameworks.Frameworks):
     version = "1.11.13"
 
     @classmethod
@@ -50,6 +51,8 @@ class Volumes(test_frameworks.Frameworks):
         path = f"{VOLUMES}/{volume_id}/tasks"
         world.wait_for(tasks, lambda: self.agent.run("cat", path).stdout.split() == tasks)
 
+
+class Volumes(OneAgent):
     def test_a_volume_outlives_its_tasks_but_not_its_app(self):
         self.addCleanup(world.wait_for, "no volume", lambda: not self.reserved())
         (first,) = self.deploy(1, **RESIDENT)
@@ -148,6 +151,91 @@ class Volumes(test_frameworks.Frameworks):
 
 class VolumesOnNewestMesos(Volumes):
     version = "2.2.1"
+
+
+class GoneAgent(OneAgent):
+    """Marathon 1.7, the last that waits for the volume of an agent that was marked gone."""
+
+    version = "1.12.5"
+    idle_state = "TASK_STAGING"
+
+    def tasks(self, query=""):
+        return self.marathon(f"/v2/tasks{query}")[1]["tasks"]
+
+    def replace_agent(self):
+        """Marks the agent gone, and lets a blank one register at its address."""
+        (old,) = self.mesos("/slaves")["slaves"]
+        self.operate("MARK_AGENT_GONE", old["id"])
+        world.wait_for("no process", lambda: not any(self.sleepers().values()))
+        erase = "systemctl stop $0; rm -rf /var/lib/mesos/slave/meta /var/lib/mesos/slave/volumes"
+        self.agent.run("sh", "-c", f"{erase}; systemctl start $0", "dcos-mesos-slave")
+        world.wait_for("a new agent", lambda: self.active_agents()[world.AGENT] != old["id"], 90)
+        return old["id"]
+
+    def assert_waits(self, task_id, agent_id, volume_id):
+        time.sleep(5)  # Several rounds of offers pass.
+        (task,) = self.tasks()
+        self.assertEqual(
+            (task["id"], task["state"], task["slaveId"], task["host"]),
+            (task_id, self.idle_state, agent_id, world.AGENT),
+        )
+        self.assertEqual([one["persistenceId"] for one in task["localVolumes"]], [volume_id])
+        self.assertFalse(task.keys() & {"stagedAt", "startedAt", "version"})
+        self.assertEqual(self.tasks("?status=staging"), [])
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks")[1]["tasks"], [task])
+        (app,) = self.marathon("/v2/apps?embed=apps.tasks")[1]["apps"]
+        self.assertEqual((app["tasks"], app["tasksStaged"], app["tasksRunning"]), ([task], 0, 0))
+        self.assertEqual(self.directories(), [])
+
+    def assert_starts_afresh(self, old_volume):
+        (task_id,) = self.running(1)
+        (volume_id,) = self.directories()
+        self.assertNotEqual(volume_id, old_volume)
+        self.wait_for_writers(volume_id, [task_id])
+        return task_id
+
+    def start(self):
+        self.addCleanup(world.wait_for, "no volume", lambda: not self.directories())
+        (task_id,) = self.deploy(1, **RESIDENT)
+        (volume_id,) = self.directories()
+        return task_id, volume_id
+
+    def test_the_agent_of_a_running_task_is_marked_gone(self):
+        task_id, volume_id = self.start()
+        agent_id = self.replace_agent()
+        path = f"{APP_PATH}/tasks/{task_id}"
+        self.assertEqual(self.marathon(path, "DELETE")[0], 200)
+        self.assert_waits(task_id, agent_id, volume_id)
+        self.assertEqual(self.marathon(f"{path}?wipe=true&scale=true", "DELETE")[0], 400)
+        status, body = self.marathon(f"{path}?wipe=true", "DELETE")
+        self.assertEqual((status, body["task"]["id"]), (200, task_id))
+        self.assertEqual(self.marathon(f"{path}?wipe=true", "DELETE")[0], 404)
+        self.assert_starts_afresh(volume_id)
+
+    def test_the_agent_of_an_ended_task_is_marked_gone(self):
+        task_id, volume_id = self.start()
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"instances": 0})[0], 200)
+        world.wait_for("the deployment", lambda: self.marathon("/v2/deployments") == (200, []))
+        agent_id = self.replace_agent()
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"instances": 1})[0], 200)
+        self.assert_waits(task_id, agent_id, volume_id)
+        self.assertEqual(self.marathon("/v2/pods/::status"), (200, []))
+        path = "/v2/tasks/delete?wipe=true"
+        for body in ({}, {"ids": task_id}, {"ids": [task_id, "invalid"]}):
+            self.assertEqual(self.marathon(path, "POST", body)[0], 400)
+        status, body = self.marathon(path, "POST", {"ids": [task_id, "unknown.task"]})
+        self.assertEqual((status, [one["id"] for one in body["tasks"]]), (200, [task_id]))
+        self.assert_starts_afresh(volume_id)
+
+
+class GoneAgentFromMarathon18(GoneAgent):
+    version = "1.13.10"
+    idle_state = "TASK_KILLED"
+
+    def test_the_agent_of_a_running_task_is_marked_gone(self):
+        task_id, volume_id = self.start()
+        self.replace_agent()
+        self.assertEqual(self.assert_starts_afresh(volume_id), task_id.removesuffix(".1") + ".2")
 
 
 if __name__ == "__main__":

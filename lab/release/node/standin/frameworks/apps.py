@@ -9,10 +9,11 @@ from .. import node, zookeeper
 from . import volumes
 from .driver import Json
 from .offers import Allocation, Offer, TaskSpec
-from .scheduler import FINISHED, RUNNING, UNREACHABLE, Scheduler, Task
+from .scheduler import FINISHED, RUNNING, STAGING, UNREACHABLE, Scheduler, Task
 from .service import ApiError, invalid, timestamp, validate_run, with_defaults
 
 KEPT_VERSIONS = 10
+GONE, GONE_BY_OPERATOR = "TASK_GONE", "TASK_GONE_BY_OPERATOR"
 BACKOFF_STATES = (FINISHED, "TASK_FAILED", "TASK_ERROR")
 VIABLE_SECONDS = 60  # a task that ran this long resets the backoff
 RESERVATION_SECONDS = 60  # for a new reservation to be offered; Marathon waits 20 s
@@ -118,9 +119,13 @@ def _host_pattern(constraint: object) -> re.Pattern[str]:
     raise ValueError("the stand-in supports UNIQUE, CLUSTER and LIKE on hostname")
 
 
-def instance_of(task: Task) -> str:
+def instance_id_in(task_id: str) -> str:
     """The id of a task with volumes is that of its instance, and the number of the launch."""
-    return task["id"].rpartition(".")[0]
+    return re.sub(r"\.\d+$", "", task_id)
+
+
+def instance_of(task: Task) -> str:
+    return instance_id_in(task["id"])
 
 
 class AppScheduler(Scheduler):
@@ -128,6 +133,9 @@ class AppScheduler(Scheduler):
         super().__init__(session, info)
         # Marathon 1.7 dropped UnreachableReservedOfferMonitor (MARATHON-8272).
         self._monitors_offers = version.startswith("1.6.")
+        # Marathon 1.8 dropped the condition Reserved, and learned to abandon a reservation
+        # (MARATHON-8607).
+        self._abandons_reservations = not version.startswith(("1.6.", "1.7."))
         self.apps: dict[str, App] = self.state.setdefault("apps", {})
         self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
         self.groups: dict[str, Json] = self.state.setdefault("groups", {})  # the posted ones
@@ -166,8 +174,42 @@ class AppScheduler(Scheduler):
         if self.instances.pop(instance_id, None):
             self.expect_leftovers()
 
+    def wipe(self, task: Task) -> None:
+        """As TaskKiller, expunges the instance without waiting for its agent to answer."""
+        if self.tasks.pop(task["id"], None):
+            self.kill(task)
+        self.forget(instance_of(task))
+
     def _instances_of(self, app_id: str) -> dict[str, volumes.Instance]:
         return {key: one for key, one in self.instances.items() if one["owner"] == app_id}
+
+    def _reservations_of(self, app_id: str) -> dict[str, volumes.Instance]:
+        return {key: one for key, one in self._instances_of(app_id).items() if one["volume_ids"]}
+
+    def listed_tasks(self, app_id: str) -> list[Task]:
+        """What the API shows: the active tasks, and one for each reservation that has none."""
+        tasks = self.tasks_of(app_id)
+        busy = {instance_of(task) for task in tasks}
+        for instance_id, instance in self._reservations_of(app_id).items():
+            # The API has no name for the condition Reserved, and calls it staging.
+            state = instance["last_state"] if self._abandons_reservations else STAGING
+            if instance_id in busy or state is None:
+                continue
+            launches = instance["launches"]
+            idle = Task(
+                id=f"{instance_id}.{launches}" if launches else instance_id,
+                owner=app_id,
+                version="",
+                agent_id=instance["agent_id"],
+                host=instance["host"],
+                ports=[],
+                state=state,
+                staged_at=0,
+                started_at=None,
+                killed=True,
+            )
+            tasks.append(idle)
+        return tasks
 
     def check_unlocked(self, app_id: str, force: bool) -> None:
         if app_id in self.deployments and not force:
@@ -223,7 +265,7 @@ class AppScheduler(Scheduler):
 
     def may_place(self, spec: TaskSpec, hostname: str) -> bool:
         hosts = [task["host"] for task in self._current_tasks(self.apps[spec.owner])]
-        hosts += [one["host"] for one in self._instances_of(spec.owner).values()]
+        hosts += [one["host"] for one in self._reservations_of(spec.owner).values()]
         taken = hostname in hosts
         return all(
             _host_pattern(constraint).fullmatch(hostname) and not (taken and "UNIQUE" in constraint)
@@ -241,7 +283,7 @@ class AppScheduler(Scheduler):
     def _on_offer(self, offer: Offer) -> None:
         for task in self._monitored():
             if instance_of(task) in offer.reservations(self.framework_id):
-                self._on_update({"task_id": {"value": task["id"]}, "state": "TASK_GONE"})
+                self._on_update({"task_id": {"value": task["id"]}, "state": GONE})
         super()._on_offer(offer)
 
     def demand(self) -> list[str]:
@@ -271,16 +313,17 @@ class AppScheduler(Scheduler):
         if len(busy) >= spec.run["instances"]:
             return []
         offered = offer.reservations(self.framework_id)
-        for instance_id, instance in self._instances_of(spec.owner).items():
-            resources = offered.get(instance_id, [])
+        for instance_id, instance in self._reservations_of(spec.owner).items():
+            resources = volumes.without_others(offered.get(instance_id, []), instance["volume_ids"])
             if instance_id not in busy and volumes.ids(resources) == set(instance["volume_ids"]):
                 instance["launches"] += 1
+                instance["agent_id"], instance["last_state"] = offer.agent_id, STAGING
                 task_id = f"{instance_id}.{instance['launches']}"
                 return [self.launch(task_id, spec, offer, Allocation(resources, instance["ports"]))]
         return []
 
     def _reserve(self, spec: TaskSpec, offer: Offer) -> list[Json]:
-        enough = len(self._instances_of(spec.owner)) >= spec.run["instances"]
+        enough = len(self._reservations_of(spec.owner)) >= spec.run["instances"]
         if enough or not self.framework_id or not self.may_place(spec, offer.hostname):
             return []
         wanted = {
@@ -295,18 +338,29 @@ class AppScheduler(Scheduler):
         if allocation is None:
             return []
         offer.remove(list(mounts.values()))
-        instance_id = f"{spec.id_prefix}.{node.new_id()}"
+        instances = self._instances_of(spec.owner).items()
+        abandoned = ((key, one["launches"]) for key, one in instances if not one["volume_ids"])
+        instance_id, launches = next(abandoned, (f"{spec.id_prefix}.{node.new_id()}", 0))
         self.instances[instance_id] = volumes.Instance(
             owner=spec.owner,
             host=offer.hostname,
+            agent_id=offer.agent_id,
             ports=allocation.ports,
             volume_ids=list(wanted),
             reserved_at=time.time(),
-            launches=0,
+            launches=launches,
+            last_state=None,
         )
         return volumes.reserve(self.framework_id, instance_id, allocation.resources, wanted, mounts)
 
     def task_ended(self, task: Task, status: Json) -> None:
+        if instance := self.instances.get(instance_of(task)):
+            is_gone = task["state"] in (GONE_BY_OPERATOR, "TASK_LOST")
+            instance["last_state"] = GONE if is_gone else task["state"]
+            # A task that has ended before its agent is marked gone gets no further update, so its
+            # instance waits in every version.
+            if task["state"] == GONE_BY_OPERATOR and self._abandons_reservations:
+                instance["volume_ids"] = []
         app, now = self.apps.get(task["owner"]), time.time()
         if app is None or task["killed"]:
             return
@@ -340,7 +394,7 @@ class AppScheduler(Scheduler):
         now = time.time()
         deadlines = [self._clean_up_until, *(one.until for one in self.backoffs.values())]
         for instance_id, instance in list(self.instances.items()):
-            if not instance["launches"]:  # Mesos drops a failed RESERVE silently
+            if instance["last_state"] is None:  # Mesos drops a failed RESERVE silently
                 deadlines.append(instance["reserved_at"] + RESERVATION_SECONDS)
                 if deadlines[-1] <= now:
                     self.forget(instance_id)

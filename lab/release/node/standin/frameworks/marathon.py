@@ -5,7 +5,7 @@ import time
 from posixpath import dirname
 
 from .. import mesos, node, web, zookeeper
-from .apps import App, AppScheduler, Backoff, instance_of, parse_app, parse_id
+from .apps import App, AppScheduler, Backoff, instance_id_in, instance_of, parse_app, parse_id
 from .driver import Json
 from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, STARTING, Task
 from .service import (
@@ -22,6 +22,8 @@ from .volumes import PRINCIPAL, ROLE
 
 PORT = 8080
 APP_PATH = re.compile(r"/v2/apps/?(/[^/].*?)(?:/(tasks|versions|restart)(?:/([^/]+))?)?")
+TASK_ID = re.compile(r".+[._][^_.]+")
+STATUS_FILTERS = {"running": RUNNING, "staging": STAGING}
 LABEL_SELECTOR = re.compile(r"([-\w.]+)(?:\s*(==|!=)\s*([-\w.]+))?")
 PAGE = """<!doctype html><title>Marathon (stand-in)</title><h1>Marathon</h1>
 <p>Stand-in of a lab; not Marathon.</p><pre id="s"></pre><script>
@@ -30,19 +32,45 @@ fetch("../v2/apps").then(r => r.json()).then(v => s.textContent = JSON.stringify
 """
 
 
-def task_view(task: Task) -> Json:
-    view = {
+def volume_view(app_id: str, volume_id: str) -> Json:
+    _, path, uuid = volume_id.split("#")
+    return {"runSpecId": app_id, "containerPath": path, "uuid": uuid, "persistenceId": volume_id}
+
+
+def task_view(scheduler: AppScheduler, task: Task) -> Json:
+    """As Marathon's TaskConversion, gives times and a version only for an active task."""
+    instance = scheduler.instances.get(instance_of(task))
+    volume_ids = instance["volume_ids"] if instance else []
+    view: Json = {
         "id": task["id"],
         "appId": task["owner"],
-        "version": task["version"],
         "state": task["state"],
         "slaveId": task["agent_id"],
         "host": task["host"],
         "ipAddresses": [{"ipAddress": task["host"], "protocol": "IPv4"}],
         "ports": task["ports"],
-        "stagedAt": timestamp(task["staged_at"]),
+        "localVolumes": [volume_view(task["owner"], one) for one in volume_ids],
     }
+    if task["id"] in scheduler.tasks:
+        view |= {"version": task["version"], "stagedAt": timestamp(task["staged_at"])}
     return view | ({"startedAt": timestamp(task["started_at"])} if task["started_at"] else {})
+
+
+def task_views(scheduler: AppScheduler, tasks: list[Task]) -> list[Json]:
+    return [task_view(scheduler, task) for task in tasks]
+
+
+def all_tasks(scheduler: AppScheduler) -> list[Task]:
+    return [task for app_id in scheduler.apps for task in scheduler.listed_tasks(app_id)]
+
+
+def list_tasks(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Json]:
+    """The filter compares conditions, so `staging` does not select an idle reservation."""
+    names = [one.lower() for one in query.get("status", []) + query.get("status[]", [])]
+    tasks = all_tasks(scheduler)
+    if states := {STATUS_FILTERS[name] for name in names if name in STATUS_FILTERS}:
+        tasks = [one for one in tasks if one["state"] in states and one["id"] in scheduler.tasks]
+    return task_views(scheduler, tasks)
 
 
 def app_view(scheduler: AppScheduler, app: App, *embeds: str) -> Json:
@@ -61,7 +89,7 @@ def app_view(scheduler: AppScheduler, app: App, *embeds: str) -> Json:
         "deployments": [{"id": deployment["id"]}] if deployment else [],
     }
     if {"tasks", "failures"} & set(embeds):
-        view["tasks"] = [task_view(task) for task in scheduler.tasks_of(app["spec"]["id"])]
+        view["tasks"] = task_views(scheduler, scheduler.listed_tasks(app["spec"]["id"]))
     if {"lastTaskFailure", "failures"} & set(embeds) and "last_failure" in app:
         view["lastTaskFailure"] = app["last_failure"]
     return view
@@ -78,8 +106,7 @@ def list_apps(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Json
         apps = [app for app in apps if key in app["spec"]["labels"]]
         if operator:
             apps = [a for a in apps if (a["spec"]["labels"][key] == value) == (operator == "==")]
-    named = (one.partition(".") for one in query.get("embed", []))
-    embeds = [name for prefix, _, name in named if prefix in ("app", "apps")]
+    embeds = [re.sub(r"^apps?\.", "", one) for one in query.get("embed", [])]
     return [app_view(scheduler, app, *embeds) for app in apps]
 
 
@@ -140,26 +167,43 @@ def deployment_result(deployment: Json, status: int = 200) -> web.Message:
     return json_response(result, status)
 
 
-def kill_tasks(scheduler: AppScheduler, tasks: list[Task], request: web.Message) -> web.Message:
+def kill_tasks(
+    scheduler: AppScheduler, tasks: list[Task], request: web.Message, *, single: bool = False
+) -> web.Message:
     """The tasks are replaced, unless ?scale=true lowers the instance counts.
 
-    With ?wipe=true they lose their volumes.
+    With ?wipe=true they lose their volumes, even if they have ended.
     """
     if flag(request, "scale") and flag(request, "wipe"):
         raise ApiError(400, "You cannot use scale and wipe at the same time.")
     owners = [task["owner"] for task in tasks if not task["killed"] and flag(request, "scale")]
     for app_id in owners:
         scheduler.check_unlocked(app_id, flag(request, "force"))
+    views = task_views(scheduler, tasks)
+    response = json_response({"task": views[0]} if single else {"tasks": views})
     for task in tasks:
-        scheduler.kill(task)
         if flag(request, "wipe"):
-            scheduler.forget(instance_of(task))
-    response = json_response({"tasks": [task_view(task) for task in tasks]})
+            scheduler.wipe(task)
+        elif task["id"] in scheduler.tasks:
+            scheduler.kill(task)
     for app_id in set(owners):
         spec = scheduler.apps[app_id]["spec"]
         instances = max(0, spec["instances"] - owners.count(app_id))
         response = deployment_result(scheduler.put(spec | {"instances": instances}, force=True))
     return response
+
+
+def kill_by_ids(scheduler: AppScheduler, request: web.Message) -> web.Message:
+    """An id stands for its instance, whichever launch it names. Unknown ones are ignored."""
+    ids = json_body(request).get("ids")
+    if not isinstance(ids, list) or not all(isinstance(one, str) for one in ids):
+        raise ApiError(400, "Invalid JSON")
+    for task_id in ids:
+        if not TASK_ID.fullmatch(task_id):
+            raise ApiError(400, f"Invalid task id '{task_id}'.")
+    instance_ids = {instance_id_in(one) for one in ids}
+    tasks = [task for task in all_tasks(scheduler) if instance_of(task) in instance_ids]
+    return kill_tasks(scheduler, tasks, request)
 
 
 def create_app(scheduler: AppScheduler, request: web.Message) -> web.Message:
@@ -191,8 +235,7 @@ def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]
         return deployment_result(scheduler.put(spec, force=force), 200 if app else 201)
     if app is None:
         raise ApiError(404, f"App '{app_id}' does not exist")
-    tasks = [task for task in scheduler.tasks_of(app_id) if item in (None, task["id"])]
-    views = {"tasks": [task_view(task) for task in tasks]}
+    tasks = scheduler.listed_tasks(app_id)
     match request.method, resource:
         case "GET", None:
             return json_response({"app": app_view(scheduler, app, "tasks", "lastTaskFailure")})
@@ -204,12 +247,16 @@ def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]
             return json_response({"versions": list(app["versions"])})
         case "GET", "versions" if item in app["versions"]:
             return json_response(app["versions"][item] | {"version": item})
-        case "GET", "tasks":
-            return json_response(views)
+        case "GET", "tasks" if item is None:
+            return json_response({"tasks": task_views(scheduler, tasks)})
+        case "DELETE", "tasks" if item is None:
+            host = request.query().get("host", ["*"])[0]
+            return kill_tasks(scheduler, [t for t in tasks if host in ("*", t["host"])], request)
         case "DELETE", "tasks":
-            hosts = request.query().get("host")
-            chosen = [task for task in tasks if not hosts or task["host"] in hosts]
-            return kill_tasks(scheduler, chosen, request)
+            chosen = [task for task in tasks if instance_of(task) == instance_id_in(item)]
+            if not chosen:
+                raise ApiError(404, f"Task '{item}' does not exist")
+            return kill_tasks(scheduler, chosen, request, single=True)
     raise ApiError(404, "HTTP 404 Not Found")
 
 
@@ -260,18 +307,16 @@ class Marathon(Service[AppScheduler]):
                 return json_response(group_view(scheduler, group_id, embeds or []))
             case "POST", "v2", "groups":
                 return create_group(scheduler, request)
-            case "GET", "v2", "pods":
+            case ("GET", "v2", "pods") | ("GET", "v2", "pods", "::status"):
                 return json_response([])
             case "GET", "v2", "apps":
                 return json_response({"apps": list_apps(scheduler, request.query())})
             case "POST", "v2", "apps":
                 return create_app(scheduler, request)
             case "GET", "v2", "tasks":
-                return json_response({"tasks": [task_view(t) for t in scheduler.tasks.values()]})
+                return json_response({"tasks": list_tasks(scheduler, request.query())})
             case "POST", "v2", "tasks", "delete":
-                ids = json_body(request).get("ids", [])
-                tasks = [task for task in scheduler.tasks.values() if task["id"] in ids]
-                return kill_tasks(scheduler, tasks, request)
+                return kill_by_ids(scheduler, request)
             case "GET", "v2", "deployments":
                 return json_response(list(scheduler.deployments.values()))
             case "DELETE", "v2", "deployments", deployment_id:

@@ -22,10 +22,12 @@ class Instance(TypedDict):
 
     owner: str
     host: str
+    agent_id: str
     ports: list[int]
-    volume_ids: list[str]
+    volume_ids: list[str]  # empty once the instance has abandoned its reservation
     reserved_at: float
     launches: int
+    last_state: str | None  # of the latest task on this reservation
 
 
 def parse_container(given: object) -> Json | None:
@@ -120,6 +122,11 @@ def release(resources: list[Json]) -> list[Json]:
 
 def ids(resources: list[Json]) -> set[str]:
     return {one["disk"]["persistence"]["id"] for one in _volumes(resources)}
+
+
+def without_others(resources: list[Json], volume_ids: list[str]) -> list[Json]:
+    """An abandoned reservation has the same labels as the one that replaced it."""
+    return [one for one in resources if ids([one]) <= set(volume_ids)]
 
 
 def _volumes(resources: list[Json]) -> list[Json]:
