@@ -53,4 +53,15 @@ import Testing
     try node.program("usr/local/sbin/docker", "echo 0123abcd")
     #expect(try await run(.resetAgent(.agent)).standardError.contains("tasks are running"))
   }
+
+  /// `timeout` exits with 124.
+  @Test(arguments: [(124, true, true), (1, true, true), (1, false, false), (0, true, false)])
+  func agentCountsAsRunningTasksIfDockerRunsButCannotListThem(
+    status: Int, isDockerActive: Bool, isRefused: Bool
+  ) async throws {
+    try node.program("usr/local/sbin/docker", "exit \(status)")
+    try node.program("usr/local/sbin/systemctl", "[[ $* != *docker* ]] || \(isDockerActive)")
+    #expect(try await run(.inspectAgent).standardOutput.contains("tasks") == isRefused)
+    #expect(try await run(.resetAgent(.agent)).succeeded == !isRefused)
+  }
 }

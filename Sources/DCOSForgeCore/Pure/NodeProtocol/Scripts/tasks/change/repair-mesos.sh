@@ -12,9 +12,16 @@ stop_for_now() {
 }
 
 # By their processes: the checkpoint that lists them may be the one that is damaged.
+# A Docker that runs but does not answer may have some.
 runs_tasks() {
-  grep -aqsz '^MESOS_EXECUTOR_ID=' /proc/[0-9]*/environ ||
-    [[ -n $(timeout 20 docker ps -q --filter name=mesos- 2>/dev/null) ]]
+  local containers
+  ! grep -aqsz '^MESOS_EXECUTOR_ID=' /proc/[0-9]*/environ || return 0
+  have docker || return 1
+  if containers=$(timeout 20 docker ps -q --filter name=mesos- 2>/dev/null); then
+    [[ -n $containers ]]
+  else
+    systemctl -q is-active docker.service
+  fi
 }
 
 part_inspect_agent() {
@@ -29,7 +36,8 @@ part_reset_agent() {
   find_agent_work_dir
   latest=$REPLY/meta/slaves/latest
   stop_for_now
-  ! runs_tasks || die 'tasks are running on this agent, and a new agent ID would kill them'
+  ! runs_tasks ||
+    die 'tasks are running here, or Docker cannot list them, and a new agent ID would kill them'
   detail='the agent registers with a new ID'
   [[ -L $latest ]] || return 0
   detail+="; previous checkpoint in $(readlink "$latest")"
