@@ -206,4 +206,12 @@ import Testing
       NodeTask.repairZooKeeper(.listUnknown(volumes: ["a#b#u-1", "a#b#u-2"])).script)
     #expect(try SystemVolumes(result, on: Samples.name("m1")).ids == ["a#b#u-2"])
   }
+
+  @Test(arguments: [true, false])
+  func offerOfADiskIsGuardedIfItsFilesCannotBeListed(isListable: Bool) async throws {
+    try node.program("usr/local/sbin/ls", "\(isListable)")
+    #expect(try await setUp(blkid: "echo TYPE=xfs").succeeded)
+    let dropIn = node.read("etc/systemd/system/dcos-mesos-slave.service.d/offer-disks.conf")
+    #expect((dropIn == nil) == isListable)
+  }
 }

@@ -201,9 +201,11 @@ for index in "${!mounts[@]}"; do
   grow "$device" "$type" "$mount"
 done
 keep_file mounts "${mounts[*]-}"
-# A disk that a snapshot restore has detached comes back with its files.
+# A disk that a snapshot restore has detached comes back with its files, and one that cannot be
+# listed may have some.
 for mount in ${volumes[@]+"${volumes[@]}"}; do
-  [[ -z $(ls -A -I lost+found "$mount") ]] || grep -qsF "$mount\"" $resources || guard_offers
+  if files=$(ls -A -I lost+found "$mount") && [[ -z $files ]]; then continue; fi
+  grep -qsF "$mount\"" $resources || guard_offers
 done
 [[ -z $agent_unit ]] || ((!updates_agent)) || offer_disks
 ((!replaces)) || resume_services >&2
