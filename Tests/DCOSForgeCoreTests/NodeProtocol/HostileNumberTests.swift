@@ -172,6 +172,13 @@ import Testing
       Sample(
         task: .stagePackages(url: Cluster.url), node: node,
         output: StageReport(.failed, detail: "no").text),
+      Sample(
+        task: .releaseInstances([], at: node.address), node: node,
+        output: ResidentsReport.text(
+          tasks: HTTPResult(
+            url: services.url,
+            text: #"{"tasks":[{"id":"db.1","appId":"/db","localVolumes":[{"persistenceId":"v"}]}]}"#
+          ), pods: HTTPResult(url: services.url, text: "[]"))),
       Sample(task: .seal, node: node, output: SealReport.text),
       Sample(
         task: .runScript(Samples.script("false")), node: node,
@@ -252,6 +259,8 @@ import Testing
     case .collectEvidence:
       return clean(EvidenceReport(result.standardOutput).parts.compactMap(\.fault))
     case .trial: return clean([try TrialReport(result, on: name).reason])
+    case .releaseInstances:
+      return clean(try ResidentsReport(result, on: node).instances.map(\.releaseCommand))
     case .callMesos(let call, _): try call.check(result, on: name)
     case .ask(let question, _): return try shown(result, question, node)
     case .fetchPackages, .upgrade: return clean([try UpgradeReport(result, on: name).summary])

@@ -65,6 +65,7 @@ import Testing
       ("quorum", .readQuorum(masters: [Samples.address("10.1.1.49")])),
       ("agents", .listAgents(at: Samples.address("10.1.1.49"))),
       ("drain", .callMesos(.drain(agent: "a-S1"), at: Samples.address("10.1.1.49"))),
+      ("release", .releaseInstances([], at: Samples.address("10.1.1.49"))),
       ("logs", .readLogs(LogRequest(units: ["docker.service"], container: "it's", lines: 9))),
     ]
     tasks += maintenance

@@ -44,6 +44,14 @@ package final class LossGate: Sendable {
     return declared.filter { incurredKeys.contains($0.key) }
   }
 
+  package func declares(_ loss: Loss.Key) -> Bool { keys.contains(loss) }
+
+  /// Returns the node of a disk that the plan erases.
+  package func owner(of disk: VolumeID) -> NodeName? { disks[disk]?.node }
+
+  /// Returns the plan's losses of persistent volumes and other data on the node's disks.
+  package func dataLosses(on node: NodeName) -> [Loss] { contents[node, default: []] }
+
   /// Runs `body`, which destroys or interrupts what `losses` names, and records that this has
   /// happened.
   ///

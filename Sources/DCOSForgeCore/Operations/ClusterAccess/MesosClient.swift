@@ -68,6 +68,15 @@ package struct MesosClient: Sendable {
     try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
   }
 
+  /// Returns Marathon's instances that have persistent volumes, after asking it to forget those in
+  /// `released` together with their volumes.
+  package func residentInstances(
+    afterReleasing released: [ResidentInstance] = [], via master: NodeSpec
+  ) async throws(ForgeError) -> [ResidentInstance] {
+    let result = try await run(.releaseInstances(released, at: master.address), on: master)
+    return try ResidentsReport(result, on: master).instances
+  }
+
   /// Returns the workload definitions of Marathon and Metronome.
   ///
   /// The result comes from the first master that returns every kind of definition, or else from the

@@ -51,6 +51,12 @@ extension DCOSVersion {
   /// tasks (MESOS-9545).
   package var endsUnreachableTasks: Bool { self >= DCOSVersion(2, 0, 0) }
 
+  /// Starting with 1.13 (Marathon 1.8), Marathon releases the persistent volumes of a task that
+  /// ends because its agent is marked gone (MARATHON-8607).
+  ///
+  /// No version releases those of a task that had ended before, for example in a drain.
+  package var releasesVolumesOfGoneAgents: Bool { self >= DCOSVersion(1, 13, 0) }
+
   /// DC/OS 1.11 sets `MESOS_SLAVE_REMOVAL_RATE_LIMIT=1/20mins` in `gen/dcos-config.yaml`.
   package var limitsAgentRemoval: Bool { self < DCOSVersion(1, 12, 0) }
 

@@ -109,6 +109,9 @@ package enum NodeTask: Hashable, Sendable {
   /// Creates, lists or deletes dcosforge's small test apps through this master's Marathon, and
   /// prints a ``TrialReport``.
   case trial(TrialRequest)
+  /// Makes Marathon forget these instances, if any, and their persistent volumes, and prints those
+  /// that remain as a ``ResidentsReport``.
+  case releaseInstances([ResidentInstance], at: IPv4Address)
   /// Queries the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
   /// Turns the node's disk into a template for other VMs by removing its machine-specific identity,
@@ -153,7 +156,7 @@ extension NodeTask {
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
       .readHealth, .collectEvidence,
-      .ask, .describe, .trial:
+      .ask, .describe, .trial, .releaseInstances:
       Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease: Self.smallOutputLimit
@@ -211,6 +214,8 @@ extension NodeTask {
     case .collectEvidence(let request): NodeScript.collectEvidence(request)
     case .callMesos(let call, let address): call.script(at: address)
     case .trial(let request): request.script
+    case .releaseInstances(let instances, let address):
+      NodeScript.releaseInstances(instances, at: address)
     case .ask(let question, let address): NodeScript.ask(question, address)
     case .setKeys(let account, let edit): NodeScript.setKeys(account, edit)
     case .setResolvers(let servers): NodeScript.setResolvers(servers)

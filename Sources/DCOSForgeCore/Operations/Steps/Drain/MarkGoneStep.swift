@@ -5,7 +5,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 /// Tells Mesos that the agents whose disks this run erases are gone, so that frameworks release
-/// their persistent volumes.
+/// their persistent volumes, and tells Marathon too where that is not enough (``LostVolumes``).
 struct MarkGoneStep: Step {
   let node: NodeName
   let agents: [FormerAgent]
@@ -48,13 +48,14 @@ struct MarkGoneStep: Step {
   private func markGone(
     _ metadata: VMMetadata, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
-    var wasListed = false
+    var entry: AgentsReport.Agent?
     try await DrainStep(agent: node).runTransition(metadata.address, context) { listed in
       guard let listed else { return .finish }
-      wasListed = true
+      entry = listed
       return .send(.markGone(agent: listed.id))
     }
-    if wasListed { return .changed("marked gone") }
-    return try await RecordedAgent(metadata: metadata).markGone(context)
+    guard let entry else { return try await RecordedAgent(metadata: metadata).markGone(context) }
+    return try await LostVolumes(node: node, address: metadata.address, agentID: entry.id)
+      .release(listedAs: entry, context)
   }
 }

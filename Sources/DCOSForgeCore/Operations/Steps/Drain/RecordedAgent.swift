@@ -20,16 +20,43 @@ struct RecordedAgent {
     "before DC/OS 2.0, the tasks of a gone agent may stay unreachable until the leading master "
     + "is restarted (MESOS-9545)"
 
-  /// Marks the recorded agent ID gone in Mesos.
+  private enum Answer {
+    /// The agent is marked gone. The value is its entry, if Mesos still listed it.
+    case gone(AgentsReport.Agent?)
+    case unknown, inUse
+  }
+
+  /// Marks the recorded agent ID gone in Mesos, waiting for at most `limit` if one is given, and
+  /// has Marathon release the agent's persistent volumes.
   ///
   /// If that is impossible or unsafe, the outcome contains a warning instead.
-  func markGone(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    guard let id = metadata.agentID else {
-      return metadata.pending.contains(.installation)
-        ? .unchanged("not registered with Mesos") : .notMarkedGone(metadata.node)
+  func markGone(within limit: Duration? = nil, _ context: StepContext) async throws(ForgeError)
+    -> StepOutcome
+  {
+    let node = metadata.node
+    let volumes = LostVolumes(node: node, address: metadata.address, agentID: metadata.agentID)
+    let outcome: StepOutcome
+    if let id = metadata.agentID {
+      switch try await markGone(id, limit.map(context.limited) ?? context) {
+      case .gone(let entry):
+        let mayLeaveStaleTasks = entry == nil && !context.spec.dcos.version.endsUnreachableTasks
+        return try await volumes.release(
+          listedAs: entry, warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : [], context)
+      case .inUse: return .notMarkedGone(node, "a live agent has its ID \(id)")
+      case .unknown: outcome = .notMarkedGone(node, "Mesos does not know \(id)")
+      }
+    } else if metadata.pending.contains(.installation) {
+      return .unchanged("not registered with Mesos")
+    } else {
+      outcome = .notMarkedGone(node)
     }
+    return .unchanged(
+      "not marked gone", warnings: outcome.warnings + (try await volumes.advice(context)))
+  }
+
+  private func markGone(_ id: String, _ context: StepContext) async throws(ForgeError) -> Answer {
     var round = 0
-    return try await context.wait(timeout: timeout("")) { () -> PollResult<StepOutcome> in
+    return try await context.wait(timeout: timeout("")) { () -> PollResult<Answer> in
       let master = context.mesos.master(inRound: round)
       round += 1
       do throws(ForgeError) {
@@ -38,18 +65,13 @@ struct RecordedAgent {
         let hosts = listed.map(\.hostname) + list.awaited
         let isInUse =
           listed.contains(where: \.isActive) || hosts.contains { $0 != "\(metadata.address)" }
-        if isInUse { return .done(.notMarkedGone(metadata.node, "a live agent has its ID \(id)")) }
+        if isInUse { return .done(.inUse) }
         let isKnown = try await context.gate.incur([Loss.Key(.markGone, .agent, of: metadata.node)])
         {
           () async throws(ForgeError) in
           try await context.mesos.send(.markGone(agent: id), via: master)
         }
-        guard isKnown else {
-          return .done(.notMarkedGone(metadata.node, "Mesos does not know \(id)"))
-        }
-        let mayLeaveStaleTasks = listed.isEmpty && !context.spec.dcos.version.endsUnreachableTasks
-        return .done(
-          .changed("marked gone", warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : []))
+        return .done(isKnown ? .gone(listed.first) : .unknown)
       } catch {
         return error.category == .refused
           ? .failed(error) : .pending(error.summary, timeout(error.description))
@@ -68,8 +90,7 @@ struct RecordedAgent {
     var warnings: [String] = []
     for (index, metadata) in vmMetadata.enumerated() {
       do throws(ForgeError) {
-        let outcome = try await Self(metadata: metadata).markGone(
-          context.limited(to: keptDiskTimeout))
+        let outcome = try await Self(metadata: metadata).markGone(within: keptDiskTimeout, context)
         if case .changed = outcome { isChanged = true }
         warnings += outcome.warnings
       } catch {

@@ -16,6 +16,7 @@ struct EraseDisksStep: Step {
       _ = try await QuorumGuardStep(master: master).run(context.limited(to: context.limits.boot))
     }
     try await context.machines.erase(disks, of: nil)
-    return .changed("erased \(disks.count.of("disk"))")
+    let warnings = try await LostVolumes.advice(afterErasing: disks, context)
+    return .changed("erased \(disks.count.of("disk"))", warnings: warnings)
   }
 }

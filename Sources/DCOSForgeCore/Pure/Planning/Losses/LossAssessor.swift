@@ -182,7 +182,7 @@ extension StepOutcome {
     let warning =
       "\(node) is not marked gone: \(reason); if its tasks stay unreachable, "
       + "run `dcos node decommission` with their agent ID, or "
-      + "`dcos marathon task stop --wipe` for each that waits for a volume"
+      + "`dcos marathon task stop --wipe TASK` for each that waits for a volume"
     return .unchanged("not marked gone", warnings: [warning])
   }
 }

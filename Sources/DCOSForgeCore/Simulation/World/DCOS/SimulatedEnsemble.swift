@@ -286,6 +286,7 @@ extension SimulatedWorld {
     ensemble.agentNumbers[address] = max(highest, number)
     ensemble.admitted[agentID(address)] = (disk, number)
     emit(.registered(node.name))
+    launchResidentApps()
     schedule(.settles, within: timings.settling, disk: disk)
   }
 

@@ -92,8 +92,8 @@ extension SimulatedWorld {
 
   /// Returns the `reserved_resources_full` JSON member, in which both the agent and the Mesos
   /// leader list the agent's persistent volumes.
-  func reservedResources(of agent: NodeName?) -> String {
-    let volumes = persistentVolumes(on: agent).map {
+  func reservedResources(of agent: NodeName?, listedAs id: String? = nil) -> String {
+    let volumes = persistentVolumes(on: agent, listedAs: id).map {
       #"{"name":"disk","disk":{"persistence":{"id":"\#($0)"}}}"#
     }
     return #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}"#

@@ -92,7 +92,7 @@ extension SimulatedWorld {
     return marathon.hasOrphanedVolumes || masters.contains { $0.isFenced || $0.rebuild != nil }
   }
 
-  private mutating func marathonError(on master: SimulatedNode) -> HTTPResult? {
+  mutating func marathonError(on master: SimulatedNode) -> HTTPResult? {
     if faults.contains(.componentFails(master.name, .marathon)) { return Self.refused("") }
     if !getMaster(through: master).isGood { return HTTPResult(http: 503, url: "") }
     return marathon.errors.isEmpty ? nil : HTTPResult(http: marathon.errors.removeFirst(), url: "")

@@ -129,12 +129,13 @@ extension SimulatedWorld {
       let isDeactivated = ensemble.drained.contains(agent)
       let state = ensemble.draining.contains(agent) ? "DRAINING" : "DRAINED"
       let registered = Self.agentStartTime + (ensemble.disconnected.contains(agent) ? -60 : 1)
+      let reserved = reservedResources(of: name(at: agent), listedAs: agentID(agent))
       return """
         {"id":"\(agentID(agent))","hostname":"\(agent)","registered_time":\(registered),\
         "active":\(isActive(agent)),"deactivated":\(isDeactivated),\
         \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
         "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\
-        \(marathon.hasOrphanedVolumes ? "" : reservedResources(of: name(at: agent)) + ",")\
+        \(marathon.hasOrphanedVolumes ? "" : reserved + ",")\
         \(marathon.usage(of: agent))"resources":{"cpus":2,"mem":6000}}
         """
     }
@@ -207,6 +208,7 @@ extension SimulatedWorld {
       ensemble.drained.remove(agent)
       if let name = name(at: agent) { change(.changed(name, "reactivated")) }
     }
+    endResidentTasks(after: call, isListed: agent != nil, on: node)
     return (200, "")
   }
 

@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
@@ -8,8 +9,22 @@ struct ResidentApp: Hashable, Sendable {
   /// The Mesos ID of the agent that has the volume.
   var agentID: String
   var agent: NodeName
+  var host: IPv4Address
   /// The volume's persistence ID.
   var volume: String
+  var state = State.running
+
+  /// The state of the instance as Marathon knows it.
+  enum State: Hashable, Sendable {
+    /// The task has not been reported as ended, although its agent may be unreachable.
+    case running
+    /// The task has ended, and Marathon waits for an offer of its volume.
+    case waiting
+    /// Marathon has forgotten the volume, and waits for an offer of any agent.
+    case released
+  }
+
+  var taskID: String { "\(name).\(volume.split(separator: "#").last ?? "")" }
 }
 
 extension SimulatedNode {
@@ -37,16 +52,93 @@ extension SimulatedWorld {
     marathon.volumeCount += 1
     let volume = "\(name)#data#\(marathon.volumeCount)"
     marathon.residents[name] = ResidentApp(
-      name: name, agentID: agentID(address), agent: agent, volume: volume)
+      name: name, agentID: agentID(address), agent: agent, host: address, volume: volume)
     machines[node.disk]?.files[SimulatedNode.volumesPath + volume + "/data"] = .bytes(
       Array(content.utf8))
     return true
   }
 
   /// Returns the IDs of the agent's persistent volumes, of resident apps and of `hasVolume` faults.
-  func persistentVolumes(on agent: NodeName?) -> [String] {
+  ///
+  /// The Mesos leader also remembers those of the agent with the ID `listed` after its VM is gone.
+  func persistentVolumes(on agent: NodeName?, listedAs listed: String? = nil) -> [String] {
     var ids = agent.flatMap(node)?.residentVolumes ?? []
+    ids += marathon.residents.values.filter { $0.agentID == listed && !ids.contains($0.volume) }
+      .map(\.volume).sorted()
     for case .hasVolume(agent, let id) in faults { ids.append(id) }
     return ids
+  }
+
+  // MARK: Marathon's reactions
+
+  /// Applies an operator call that Mesos has accepted to the tasks on its agent.
+  ///
+  /// `isListed` is false if the agent was unreachable.
+  mutating func endResidentTasks(after call: OperatorCall, isListed: Bool, on master: SimulatedNode)
+  {
+    let version = DCOSVersion(release(of: master)) ?? .default
+    // DC/OS 1.12.5 and 1.13.5 have the fix of MESOS-9545.
+    let reportsUnreachableTasks =
+      version >= DCOSVersion(1, 13, 5) || version == DCOSVersion(1, 12, 5)
+    // Marathon ignores updates for a task that has ended (`Task.scala`).
+    for (name, app) in marathon.residents where app.agentID == call.agent && app.state == .running {
+      switch call {
+      case .drain: marathon.residents[name]?.state = .waiting
+      case .markGone where isListed || reportsUnreachableTasks:
+        // `shouldAbandonReservation` in `InstanceUpdater.scala` arrived with Marathon 1.8.
+        marathon.residents[name]?.state = version < DCOSVersion(1, 13, 0) ? .waiting : .released
+      default: break
+      }
+    }
+    launchResidentApps()
+  }
+
+  /// Starts the instances whose volumes are offered again, and gives released ones an empty volume.
+  mutating func launchResidentApps() {
+    guard !marathon.residents.isEmpty else { return }
+    let offering = ensemble.registered.filter { !ensemble.drained.contains($0) }
+    for app in marathon.residents.values.sorted(by: { $0.name < $1.name }) {
+      if app.state == .released {
+        guard let agent = offering.compactMap(name).first(where: { node($0)?.isUp == true })
+        else { continue }
+        startResidentApp(app.name, on: agent, writing: "")
+      } else if let node = node(app.agent), node.residentVolumes.contains(app.volume),
+        let address = node.address, offering.contains(address)
+      {
+        let id = agentID(address)
+        marathon.residents[app.name]?.state = .running
+        marathon.residents[app.name]?.agentID = id
+      }
+    }
+  }
+
+  /// Wipes the instances as `POST /v2/tasks/delete?wipe=true` does, and returns what the script
+  /// that sends the requests on the master would print.
+  mutating func release(_ instances: [ResidentInstance], through master: SimulatedNode) -> String {
+    if let error = marathonError(on: master) {
+      return ResidentsReport.text(tasks: error, pods: error)
+    }
+    let ids = Set(instances.map(\.id))
+    for (name, app) in marathon.residents where ids.contains(app.taskID) && app.state != .released {
+      if let node = node(app.agent), !node.isGone, node.residentVolumes.contains(app.volume) {
+        violation = "volumes: \(app.volume) is released, but \(app.agent) can still offer it"
+      }
+      marathon.residents[name]?.state = .released
+      change(.changed(master.name, "released \(name)"))
+    }
+    launchResidentApps()
+    // Marathon 1.6 and 1.7 show an instance that waits as staging (`TaskConversion.scala`).
+    let isOld = DCOSVersion(release(of: master)) ?? .default < DCOSVersion(1, 13, 0)
+    let tasks = marathon.residents.values.filter { $0.state != .released }.map { app in
+      let state = app.state == .running ? "TASK_RUNNING" : isOld ? "TASK_STAGING" : "TASK_KILLED"
+      return """
+        {"id":"\(app.taskID)","appId":"/\(app.name)","slaveId":"\(app.agentID)",\
+        "host":"\(app.host)","state":"\(state)",\
+        "localVolumes":[{"persistenceId":"\(app.volume)"}]}
+        """
+    }
+    return ResidentsReport.text(
+      tasks: HTTPResult(url: "", text: #"{"tasks":[\#(tasks.sorted().joined(separator: ","))]}"#),
+      pods: HTTPResult(url: "", text: "[]"))
   }
 }

@@ -170,6 +170,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   /// This node script makes a change through the operator API of the leading Mesos master.
   case callMesos = "call-mesos"
   case trial
+  case releaseInstances = "release-instances"
   case readHealth = "read-health"
   case readLogs = "read-logs"
   case collectEvidence = "collect-evidence"
@@ -221,6 +222,7 @@ extension NodeTask {
     case .listAgents: .listAgents
     case .callMesos: .callMesos
     case .trial: .trial
+    case .releaseInstances: .releaseInstances
     case .readHealth: .readHealth
     case .readLogs: .readLogs
     case .collectEvidence: .collectEvidence

@@ -72,7 +72,7 @@ extension SimulatedWorld {
     case .inspectServed(let url): return inspection(of: url, by: node)
     case .readQuorum(let masters): return quorum(masters, node)
     case .listAgents(_, let id): return agents(node, only: id)
-    case .trial: return Self.printed(taskSchedule.trialOutput)
+    case .trial, .releaseInstances: return Self.printed(taskSchedule.marathonOutput)
     case .callMesos: return called(taskSchedule, node)
     case .readHealth(let request): return health(request, node)
     case .readLogs(let request): return logs(request, node)

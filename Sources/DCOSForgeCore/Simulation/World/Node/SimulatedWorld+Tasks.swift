@@ -30,6 +30,7 @@ extension SimulatedWorld {
     case setAttributes(AttributeRequest)
     case callMesos(OperatorCall)
     case trial(TrialRequest)
+    case releaseInstances([ResidentInstance])
     case seal
     case mount(DiskSetup)
     case stepClock
@@ -66,7 +67,8 @@ extension SimulatedWorld {
     ///
     /// It stays at status 503 unless the call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
-    var trialOutput = ""
+    /// What a task that talks to Marathon prints.
+    var marathonOutput = ""
     /// This is true if the simulated task waits for a background process that an earlier SSH
     /// connection started on the node.
     var hasJoined = false
@@ -121,6 +123,8 @@ extension SimulatedWorld {
     case .claim(let adoption): taskSchedule.steps = [.work(.zero, .claim(adoption))]
     case .lease(let request): taskSchedule.steps = [.work(.milliseconds(50), .lease(request))]
     case .trial(let request): taskSchedule.steps = [.work(.milliseconds(200), .trial(request))]
+    case .releaseInstances(let instances, _):
+      taskSchedule.steps = [.work(.milliseconds(200), .releaseInstances(instances))]
     case .callMesos(let call, _):
       if ensemble.mesosLeader == nil || triggerFault(where: { $0 == .callRefused }) == nil {
         taskSchedule.steps = [.work(.seconds(1), .callMesos(call))]
@@ -296,7 +300,9 @@ extension SimulatedWorld {
     case .repairMesos(let repair): repairMesos(repair, on: disk)
     case .setAttributes(let request): setAttributes(request, on: disk)
     case .callMesos(let call): taskSchedule.mesosAnswer = applyOperatorCall(call, through: node)
-    case .trial(let request): taskSchedule.trialOutput = runTrial(request, on: node)
+    case .trial(let request): taskSchedule.marathonOutput = runTrial(request, on: node)
+    case .releaseInstances(let instances):
+      taskSchedule.marathonOutput = release(instances, through: node)
     case .seal: seal(disk)
     case .lease(let request): machines[disk]?.apply(request)
     case .setting(let setting): write(setting, on: node)

@@ -1,0 +1,169 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// The persistent volumes of an agent whose disks the run erases.
+///
+/// Marathon waits forever for such a volume, and starts no other instance, unless it is told to
+/// release it (`docs/docs/persistent-volumes.md` of Marathon). It needs no telling only from DC/OS
+/// 1.13 on, and only for a task that was still running when its agent was marked gone.
+struct LostVolumes {
+  let node: NodeName
+  let address: IPv4Address
+  /// The agent's Mesos ID, if it is known.
+  var agentID: String?
+
+  /// The time for which the masters are asked in turn, which outlasts an election of Marathon.
+  private static let timeout = Duration.seconds(45)
+  /// The same limit if the answer only makes a warning more exact.
+  private static let adviceTimeout = Duration.seconds(10)
+
+  /// Has Marathon release the volumes that the plan lists, and returns the outcome of marking the
+  /// agent gone, which must have succeeded.
+  ///
+  /// `entry` is the agent as Mesos last listed it, if it did. An instance that is not released adds
+  /// to `warnings` the command that releases it. Throws only if the run is interrupted.
+  func release(
+    listedAs entry: AgentsReport.Agent?, warnings: [String] = [], _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    let listed = listedVolumes(context)
+    guard entry?.volumes.isEmpty != true || !listed.isEmpty else {
+      return .changed("marked gone", warnings: warnings)
+    }
+    // Marathon is about to move an instance that has not ended, and keeps its ID. A call for that
+    // ID could therefore hit the new volume.
+    @Sendable func waits(_ instance: ResidentInstance) -> Bool {
+      instance.hasEnded || !context.spec.dcos.version.releasesVolumesOfGoneAgents
+    }
+    let sent = Locked<Set<ResidentInstance>>([])
+    let left = try await ask(for: Self.timeout, context) { (master) async throws(ForgeError) in
+      let instances = try await context.mesos.residentInstances(via: master)
+      let due = instances.filter {
+        $0.agentID == agentID && listed.isSuperset(of: $0.volumes) && waits($0)
+      }
+      guard !due.isEmpty else { return instances }
+      let losses = due.flatMap(\.volumes).map { Loss.Key(.erase, .volume($0), of: node) }
+      sent.withLock { $0.formUnion(due) }
+      return try await context.gate.incur(losses) { () async throws(ForgeError) in
+        try await context.mesos.residentInstances(afterReleasing: due, via: master)
+      }
+    }
+    guard let left else {
+      return .changed("marked gone", warnings: warnings + [adviceWithoutMarathon(context)])
+    }
+    let held = Set(left.flatMap(\.volumes))
+    let forgotten = sent.withLock(\.self).filter { held.isDisjoint(with: $0.volumes) }
+    let released = Set(forgotten.map(\.owner)).sorted()
+    // Marathon may never hear that the task of an unreachable agent has ended (MESOS-9545).
+    let isHeard = entry != nil || context.spec.dcos.version.endsUnreachableTasks
+    let stuck = left.filter { waits($0) || !isHeard }
+    return .changed(
+      "marked gone" + (released.isEmpty ? "" : "; released \(released.joined(separator: ", "))"),
+      warnings: warnings + advice(for: stuck, context))
+  }
+
+  /// Returns the warnings for an agent that is not marked gone, and releases nothing.
+  func advice(_ context: StepContext) async throws(ForgeError) -> [String] {
+    guard agentID != nil || !listedVolumes(context).isEmpty else { return [] }
+    let instances = try await ask(for: Self.adviceTimeout, context) {
+      (master) async throws(ForgeError) in try await context.mesos.residentInstances(via: master)
+    }
+    return instances.map { advice(for: $0, context) } ?? [adviceWithoutMarathon(context)]
+  }
+
+  /// Returns the warnings for the agents whose `disks` were erased by a plan that does not mark
+  /// them gone, as with `wipe --force`.
+  static func advice(afterErasing disks: [VolumeID], _ context: StepContext)
+    async throws(ForgeError) -> [String]
+  {
+    var warnings: [String] = []
+    let nodes = Set(disks.compactMap(context.gate.owner))
+    // One limit covers all agents, which may be many.
+    let context = context.limited(to: adviceTimeout * 2)
+    for node in context.spec.nodes where nodes.contains(node.name) && keepsMarathon(context) {
+      guard !context.gate.dataLosses(on: node.name).isEmpty,
+        !context.gate.declares(Loss.Key(.markGone, .agent, of: node.name))
+      else { continue }
+      let volumes = Self(node: node.name, address: node.address)
+      warnings +=
+        volumes.listedVolumes(context).isEmpty
+        ? [volumes.adviceWithoutMarathon(context)] : try await volumes.advice(context)
+    }
+    return warnings
+  }
+
+  /// Returns false if the run wipes all masters, so that no app is left to wait for a volume.
+  private static func keepsMarathon(_ context: StepContext) -> Bool {
+    !context.spec.nodes(.master).allSatisfy { context.blueprint.request.erasesDisks(of: $0.name) }
+  }
+
+  /// Returns the IDs of the volumes that the operator has agreed to lose.
+  private func listedVolumes(_ context: StepContext) -> Set<String> {
+    Set(
+      context.gate.dataLosses(on: node).compactMap {
+        if case .volume(let id) = $0.key.object { id } else { nil }
+      })
+  }
+
+  /// Returns the first answer that `query` gets from the masters, or nil if none comes in time.
+  private func ask(
+    for limit: Duration, _ context: StepContext,
+    _ query: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> [ResidentInstance]
+  ) async throws(ForgeError) -> [ResidentInstance]? {
+    guard Self.keepsMarathon(context) else { return [] }
+    let timeout = ForgeError(.timeout, "Marathon does not respond", on: node.description)
+    // Half of the step's time is left over, so that Marathon cannot make the step fail.
+    let context = context.limited(to: min(limit, context.deadline.since(context.now) / 2))
+    do throws(ForgeError) {
+      return try await withDeadline(context.deadline, on: context.forge.clock, expired: { timeout })
+      { () async throws(ForgeError) in
+        var round = 0
+        return try await context.wait(timeout: timeout) { () -> PollResult<[ResidentInstance]> in
+          defer { round += 1 }
+          do throws(ForgeError) {
+            return .done(try await query(context.mesos.master(inRound: round)))
+          } catch {
+            return .pending(error.summary, timeout)
+          }
+        }
+      }
+    } catch {
+      guard error.category != .interrupted else { throw error }
+      return nil
+    }
+  }
+
+  private func advice(for instances: [ResidentInstance], _ context: StepContext) -> [String] {
+    let listed = listedVolumes(context)
+    // The address alone proves nothing, because a new agent may have it.
+    return instances.filter {
+      agentID != nil && $0.agentID == agentID
+        || $0.host == address.description && !listed.isDisjoint(with: $0.volumes)
+    }.map { instance in
+      // The condition matters: once Marathon has moved the instance, its task has another ID, but
+      // the old one still selects the instance, and would wipe the new volume.
+      let (kind, condition, place) =
+        instance.isPod
+        ? (
+          "pod", "the instance is still on agent \(instance.agentID?.escaped ?? "")", " on a master"
+        )
+        : ("app", "`dcos marathon task list` still shows \(instance.id)", "")
+      return "\(kind) \(instance.owner) waits for its persistent volume on \(node); if "
+        + "\(condition), start it with an empty one: run `\(instance.releaseCommand)`\(place)"
+        + (instance.isPod ? " (before Marathon 1.6.544, create the pod again instead)" : "")
+    }
+  }
+
+  private func adviceWithoutMarathon(_ context: StepContext) -> String {
+    let apps = Set(context.gate.dataLosses(on: node).compactMap(\.app)).sorted()
+    let subject = apps.isEmpty ? "apps" : apps.joined(separator: ", ")
+    return "\(subject) may wait for persistent volumes on \(node); to start an instance with "
+      + "empty ones, find its task at \(address) with `dcos marathon task list`, and run "
+      + "`dcos marathon task stop --wipe TASK`"
+  }
+}
