@@ -170,4 +170,17 @@ import Testing
     #expect(TrialRequest.owns(task: "dcosforge-trial-up-1-0.4f2a"))
     #expect(!TrialRequest.owns(task: "dcosforge-trial-mine.4f2a"))
   }
+
+  @Test mutating func noTrialIsRunWhileAHypervisorCannotBeAskedForPendingWork() throws {
+    bench = try .installed(Samples.spec(on: 3))
+    bench.changeDomain("lxb001") { $0.metadata?.pendingSnapshotRestore = "a" }
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    let results = try diagnose().1
+    #expect(results.map(\.outcome) == [.notTested, .notTested, .notTested])
+    #expect(results.allSatisfy { $0.reason.contains("hv1") })
+    #expect(tested.isEmpty)
+    bench.changeDomain("lxb001") { $0.metadata?.pendingSnapshotRestore = nil }
+    bench.cluster.removeFaults()
+    #expect(try diagnose().1.map(\.outcome) == [.passed, .passed, .passed])
+  }
 }

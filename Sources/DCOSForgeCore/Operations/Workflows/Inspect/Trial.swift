@@ -38,12 +38,24 @@ package struct Trial: Sendable {
     if let error = health.obstacle { return error.summary }
     if spec.imported != nil {
       let masters = await connections.closing { await connections.describe(spec.nodes(.master)) }
-      if masters.values.contains(where: { (try? $0.get())?.about.claim.isEmpty == true }) {
+      let claims = masters.values.compactMap { try? $0.get().about.claim }
+      if claims.contains("") {
         return "a trial changes the cluster, so run `dcosforge adopt` first"
       }
+      if claims.isEmpty { return "no master can say whether the cluster is adopted" }
     }
-    let domains = try? await context.hypervisors.domains()
-    for (_, metadata) in ClusterIdentity(spec).owned(among: domains ?? [])
+    let answers = await context.hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
+      try await hypervisor.domains(as: name)
+    }
+    var domains: [DomainRecord] = []
+    for (name, answer) in answers.sorted(by: { $0.key < $1.key }) {
+      guard let found = try? answer.get() else {
+        let host = name.isEmpty ? "the hypervisor" : "hypervisor \(name)"
+        return "\(host) cannot be asked whether a restore or reimage is pending"
+      }
+      domains += found
+    }
+    for (_, metadata) in ClusterIdentity(spec).owned(among: domains)
     where metadata.pendingSnapshotRestore != nil || metadata.isReimaging {
       let work = metadata.isReimaging ? "reimage" : "restore"
       return "a \(work) is pending on \(metadata.node)"
