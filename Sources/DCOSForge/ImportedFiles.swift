@@ -6,6 +6,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeState
 import FoundationEssentials
+import Glibc
 import SystemPackage
 
 /// Reads and writes the files that `import` produces: the cluster file and the `genconf/`
@@ -65,10 +66,11 @@ struct ImportedFiles {
 
   /// Merges a new import into the files of an earlier one.
   ///
-  /// Returns nil if the earlier files describe a different cluster.
+  /// Returns nil if the earlier files describe a different cluster. Throws if the record of the
+  /// earlier import is unreadable, because the operator's edits would then be replaced.
   func merging(
     _ cluster: ImportedCluster, into earlier: Earlier, options: OperatorLogin
-  ) -> Reimport? {
+  ) throws(ForgeError) -> Reimport? {
     let masters = Set(earlier.spec.nodes(.master).map(\.address))
     let ids = [cluster.file.imported.clusterID, earlier.spec.imported?.clusterID ?? ""]
     let isIDUnknown = ids.contains("") || ids.contains(ImportedSpec.unknownID)
@@ -82,13 +84,26 @@ struct ImportedFiles {
     if cluster.file.imported.login.port == nil { options.port = nil }
     return Reimport(
       cluster, into: earlier.spec, file: earlier.bytes, genconf: earlier.genconf,
-      base: Self.base(of: earlier.spec), options: options
+      base: try Self.base(of: earlier.spec), options: options
     ) { read($0).cluster }
   }
 
-  static func base(of spec: ClusterSpec) -> String? {
-    (try? Copy.contents(of: "\(spec.dcos.genconf)/\(baseName)")).map {
-      String(decoding: $0, as: UTF8.self)
+  /// Returns the DC/OS configuration that the last import found, or nil if there is no such record.
+  ///
+  /// Throws a `refused` error if the record may exist, but cannot be read.
+  static func base(of spec: ClusterSpec) throws(ForgeError) -> String? {
+    let path = "\(spec.dcos.genconf)/\(baseName)"
+    if unsafe access(path, F_OK) != 0, errno == ENOENT { return nil }
+    do {
+      return String(decoding: try Copy.contents(of: path), as: UTF8.self)
+    } catch {
+      throw ForgeError(
+        .refused, "the record of the last import cannot be read", on: path,
+        observed: error.observed,
+        next: [
+          .external(.provideFile, "make it readable"),
+          .external(.changeArguments, "import into an empty directory"),
+        ])
     }
   }
 

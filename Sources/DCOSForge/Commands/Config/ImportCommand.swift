@@ -95,7 +95,7 @@ struct ImportCommand: AsyncParsableCommand {
     }
     var cluster = try await inspect(inventories.flatMap(\.hosts), earlier: earlier?.spec)
     cluster.warnings = inventories.flatMap(\.warnings) + variableWarnings + cluster.warnings
-    let update = earlier.flatMap { files.merging(cluster, into: $0, options: login) }
+    let update = try earlier.flatMap { try files.merging(cluster, into: $0, options: login) }
     if let update {
       cluster.warnings += update.warnings
       try show(update)

@@ -66,11 +66,7 @@ struct AdoptCommand: AsyncParsableCommand {
   }
 
   private func importer(_ session: Session, _ context: ForgeContext) -> AdoptImported {
-    var reader = AdoptImported(
-      session.spec, keys: session.keys, genconf: try? GenconfDirectory.filled(for: session.spec),
-      context: context)
-    reader.base = ImportedFiles.base(of: session.spec)
-    return reader
+    AdoptImported(readingFilesOf: session.spec, keys: session.keys, context: context)
   }
 
   private func adoptImported(_ session: Session) async throws -> ExitStatus {
@@ -115,5 +111,19 @@ struct AdoptCommand: AsyncParsableCommand {
     }
     let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
     return try await adopt.run(prepared, delegate: delegate).status
+  }
+}
+
+extension AdoptImported {
+  /// Creates the command with the cluster's `genconf/` and the record of its last import.
+  init(readingFilesOf spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
+    let genconf = Result { () throws(ForgeError) in try GenconfDirectory.filled(for: spec) }
+    self.init(spec, keys: keys, genconf: try? genconf.get(), context: context)
+    do throws(ForgeError) {
+      base = try ImportedFiles.base(of: spec)
+      if base != nil { _ = try genconf.get() }
+    } catch {
+      unreadableImport = error
+    }
   }
 }

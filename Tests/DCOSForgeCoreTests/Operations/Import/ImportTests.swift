@@ -1,8 +1,10 @@
 import ForgeDCOS
 import ForgeEvents
 import ForgeGenconf
+import Foundation
 import Testing
 
+@testable import DCOSForge
 @testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeConfiguration
@@ -18,6 +20,7 @@ import Testing
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
+@testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
@@ -438,5 +441,72 @@ import Testing
       }.value
     }
     #expect(error?.summary == "has changed since the import" && error?.observed == Self.drift)
+  }
+
+  /// Writes the files of an import, and returns its cluster.
+  private func writeImport(to scratch: Scratch) throws -> ClusterSpec {
+    let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
+    _ = try files.write(try imported(), update: nil, earlier: nil)
+    return try #require(files.earlier()).spec
+  }
+
+  /// Replaces a file with a directory, which not even root can read as a file.
+  private func makeUnreadable(_ path: String) throws {
+    try FileManager.default.removeItem(atPath: path)
+    try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: false)
+  }
+
+  private func nodesToAdopt(readingFilesOf spec: ClusterSpec) throws -> [NodeName] {
+    try Simulation.run(on: cluster) { cluster in
+      try await AdoptImported(readingFilesOf: spec, keys: keys, context: cluster.context(of: spec))
+        .prepare().nodes
+    }.value
+  }
+
+  @Test(arguments: ["cluster.yaml", ".imported"])
+  func firstAdoptIsRefusedIfItCannotCompareTheClusterWithTheImport(file: String) throws {
+    let scratch = try Scratch()
+    let spec = try writeImport(to: scratch)
+    introduceDrift()
+    try makeUnreadable(scratch.file("genconf/\(file)"))
+    let error = #expect(throws: ForgeError.self) { try nodesToAdopt(readingFilesOf: spec) }
+    #expect(error?.category == .refused)
+    #expect(error?.observed.contains("genconf/\(file)") == true)
+    try FileManager.default.removeItem(atPath: scratch.file("genconf/.imported"))
+    #expect(try !nodesToAdopt(readingFilesOf: spec).isEmpty)
+  }
+
+  @Test func laterAdoptNeedsNoReadableGenconf() throws {
+    let scratch = try Scratch()
+    let spec = try writeImport(to: scratch)
+    try adopt(spec)
+    try makeUnreadable(scratch.file("genconf/cluster.yaml"))
+    #expect(try nodesToAdopt(readingFilesOf: spec).isEmpty)
+  }
+
+  @Test func secondImportIsRefusedIfItCannotTellTheOperatorsEditsFromTheFirstImport() throws {
+    let scratch = try Scratch()
+    _ = try writeImport(to: scratch)
+    try makeUnreadable(scratch.file("genconf/.imported"))
+    let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
+    let (found, earlier) = (try imported(), try #require(files.earlier()))
+    let error = #expect(throws: ForgeError.self) {
+      _ = try files.merging(found, into: earlier, options: OperatorLogin())
+    }
+    #expect(error?.category == .refused)
+  }
+
+  @Test func noTrialIsRunUnlessAMasterConfirmsTheAdoption() throws {
+    let wanted = try wanted()
+    let health = try status(wanted)
+    for master in wanted.spec.nodes(.master) {
+      cluster.powerOff(try #require(cluster.state.name(at: master.address)))
+    }
+    let results = try Simulation.run(on: cluster) { cluster in
+      try await Trial(
+        wanted.spec, keys: keys, context: cluster.context(of: wanted.spec), redaction: Redaction()
+      ).run(given: health)
+    }.value
+    #expect(results.first?.reason.contains("adopted") == true)
   }
 }

@@ -19,6 +19,8 @@ package struct AdoptImported: Sendable {
   private let genconf: GenconfFiles?
   /// This is the text of the DC/OS configuration that the last `import` found on the cluster.
   package var base: String?
+  /// The reason why the cluster cannot be compared with the last import, although there was one.
+  package var unreadableImport: ForgeError?
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
@@ -85,12 +87,24 @@ package struct AdoptImported: Sendable {
     return Prepared(plan: Plan(steps: steps), records: records)
   }
 
-  /// Throws if the DC/OS configuration on most masters has changed since the import.
+  /// Throws if the DC/OS configuration on most masters has changed since the import, or if the
+  /// files that would show it cannot be read.
   ///
   /// If `adopt` recorded the changed configuration, `up` would mistake the difference for an edit
   /// of `genconf/`, and would undo the change.
   private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
-    guard let base, let genconf, !masters.contains(where: \.about.hasRecord) else { return }
+    guard !masters.contains(where: \.about.hasRecord) else { return }
+    if let error = unreadableImport {
+      throw ForgeError(
+        .refused, "cannot be checked for changes since the import", on: spec.name,
+        observed: [error.subject, error.summary, error.observed].filter { !$0.isEmpty }
+          .joined(separator: ": "),
+        next: [
+          .external(.provideFile, "make the files in \(spec.dcos.genconf) complete and readable"),
+          .external(.changeArguments, "import the cluster again, into an empty directory"),
+        ], disposition: .final)
+    }
+    guard let base, let genconf else { return }
     let files = GenerationInputs(spec.dcos.version, installer: nil, genconf)
     let changed = masters.map { NodeDrift.changes(on: $0.active, since: base, missingFrom: files) }
       .filter { !$0.isEmpty }
