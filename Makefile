@@ -15,8 +15,8 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 # The suites that try more with more DCOSFORGE_SEEDS.
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
-SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Tests
-SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|UnfinishedWipe|Verdict.*)Tests
+SWEEPS := $(SWEEPS)|[.](DriveFailure|RandomOperator|Rebuild|SimulatedReport|Snapshot)Tests
+SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Undo|UnfinishedWipe|Verdict.*)Tests
 # The tests of long tables that every change must pass in full, and that `swift test` samples.
 TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|VerdictInvariant)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
@@ -107,7 +107,7 @@ test-mutants: ## mutation tests (MUTANTS="a b": only those)
 test-seeds: ## 20 seeds of each random simulation, and whole tables; see also test-simulation
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) \
-		--filter 'KeepEveryInvariant|DeadEndTests/(random|regression)|$(TABLES)'
+		--filter 'KeepEveryInvariant|RandomOperatorTests|$(TABLES)'
 
 .PHONY: test-runner
 test-runner: ## the lab's runner, on a lab without VMs (root)

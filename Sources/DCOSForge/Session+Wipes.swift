@@ -5,25 +5,21 @@ import ForgePlanning
 import ForgePorts
 import ForgeState
 
-/// These methods warn about unfinished wipes, and let commands connect to the old VM that such a
-/// wipe has left running.
 extension Session {
-  /// Runs `body`, with warnings about unfinished wipes.
-  ///
-  /// Wipes that already exist are reported before the run, and any new ones are reported after it.
+  /// Runs `body`, with a warning before it of each unfinished wipe, and after it of each that has
+  /// changed.
   func reportingWipes<Value>(
     around command: String, _ body: (Session) async throws -> Value
   ) async throws -> Value {
-    // `wipe` needs no warning, because it is one of the two ways to resolve an unfinished wipe.
-    let shown = command == "wipe" ? [] : unfinishedWipes
+    // The plan of a `wipe` says which unfinished wipes it leaves alone.
+    let shown = command == "wipe" ? [] : await readWipes()?.wipes ?? []
     warn(of: shown)
     func finish() async {
-      guard let keys = try? current.keys,
-        !unfinishedWipes.isEmpty || command == "wipe" || hasOtherGenerations(than: keys),
-        let wipes = await readKeyFindings(listsPools: true)?.wipes
-      else { return }
-      try? stateDirectory.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
-      warn(of: wipes.filter { !shown.contains($0) })
+      guard let keys = try? current.keys else { return }
+      try? stateDirectory.writeKnownHosts(of: spec, keys: keys)
+      let hasReplaced = self.keys.hosts.contains { keys.hosts[$0]?.generation != $1.generation }
+      guard !shown.isEmpty || command == "wipe" || hasReplaced else { return }
+      warn(of: await readWipes()?.wipes.filter { !shown.contains($0) } ?? [])
     }
     do {
       let value = try await body(self)
@@ -35,53 +31,28 @@ extension Session {
     }
   }
 
-  /// Prints a warning for each unfinished wipe.
-  ///
-  /// Commands that only plan call this method.
-  func warnOfUnfinishedWipes() async { warn(of: await readKeyFindings()?.wipes ?? []) }
-
-  /// If a wipe of the node was started but has not removed the old VM yet, adds that VM's host key
-  /// to known_hosts.
-  func prepareKnownHosts(for node: NodeSpec) async {
-    guard keys.hosts[node.name]?.generation ?? 1 > 1, let endpoint = keys.endpoint(node, spec.ssh),
-      let shell = try? context(identity: user).shell
-    else { return }
-    // Look in libvirt for an unfinished wipe only if the node cannot be reached with its current
-    // host key.
-    if let connection = try? await shell.connect(to: endpoint, timeout: .seconds(3)) {
-      return await connection.close()
-    }
-    guard let wipes = await readKeyFindings()?.wipes,
-      wipes.contains(where: { $0.node == node.name })
-    else { return }
-    warn(of: wipes.filter { $0.node == node.name })
-    try? stateDirectory.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
-  }
+  /// Prints a warning for each unfinished wipe, for a command that only plans.
+  func warnOfUnfinishedWipes() async { warn(of: await readWipes()?.wipes ?? []) }
 
   func checkingKeys(of shell: any RemoteShell) -> KeyCheckingShell {
-    KeyCheckingShell(
-      shell, keys: keys, reachesOldVMs: !isPlanning,
-      report: { if warnsOfWipes { warn(of: [$0]) } },
-      lookUp: { await readKeyFindings() ?? .init() })
+    KeyCheckingShell(shell) {
+      guard let (ownership, wipes) = await readWipes() else { return [:] }
+      let oldVMs = Set(ownership.vms.map(\.metadata).filter(\.isPendingReplacement).map(\.node))
+      return ownership.inaccessibleNodes.merging(
+        wipes.filter { oldVMs.contains($0.node) }.map { ($0.node, $0.error) }
+      ) { $1 }
+    }
   }
 
-  private func hasOtherGenerations(than other: ClusterKeys) -> Bool {
-    keys.hosts.contains { other.hosts[$0.key]?.generation != $0.value.generation }
-  }
-
-  /// Finds the unfinished wipes and the nodes for which the state directory has no valid key.
-  ///
-  /// Returns nil if libvirt cannot be queried.
-  private func readKeyFindings(listsPools: Bool = false) async -> KeyCheckingShell.Findings? {
-    guard let keys = try? current.keys, let context = try? context(),
+  /// Returns the cluster's VMs and unfinished wipes, or nil if libvirt cannot be queried.
+  private func readWipes() async -> (ownership: ClusterOwnership, wipes: [UnfinishedWipe])? {
+    guard spec.imported == nil, let session = try? current,
+      let context = try? context(identity: session.user),
       let domains = try? await context.hypervisors.domains()
     else { return nil }
-    let ownership = ClusterOwnership(spec, keys: keys, domains: domains)
-    var findings = KeyCheckingShell.Findings()
-    findings.inaccessibleNodes = ownership.inaccessibleNodes
-    findings.wipes = await UnfinishedWipe.read(
-      spec, keys: keys, vms: ownership.vms, context: context, listsPools: listsPools)
-    return findings
+    let ownership = ClusterOwnership(spec, keys: session.keys, domains: domains)
+    let kept = await KeptData.read(spec, keys: session.keys, vms: ownership.vms, context: context)
+    return (ownership, kept.wipes)
   }
 
   private func warn(of wipes: [UnfinishedWipe]) {

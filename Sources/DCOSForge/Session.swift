@@ -31,15 +31,6 @@ struct Session {
   ///
   /// The run avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
-  /// This is true if the command creates a plan.
-  ///
-  /// Its SSH connections then do not fall back to the host key of a node's old VM, which may still
-  /// be running after an unfinished wipe.
-  var isPlanning = false
-  /// A command sets this to false if its own output already reports unfinished wipes.
-  var warnsOfWipes = true
-  /// These wipes were unfinished when the run started.
-  private(set) var unfinishedWipes: [UnfinishedWipe] = []
 
   /// Returns a copy of the session with the keys reloaded from the state directory, because a run
   /// may have replaced them.
@@ -87,8 +78,6 @@ struct Session {
     for command: String, _ policy: LeasePolicy
   ) async throws(ForgeError) -> Session {
     let ownership = try await checkOwnership(for: command)
-    let wipes = await UnfinishedWipe.read(
-      spec, keys: keys, vms: ownership.vms, context: try context())
     do throws(ForgeError) {
       try await recordHypervisors()
       let session = try current
@@ -97,15 +86,13 @@ struct Session {
       let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
         .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
       _ = try session.stateDirectory.keys(
-        for: spec, sparing: spared, oldHostKeys: wipes.oldHostKeys)
+        for: spec, sparing: spared)
     } catch {
       // Commands that free disk space install no SSH key on any node, so they can continue if the
       // workstation's disk is too full to save keys.
       guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
     }
-    var session = try current.withMissingKeys(ownership)
-    session.unfinishedWipes = wipes
-    return session
+    return try current.withMissingKeys(ownership)
   }
 
   /// Checks that the VMs belong to this cluster.
@@ -129,7 +116,6 @@ struct Session {
 
   func withMissingKeys(_ ownership: ClusterOwnership) -> Session {
     var session = self
-    session.isPlanning = true
     session.keys.missing = ownership.with(session.keys).inaccessibleNodes
       .merging(session.keys.missing.filter { spec.node($0.key)?.existing != nil }) { $1 }
     return session

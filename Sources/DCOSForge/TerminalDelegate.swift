@@ -38,22 +38,21 @@ struct TerminalDelegate: RunDelegate {
     return .confirmedAtPrompt
   }
 
-  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+  func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try session.stateDirectory.save(userKey: session.user)
-    let before = try session.current.keys
+    return try session.stateDirectory.nextKeys(
+      for: session.spec, past: generations, sparing: Set(session.keys.missing.keys))
+  }
+
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) {
     try session.stateDirectory.advanceGenerations(past: generations)
-    // Until the wipe has removed the old VMs, `ssh` must accept their host keys as well as the new
-    // ones.
-    let old = before.hosts.filter { generations[$0.key] != nil }.mapValues(\.key.publicBytes)
-    return try session.stateDirectory.keys(
-      for: session.spec, sparing: Set(session.keys.missing.keys),
-      oldHostKeys: old.merging(session.unfinishedWipes.oldHostKeys) { $1 }
-    ).all
   }
 
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try session.stateDirectory.restore(generations: generations)
-    return try session.current.keys
+    let keys = try session.current.keys
+    try session.stateDirectory.writeKnownHosts(of: session.spec, keys: keys)
+    return keys
   }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport {

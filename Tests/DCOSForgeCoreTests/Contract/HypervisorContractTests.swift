@@ -99,6 +99,7 @@ import Testing
         let contents = try #require(try await world.hypervisor.poolContents(uuid: wanted.uuid))
         #expect(contents.available.bytes > 0)
         #expect(contents.volumes == ["seed.iso"])
+        #expect(try await world.hypervisor.knownVolumes(uuid: wanted.uuid) == ["seed.iso"])
         try await world.hypervisor.createVolume(HypervisorWorld.disk, in: wanted.name)
         await expectRefusal {
           try await world.hypervisor.removePool(uuid: wanted.uuid) { $0 == "disk.qcow2" }
@@ -110,6 +111,7 @@ import Testing
         try await world.hypervisor.startPool(uuid: wanted.uuid)
         #expect(try await !world.hypervisor.pools().contains { $0.uuid == wanted.uuid })
         #expect(try await world.hypervisor.poolContents(uuid: wanted.uuid) == nil)
+        #expect(try await world.hypervisor.knownVolumes(uuid: wanted.uuid) == [])
       }
     }
   }

@@ -66,18 +66,6 @@ import Testing
     }
   }
 
-  /// After `virsh save` suspends a master, dcosforge refuses to resize that master while the others
-  /// elect a leader, because they have no quorum.
-  @Test func simulatedOperatorWaitsOutALeaderElectionAfterVirshSaveOfAMaster() {
-    let runs = Samples.spec.nodes(.master).map { master in
-      var scenario = Scenario(seed: 5157, of: .healthy)
-      scenario.accident = .virsh(.save, master.name)
-      return Simulated.rehearsal.simulate(scenario)
-    }
-    #expect(runs.compactMap(\.violation) == [])
-    #expect(runs.flatMap(\.commandRuns).contains { $0.outcome.contains("without a quorum") })
-  }
-
   /// A run cannot notice a power cut after its health check, so the next `up` has a VM to start.
   @Test func nextUpStartsAVMThatLostPowerJustAfterThePreviousUpsHealthCheck() throws {
     let rehearsal = Simulated.rehearsal

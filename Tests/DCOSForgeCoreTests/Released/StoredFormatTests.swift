@@ -264,10 +264,7 @@ private struct StoredCluster: Sendable {
     }
     let before = stored.volumes
     let report = try stored.run { wanted, context in
-      let delegate = UnattendedDelegate(commitNextGenerations: { (generations) throws(ForgeError) in
-        try stored.directory.advanceGenerations(past: generations)
-        return try stored.directory.keys(for: wanted.spec).all
-      })
+      let delegate = UnattendedDelegate(ring: StoredKeys(stored.directory, wanted.spec))
       let request = Request(.wipe([wanted.spec.nodes[2].name], .cluster(until: .health)))
       return try await Workflow(request, wanted, context: context).run(delegate: delegate)
     }

@@ -90,7 +90,6 @@ struct SSHCommand: AsyncParsableCommand {
       return
     }
     let only = try await selection.node(named: node, of: session, for: "ssh")
-    await session.prepareKnownHosts(for: only)
     let line = command.isEmpty ? nil : try ShellCommand.commandLine(command)
     let words = client.arguments(for: only, command: line)
     try ExternalProgram.exec(words)

@@ -68,7 +68,6 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     let watchInterval = try watchInterval()
     var session = try place.open()
-    session.warnsOfWipes = false
     while try await report(on: session, every: watchInterval) { session = try session.current }
   }
 

@@ -19,7 +19,7 @@ struct DisksListCommand: AsyncParsableCommand {
 
   static func show(_ session: Session, as output: OutputFormat) async throws {
     let (disks, layers) = try await KeptDisks(session.spec, context: try session.context())
-      .list { Console.standard.printNote($0) }
+      .list(keys: session.keys) { Console.standard.printNote($0) }
     switch output {
     case .text:
       let text = KeptDiskText(cluster: session.spec.name, disks, layers: layers)

@@ -33,8 +33,6 @@ struct PlanCommand: AsyncParsableCommand {
     _ session: Session, _ layers: LayerOptions, _ risk: RiskOptions, _ extent: ExtentOptions,
     as output: OutputFormat
   ) async throws {
-    var session = session
-    session.isPlanning = true
     try await session.checkBuiltInCluster()
     Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
     let request = risk.request(try await extent.extent(of: session), layers)

@@ -63,6 +63,13 @@ extension LibvirtHypervisor {
     }
   }
 
+  package func knownVolumes(uuid: String) async throws(ForgeError) -> [String] {
+    try await perform("list the storage pool", on: "storage pool \(uuid)") { connection in
+      guard let pool = try connection.pool(uuid: uuid), try pool.isActive() else { return [] }
+      return try pool.volumeNames()
+    }
+  }
+
   private static func contents(
     of pool: borrowing PoolHandle
   ) throws(LibvirtError) -> PoolContents? {

@@ -42,6 +42,10 @@ package protocol Hypervisor: LeaseStore {
   ///
   /// Returns nil if the pool does not exist or is not active.
   func poolContents(uuid: String) async throws(ForgeError) -> PoolContents?
+  /// Returns the names of the volumes that libvirt knows in the pool, without rescanning it.
+  ///
+  /// The list is empty if the pool does not exist or is not active.
+  func knownVolumes(uuid: String) async throws(ForgeError) -> [String]
   /// Reads the directory of a pool that is not defined, and downloads the volumes that `select`
   /// picks from the listing.
   ///

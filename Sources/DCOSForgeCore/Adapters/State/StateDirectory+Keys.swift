@@ -7,19 +7,39 @@ extension StateDirectory {
   /// Returns the cluster's keys, and creates and saves any that are missing.
   ///
   /// The nodes in `sparing` may already have keys, so no new host key is saved for them, and no new
-  /// user key is saved unless `sparing` is empty. `oldHostKeys` contains the keys of VMs that a
-  /// wipe has not removed yet, which are also written to known_hosts.
+  /// user key is saved unless `sparing` is empty.
   package func keys(
-    for spec: ClusterSpec, sparing: Set<NodeName> = [], oldHostKeys: [NodeName: [UInt8]] = [:]
+    for spec: ClusterSpec, sparing: Set<NodeName> = []
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     try make()
     let keys = try keys(for: spec) { node in node.map { !sparing.contains($0) } ?? sparing.isEmpty }
-    try writeKnownHosts(of: spec, keys: keys.all, oldHostKeys: oldHostKeys)
+    try writeKnownHosts(of: spec, keys: keys.all)
+    return keys
+  }
+
+  /// Returns the keys that the cluster will have once each node has gone past its generation in
+  /// `current`, and saves the new host keys.
+  ///
+  /// No generation changes. known_hosts accepts both keys of each node, because the run may end
+  /// with either VM.
+  package func nextKeys(
+    for spec: ClusterSpec, past current: [NodeName: Int], sparing: Set<NodeName> = []
+  ) throws(ForgeError) -> ClusterKeys {
+    let present = try keys(for: spec, sparing: sparing).all
+    var keys = present
+    for (node, generation) in current {
+      let (next, key) = try nextGeneration(of: node, past: generation)
+      keys.hosts[node] = ClusterKeys.Host(key, generation: next)
+      keys.missing[node] = nil
+      keys.faults[node] = nil
+    }
+    let old = present.hosts.filter { current[$0.key] != nil && present.missing[$0.key] == nil }
+    try writeKnownHosts(of: spec, keys: keys, oldHostKeys: old.mapValues(\.key.publicBytes))
     return keys
   }
 
   package func writeKnownHosts(
-    of spec: ClusterSpec, keys: ClusterKeys, oldHostKeys: [NodeName: [UInt8]]
+    of spec: ClusterSpec, keys: ClusterKeys, oldHostKeys: [NodeName: [UInt8]] = [:]
   ) throws(ForgeError) {
     var known = ""
     for node in spec.nodes where node.existing?.login == nil && keys.missing[node.name] == nil {
@@ -87,11 +107,7 @@ extension StateDirectory {
         if let kept { kept } else {
           try missing(hostKeyPath(node.name, generation), of: node.name)
         }
-      all.hosts[node.name] = ClusterKeys.Host(
-        key: .init(
-          privateText: pair.privateKeyFile, publicLine: pair.publicLine,
-          publicBytes: pair.publicKey),
-        generation: generation)
+      all.hosts[node.name] = ClusterKeys.Host(pair, generation: generation)
     }
     for node in spec.nodes
     where node.existing?.login == nil && !unsaved.isDisjoint(with: [nil, node.name]) {
@@ -144,20 +160,25 @@ extension StateDirectory {
     try applyCommittedGenerations()
     var lines: [String] = []
     for (node, generation) in standing.sorted(by: { $0.key < $1.key }) {
-      let next = max(try self.generation(of: node), generation) + 1
-      guard VMMetadata.generations.contains(next) else {
-        throw ForgeError(
-          .refused, "has reached the maximum number of reimages", on: node.description,
-          observed: "generation \(next - 1)",
-          next: [.edit("give the node another name")],
-          disposition: .final)
-      }
-      try removeCorruptKey(at: hostKeyPath(node, next))
-      _ = try KeyPair.stored(at: hostKeyPath(node, next), comment: node.description)
-      lines.append("\(node) \(next)\n")
+      lines.append("\(node) \(try nextGeneration(of: node, past: generation).number)\n")
     }
     try PrivateFile.write(lines.joined().utf8, to: commitPath)
     try applyCommittedGenerations()
+  }
+
+  /// Returns the node's next generation, and its host key, which is saved if it is new.
+  private func nextGeneration(of node: NodeName, past generation: Int) throws(ForgeError)
+    -> (number: Int, key: KeyPair)
+  {
+    let next = max(try self.generation(of: node), generation) + 1
+    guard VMMetadata.generations.contains(next) else {
+      throw ForgeError(
+        .refused, "has reached the maximum number of reimages", on: node.description,
+        observed: "generation \(next - 1)", next: [.edit("give the node another name")],
+        disposition: .final)
+    }
+    try removeCorruptKey(at: hostKeyPath(node, next))
+    return (next, try KeyPair.stored(at: hostKeyPath(node, next), comment: node.description))
   }
 
   /// Copies the generations (wipe counters) from the commit file, which records a wipe of several
@@ -270,4 +291,13 @@ extension StateDirectory {
     "\(generationsPath)/\(node).generation"
   }
   private var commitPath: String { generationsPath + "/decided" }
+}
+
+extension ClusterKeys.Host {
+  fileprivate init(_ pair: KeyPair, generation: Int) {
+    self.init(
+      key: .init(
+        privateText: pair.privateKeyFile, publicLine: pair.publicLine, publicBytes: pair.publicKey),
+      generation: generation)
+  }
 }

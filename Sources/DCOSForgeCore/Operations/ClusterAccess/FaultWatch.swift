@@ -19,6 +19,8 @@ package struct FaultWatch {
   /// Waiting for a component is abandoned only after its second error, because the first may come
   /// from a start that preceded a repair.
   private var failedOnce: Set<HealthCause> = []
+  /// The nodes that lacked DC/OS or their VM at the last check.
+  private var absent: Set<NodeName> = []
 
   private static let interval = Duration.seconds(30)
   /// Each check reads the journals of at most this many components, which bounds its cost while
@@ -46,9 +48,10 @@ package struct FaultWatch {
   /// shows a fault that waiting cannot fix.
   ///
   /// That error has the category `timeout`, so that the exit code is the same as if the wait had
-  /// run out.
+  /// run out. A run that installs no further node passes its `health`, and then does not wait for a
+  /// node that lacks DC/OS.
   package mutating func pending<Value>(
-    _ status: String, _ timeout: ForgeError, failing: [HealthCause]
+    _ status: String, _ timeout: ForgeError, failing: [HealthCause], in health: ClusterHealth? = nil
   ) async -> PollResult<Value> {
     if timeout.code != lastCode { lastCode = nil }
     let since = lastCheck
@@ -60,6 +63,20 @@ package struct FaultWatch {
       let fault = KnownFaults.named(code.rawValue)
     {
       return .failed(Self.error(fault, on: timeout.subject, observed: timeout.observed))
+    }
+    let earlier = absent
+    absent = Set(
+      failing.filter {
+        health?[$0]?.codes.contains { [.notInstalled, .leftovers, .machineGone].contains($0) }
+          == true
+      }
+      .map(\.node))
+    if let node = absent.intersection(earlier).min() {
+      return .failed(
+        ForgeError(
+          .timeout, "stopped waiting: DC/OS is not installed", on: "\(node)",
+          observed: timeout.observed, next: [.run("up", to: "install it")], disposition: .final,
+          code: .notInstalled))
     }
     let suspects = failing.filter { [.exhibitor, .mesosAgent].contains($0.component) }
     for suspect in suspects.prefix(Self.journalsPerCheck) {

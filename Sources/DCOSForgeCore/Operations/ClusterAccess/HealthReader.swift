@@ -164,9 +164,11 @@ package struct HealthReader: Sendable {
     health.survival = tolerance
     health.sampling = paths.sampling
     if let keys, let ownership, errors.isEmpty {
-      health.unfinishedWipes = await UnfinishedWipe.read(
-        spec, keys: keys, vms: ownership.vms, context: context
-      ).map(\.error)
+      let kept = await KeptData.read(
+        spec, keys: keys, vms: ownership.vms, context: context, connections: connections,
+        silent: Set(observations.filter { (try? $0.value.reading.get()) == nil }.keys))
+      health.unfinishedWipes = kept.wipes.map(\.error)
+      health.keptVolumes = kept.notes
     }
     guard let ownership, !health.isHealthy else { return health }
     health.obstacle = ownership.obstacle

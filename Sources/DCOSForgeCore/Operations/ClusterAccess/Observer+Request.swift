@@ -1,7 +1,7 @@
 package import ForgeEngine
 import ForgeHealth
 package import ForgeModel
-package import ForgeNodeProtocol
+import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
 import ForgeSupport
@@ -48,7 +48,12 @@ extension Observer {
     case .deleteDisks:
       observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
     }
-    if [.wipe, .disks, .destroy].contains(blueprint.request.command) {
+    if case .undoWipe(let nodes) = blueprint.request.action {
+      // A refusal may concern a node that has to return together with those that are named.
+      await addNewVMs(of: Set(nodes + observed.keptDisks.map(\.node)), to: &observed)
+    } else if [.wipe, .disks, .destroy].contains(blueprint.request.command)
+      || !blueprint.replacement.nodes.isEmpty
+    {
       await addVolumes(to: &observed)
     }
     return observed
@@ -136,19 +141,22 @@ extension Observer {
   }
 
   /// Returns the agents' persistent volumes that are missing from the ZooKeeper data of at least
-  /// one of `masters`.
-  package func volumes(unknownTo masters: [NodeName]) async -> Set<PersistentVolume> {
-    let volumes = await survey().volumes
-    guard !volumes.isEmpty else { return [] }
-    let task = NodeTask.repairZooKeeper(.listUnknown(volumes: volumes.map(\.id).sorted()))
+  /// one of `masters`, and the agents that cannot be asked for theirs.
+  ///
+  /// A master that cannot be asked may lack any of them.
+  package func volumes(unknownTo masters: [NodeName]) async -> AgentSurvey {
+    var survey = await survey()
+    guard !survey.volumes.isEmpty else { return survey }
+    let task = NodeTask.repairZooKeeper(.listUnknown(volumes: survey.volumes.map(\.id).sorted()))
     let answers = await connections.onEach(masters.compactMap(spec.node)) {
       (master) async throws(ForgeError) in
       try SystemVolumes(
         try await connections.run(task, on: master, timeout: spec.limits.transfer), on: master.name
       ).ids
     }
-    let unknown = Set(answers.values.flatMap { (try? $0.get()) ?? [] })
-    return volumes.filter { unknown.contains($0.id.shortened(to: 255).escaped) }
+    guard let unknown = try? Set(answers.values.flatMap { try $0.get() }) else { return survey }
+    survey.volumes = survey.volumes.filter { unknown.contains($0.id.shortened(to: 255).escaped) }
+    return survey
   }
 
   /// Collects the agents' persistent volumes and tasks from both the agents and a master.

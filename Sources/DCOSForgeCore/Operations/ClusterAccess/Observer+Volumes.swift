@@ -7,12 +7,39 @@ extension Observer {
   /// may be down.
   private static let volumeLoginTimeout = Duration.seconds(5)
 
+  /// Adds to `observed` whether the nodes' running VMs have DC/OS, and their persistent volumes.
+  ///
+  /// Mesos is not asked, because it may still list the agent that such a VM has replaced.
+  func addNewVMs(of nodes: Set<NodeName>, to observed: inout ObservedCluster) async {
+    let spec = blueprint.wanted.spec
+    let running = blueprint.identity.owned(among: observed.domains).filter { record, metadata in
+      nodes.contains(metadata.node) && record.state == .running && !metadata.hasNeverJoined
+    }
+    let unfinished = Set(
+      running.map(\.metadata).filter { $0.pending.contains(.installation) }.map(\.node))
+    let asked = running.compactMap { spec.node($0.metadata.node) }
+      .filter { $0.role.isAgent || unfinished.contains($0.name) }
+    let mesos = MesosClient(spec, connections: connections)
+    let answers = await connections.onEach(asked) { (node) async throws(ForgeError) in
+      _ = try await connections.connection(to: node, timeout: Self.volumeLoginTimeout)
+      return (
+        facts: unfinished.contains(node.name) ? await readFacts(node) : nil,
+        agent: node.role.isAgent ? try? await mesos.state(of: node) : nil
+      )
+    }
+    for case (let node, .success(let answer)) in answers {
+      observed.nodes[node] = answer.facts
+      // An agent knows its volumes only once it has recovered them, and has an ID.
+      observed.agents[node] = answer.agent?.id.isEmpty == false ? answer.agent : nil
+    }
+  }
+
   /// Adds to `observed` the tasks and persistent volumes of the agents whose disks the request
-  /// erases.
+  /// erases or replaces.
   func addVolumes(to observed: inout ObservedCluster) async {
     let spec = blueprint.wanted.spec
     let request = blueprint.request
-    var nodes = blueprint.replacement.nodes.filter(request.erasesDisks).union(request.undoing)
+    var nodes = blueprint.replacement.nodes
     var keptDisks = observed.keptDisks.filter { request.erasesDisks(of: $0.node) }
     let vms = blueprint.identity.owned(among: observed.domains)
     if case .deleteDisks(let ids) = request.action {

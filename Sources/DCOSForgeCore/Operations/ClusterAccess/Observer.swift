@@ -33,13 +33,16 @@ package struct Observer: Sendable {
   /// Throws only if a hypervisor cannot be queried.
   func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
     let request = blueprint.request
-    let uninspected = request.extent.uninspected(of: blueprint.wanted.spec)
+    var uninspected = request.extent.uninspected(of: blueprint.wanted.spec)
     let forRemoval = request.command == .wipe || !blueprint.replacement.nodes.isEmpty
     // If the base image file is missing on the workstation, its virtual size is read from its copy
     // in the hypervisor's storage pool.
     let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
     var observed = try await observeHypervisors(
       awaitingShutdowns: awaitingShutdowns, forRemoval: readsFiles)
+    if case .wipe(let named, .cluster) = request.action {
+      uninspected.formUnion(observed.halfWipedAgents(blueprint).subtracting(named))
+    }
     observed.uninspected = uninspected
     let domains = blueprint.identity.candidates(among: observed.domains)
     var restarting: [NodeSpec] = []
@@ -244,7 +247,7 @@ package struct Observer: Sendable {
     return (quorum, quorum.order(mesosLeader: masters.first { "\($0.address)" == leader }?.name))
   }
 
-  private func readFacts(_ node: NodeSpec) async -> ObservedCluster.Node {
+  func readFacts(_ node: NodeSpec) async -> ObservedCluster.Node {
     do throws(ForgeError) {
       let result = try await connections.run(
         .facts(blueprint.factsRequest(node)), on: node,

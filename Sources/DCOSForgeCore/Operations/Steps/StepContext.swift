@@ -20,6 +20,7 @@ struct StepContext: Sendable {
   let mesos: MesosClient
   let machines: Provisioner
   let gate: LossGate
+  let commit: PendingCommit
   /// Describes the restore that recreates lost masters from a surviving master's data instead of
   /// from a backup.
   ///

@@ -16,6 +16,7 @@ package struct StepRunner: Sendable {
   private let mesos: MesosClient
   private let machines: Provisioner
   private let gate: LossGate
+  private let commit: PendingCommit
   private let rebuild: Locked<Restoration>
   private let agentGuard = Locked(SharedPoll())
   private let readyBuilders = Locked<Set<NodeName>>([])
@@ -29,8 +30,9 @@ package struct StepRunner: Sendable {
   /// `dcos_install.sh` that the bootstrap node serves, both as observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
-    hosts: [String: HostFacts], servedInstaller: SHA256Sum?
+    hosts: [String: HostFacts], servedInstaller: SHA256Sum?, commit: PendingCommit = PendingCommit()
   ) {
+    self.commit = commit
     let spec = blueprint.wanted.spec
     var context = context
     context.hypervisors = context.hypervisors.excluding(plan.unreachable)
@@ -67,9 +69,15 @@ package struct StepRunner: Sendable {
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
-      mesos: mesos, machines: machines, gate: gate, rebuild: rebuild, agentGuard: agentGuard,
+      mesos: mesos, machines: machines, gate: gate, commit: commit, rebuild: rebuild,
+      agentGuard: agentGuard,
       verdict: verdict)
     do throws(ForgeError) {
+      // A node without a VM has no `remove` step to take hold of it.
+      if [.layerBuilder, .preparedLayer, .machine, .markGone].contains(id.kind), let node = id.node
+      {
+        try await commit.takeHold(of: node, context)
+      }
       return try await step(for: planned).run(context)
     } catch {
       var error = error
@@ -122,8 +130,8 @@ package struct StepRunner: Sendable {
     case .pool: PoolStep(hypervisor: try hypervisor())
     case .baseImage: BaseImageStep(hypervisor: try hypervisor())
     case .quorumGuard: QuorumGuardStep(master: try node())
-    case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
-    case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
+    case .drain: DrainStep(agent: try node().name)
+    case .remove, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
       .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent, .recordMigration,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health, .trial,
       .layerBuilder, .preparedLayer, .markGone, .eraseDisks:
@@ -179,7 +187,8 @@ package struct StepRunner: Sendable {
     case .stageOverlay: try recoveryStep(for: planned, on: node)
     case .replan: ReplanStep(master: try node())
     case .saveSurvivor(let names): SaveSurvivorStep(survivors: names.compactMap(spec.node))
-    case .drain(let former): DrainStep(agent: try node().name, former: former)
+    case .remove(let former):
+      RemoveStep(node: try node(), disks: planned.erasedDisks, formerAgents: former)
     case .markGone(let former): MarkGoneStep(node: try node().name, agents: former)
     case .eraseDisks(let masters):
       EraseDisksStep(disks: planned.erasedDisks, masters: masters.compactMap(spec.node))

@@ -208,6 +208,10 @@ package enum DomainXML {
     if metadata.awaitsQuorumVerification { element.add("proved", "no") }
     if let snapshot = metadata.pendingSnapshotRestore { element.add("awaits-snapshot", snapshot) }
     if let id = metadata.agentID { element.add("agent-id", id) }
+    if let disk = metadata.replacedDisk { element.add("replaces", disk) }
+    if let owners = metadata.volumeOwners {
+      element.add("volumes-of", owners.joined(separator: " "))
+    }
     return element
   }
 
@@ -237,6 +241,8 @@ package enum DomainXML {
     metadata.awaitsQuorumVerification = root["proved"] == "no"
     metadata.pendingSnapshotRestore = root["awaits-snapshot"]
     metadata.agentID = root["agent-id"].flatMap { VMMetadata.isAgentID($0) ? $0 : nil }
+    metadata.replacedDisk = root["replaces"]
+    metadata.volumeOwners = root["volumes-of"]?.split(separator: " ").map(String.init)
     let keys = root.first(localName: "authorized-keys")?.text ?? ""
     metadata.keyLabels = keys.split(separator: "\n").map(String.init)
     metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])

@@ -134,6 +134,8 @@ package final class Blueprint: Sendable {
     metadata.isFromFile = wanted.isFromFile
     metadata.clusterID = spec.id
     metadata.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
+    metadata.replacedDisk = replacement.disks[node.name]
+    if metadata.replacedDisk != nil { metadata.pending.insert(.blank) }
     return metadata
   }
 

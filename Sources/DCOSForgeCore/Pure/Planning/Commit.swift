@@ -3,8 +3,8 @@ import ForgeNodeProtocol
 
 /// A decision to wipe nodes, or to start or abandon a snapshot restore.
 ///
-/// It is recorded in the VMs' metadata before the first step, so that it survives an interrupted
-/// run.
+/// The first step that cannot simply be left undone records it in the VMs' metadata, so that it
+/// survives an interrupted run. A run that is stopped earlier leaves no trace of it.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
   /// A snapshot restore has started, so no VM may start until it has been reverted or the restore
@@ -12,18 +12,16 @@ package enum Commit: Hashable, Sendable {
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
-  /// Returns a VM's metadata with this wipe or snapshot restore decision recorded in it, or nil if
-  /// the decision does not concern that VM.
+  /// Returns a VM's metadata with the decision recorded in it, or nil if the decision does not
+  /// concern that VM.
   package func applied(to metadata: VMMetadata) -> VMMetadata? {
     var metadata = metadata
     switch self {
     case .wipe(let wipe):
-      guard wipe.generations[metadata.node] != nil else { return nil }
+      guard let states = wipe.states[metadata.node] else { return nil }
       metadata.cancelReplacement()
-      metadata.pending.insert(.replacement)
-      if wipe.mastersWithoutData.contains(metadata.node) { metadata.pending.insert(.uninstalled) }
-      if wipe.nodesWithoutDisk.contains(metadata.node) { metadata.pending.insert(.missingDisk) }
-      if wipe.isWipeCommand { metadata.pending.insert(.wiping) }
+      metadata.pending.formUnion(states)
+      metadata.volumeOwners = wipe.volumeOwners[metadata.node]
     case .restore(let snapshot): metadata.pendingSnapshotRestore = snapshot
     case .abandonRestore(let snapshot):
       guard metadata.pendingSnapshotRestore == snapshot else { return nil }
@@ -33,41 +31,35 @@ package enum Commit: Hashable, Sendable {
   }
 }
 
-/// The decision to wipe nodes by giving them new VMs, which is the only way to get a clean node
-/// because DC/OS has no uninstaller.
+/// The decision to give nodes new VMs, which is the only way to get a clean node because DC/OS has
+/// no uninstaller.
 ///
-/// The operator's consent is first recorded in the VMs' metadata. The wipe becomes binding when
-/// each node's generation (its wipe counter) is then incremented. After an interruption, any later
-/// run replaces a VM that has both the consent and an outdated generation, and keeps its disks.
+/// It takes hold of a node once that node's VM is powered off: it is recorded in the VM's metadata,
+/// and the node's generation is then incremented. Any later run goes on with the replacement of
+/// that node, and keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
-  /// This maps each node to the highest generation (wipe counter) among its VM and any disks left
-  /// by its removed VMs.
+  /// The highest generation among each node's VM and kept disks.
   ///
   /// A wipe continues from there, so that it never reuses existing disks.
   package private(set) var generations: [NodeName: Int] = [:]
-  /// These masters have no data that the wipe could lose.
+  /// The masters that have no data that the wipe could lose.
   package let mastersWithoutData: Set<NodeName>
-  fileprivate let nodesWithoutDisk: Set<NodeName>
-  fileprivate let isWipeCommand: Bool
+  fileprivate private(set) var states: [NodeName: Set<VMMetadata.PendingWork>] = [:]
+  fileprivate private(set) var volumeOwners: [NodeName: [String]] = [:]
 
-  /// Creates the decision for a requested wipe, and returns nil if the request has no wipe that
-  /// still needs to be recorded.
+  /// Creates the decision for a requested wipe, or returns nil if it has taken hold of all nodes.
   package init?(
     _ wanted: WantedCluster, _ request: Request, _ replacement: Replacement,
     _ observed: ObservedCluster
   ) {
-    guard !replacement.nodes.isEmpty, !replacement.isCommitted else { return nil }
+    let nodes = replacement.nodes.subtracting(replacement.committed)
+    guard !nodes.isEmpty else { return nil }
     let inventory = ClusterInventory(Blueprint(wanted, request, replacement), observed)
-    for name in replacement.nodes { generations[name] = wanted.keys.hosts[name]?.generation ?? 1 }
     let found =
       inventory.owned.map { ($0.metadata.node, $0.metadata.generation) }
       + inventory.keptDisks.map { ($0.node, $0.generation) }
-    generations.merge(found.filter { replacement.nodes.contains($0.0) }, uniquingKeysWith: max)
-    isWipeCommand = request.command == .wipe
-    nodesWithoutDisk = replacement.nodes.filter { name in
-      inventory.vm(of: name).map(inventory.storage(of:))?.system.presence == .missing
-    }
-    let empty = wanted.spec.nodes(.master).filter { master in
+    let masters = wanted.spec.nodes(.master)
+    let empty = masters.filter { master in
       let storage = inventory.storage(of: master)
       let isLost = storage.domain != .on && storage.hasLostMasterData
       return switch (inventory.transition(master), observed.nodes[master.name]) {
@@ -82,10 +74,29 @@ package struct WipeCommit: Hashable, Sendable {
       }
     }
     mastersWithoutData = Set(empty.map(\.name))
+    var shared: Set<VMMetadata.PendingWork> = [.replacement]
+    if request.command == .wipe { shared.insert(.wiping) }
+    if masters.contains(where: { !replacement.nodes.contains($0.name) }) {
+      shared.insert(.mastersStay)
+    }
+    let volumes = VolumeLosses(inventory: inventory, observed: observed)
+    for name in nodes {
+      generations[name] = wanted.keys.hosts[name]?.generation ?? 1
+      states[name] = shared
+      guard let vm = inventory.vm(of: name) else { continue }
+      if mastersWithoutData.contains(name) || observed.hasNeverJoined(vm.metadata) {
+        states[name]?.insert(.uninstalled)
+      }
+      if inventory.storage(of: vm).system.presence == .missing {
+        states[name]?.insert(.missingDisk)
+      }
+      volumeOwners[name] = volumes.volumes(on: vm)?.owners ?? vm.metadata.volumeOwners
+    }
+    generations.merge(found.filter { nodes.contains($0.0) }, uniquingKeysWith: max)
   }
 
-  /// Updates `wanted` and `observed` as if this wipe were already recorded in the VMs' metadata and
-  /// the nodes' wipe counters, so that a new wipe gets the same plan as a resumed one.
+  /// Updates `wanted` and `observed` as if this wipe had taken hold of all its nodes, so that a new
+  /// wipe gets the same plan as a resumed one.
   func applyInAdvance(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
     for (name, generation) in generations {
       observed.nodes[name] = nil

@@ -37,6 +37,7 @@ struct ConvergencePlanner {
       agentList: observed.agentList, leaving: Set(inventory.departed.map(\.metadata.address)))
     upgrades = UpgradePlanner(
       blueprint: blueprint, nodeStates: nodeStates, upgrade: upgrade, defersUpgrade: defers,
+      defersBegunUpgrade: defers && due.isBegun,
       drift: drift, step: step)
     let removals = RemovalPlanner(
       inventory: inventory, nodes: observed.nodes,
@@ -72,7 +73,9 @@ struct ConvergencePlanner {
     let retirementRefusals = steps.filter { $0.id.kind == .retire }.compactMap {
       $0.id.node.flatMap(inventory.vm).flatMap(conflicts.retirementRefusal)
     }
-    let stepRefusals = conflicts.erasureRefusals(steps) + files.refusals + retirementRefusals
+    let stepRefusals =
+      conflicts.erasureRefusals(steps) + files.refusals + retirementRefusals
+      + unnamedNodeRefusals(steps)
     var refusals = nodeRefusals() + stepRefusals.map { Refusal($0) }
     // Without the cluster's SSH keys, the VMs may be someone else's, so no other advice about them
     // is safe.
@@ -97,6 +100,8 @@ struct ConvergencePlanner {
     plan.placement = inventory.placement
     plan.rebuildsMasters = recovery.rebuild != nil
     plan.warnings += files.warnings + recovery.warnings + plan.blockedKeysWarnings
+    plan.warnings += observed.uninspected.subtracting(request.extent.uninspected(of: spec)).sorted()
+      .map { "\($0) has an unfinished wipe, and is left alone; see `dcosforge status`" }
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
@@ -128,6 +133,11 @@ struct ConvergencePlanner {
     let files = files.checks(steps, selected)
     let vms = MachineRefusals(inventory: inventory)
     steps.removeAll { $0.id.kind.stage > .machines && $0.id.kind != .markGone }
+    // Without a Mesos leader, a drained agent is left to the next `start` or `up`.
+    let starting = selected.filter { !$0.transition.createsVM || $0.reusesSystemDisk }
+    if !inventory.hasRunningQuorum(starting: starting.map(\.node.name)) {
+      steps.removeAll { $0.id.kind == .reactivate }
+    }
     // The quorum is checked again before a master's old disks are erased, because this plan has no
     // health check and another master may have failed unnoticed.
     let masters = selected.filter {
@@ -186,6 +196,24 @@ struct ConvergencePlanner {
     steps += [health] + trial.steps
     // 8. Erase the old disks of wiped nodes, last, so that a failed wipe still has them.
     return steps + erasure.steps(nodeStates, requiring: stepsSoFar())
+  }
+
+  /// Returns a refusal for each node that a wipe does not name, but would have to replace or leave
+  /// without its data.
+  private func unnamedNodeRefusals(_ steps: [PlannedStep]) -> [ForgeError] {
+    guard request.command == .wipe else { return [] }
+    let named = Set(request.wiping + request.reimaging)
+    return steps.compactMap { step in
+      guard let node = step.id.node, !named.contains(node),
+        [.remove, .reimage, .machine].contains(step.id.kind),
+        step.id.kind != .machine || step.losses.contains(where: \.losesData),
+        // A rebuild of the masters is asked for by naming any of those that are lost.
+        recovery.rebuild == nil || spec.node(node)?.role != .master || step.id.kind == .remove
+      else { return nil }
+      return ForgeError(
+        .refused, "would have to be replaced too, but this wipe does not name it", on: "\(node)",
+        observed: step.reason, next: [.run("up", to: "bring it back first")], disposition: .final)
+    }
   }
 
   private func nodeRefusals() -> [Refusal] {

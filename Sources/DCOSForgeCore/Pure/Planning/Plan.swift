@@ -84,6 +84,8 @@ package struct Plan: Hashable, Sendable {
   /// These disks are attached to no VM, and the plan neither uses nor erases them.
   package var keptDisks: [KeptDisk] = []
   package var commit: Commit?
+  /// The system disk that each new VM replaces.
+  package var replacedDisks: [NodeName: String] = [:]
   /// Once the steps have succeeded, `wipe --undo` sets each node's wipe counter (its generation)
   /// back to the value given here.
   package var restoredGenerations: [NodeName: Int] = [:]

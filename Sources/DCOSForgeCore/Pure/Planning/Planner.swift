@@ -74,6 +74,9 @@ package struct Planner: Sendable {
   package func plan() -> Plan {
     var plan = unguardedPlan
     if let wipe { plan.commit = .wipe(wipe) }
+    for nodeState in nodeStates {
+      plan.replacedDisks[nodeState.node.name] = nodeState.replacedDisk(inventory)
+    }
     plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
     if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
       plan.refusals = [refusal]
@@ -90,7 +93,8 @@ package struct Planner: Sendable {
     return switch blueprint.request.action {
     case .up, .wipe, .reimage, .repair(.machines):
       ConvergencePlanner(inventory, observed, nodeStates, recovery, settings, step).plan()
-    case .undoWipe: UndoPlanner(inventory: inventory, observed: observed, step: step).plan()
+    case .undoWipe:
+      UndoPlanner(review: UndoReview(inventory: inventory, observed: observed), step: step).plan()
     case .power(let action, let nodes): power.plan(action, of: nodes)
     case .repair(.start): power.startPlan()
     case .repair(.insideNodes(let problems, let awaitsHealth)):

@@ -5,9 +5,10 @@ package import ForgeModel
 /// It starts with the nodes that `wipe` names. `up` and `repair` add the nodes with broken VMs.
 package struct Replacement: Hashable, Sendable {
   package var nodes: Set<NodeName>
-  /// This becomes true once the decision to replace the nodes' VMs has been written to the VMs'
-  /// metadata and to the state directory.
-  package var isCommitted = false
+  /// The nodes that an earlier plan of this command has already taken hold of.
+  package var committed: Set<NodeName> = []
+  /// The system disk that each node's new VM records as the one that it replaced.
+  package var disks: [NodeName: String] = [:]
 
   package init(for request: Request) { nodes = Set(request.wiping) }
 }

@@ -144,27 +144,15 @@ final class SimulatedKeys: Sendable {
     return current
   }
 
-  /// Returns a closure that increments the given nodes' wipe counters, and returns the cluster's
-  /// SSH keys with those nodes' new host keys.
-  ///
-  /// The closure throws if the simulated command was killed, because a dead process cannot write to
-  /// the state directory.
-  func renewal(
-    on cluster: SimulatedCluster
-  ) -> @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    { [self] (standing) throws(ForgeError) in
-      guard cluster.read(\.isRunAlive) else { throw .stopped }
-      generations.withLock { generations in
-        for (node, generation) in standing.sorted(by: { $0.key < $1.key }) {
-          generations[node] = max(generations[node] ?? 1, generation) + 1
-        }
-      }
-      return current
-    }
+  func advance(past standing: [NodeName: Int]) {
+    generations.withLock { $0.merge(standing) { max($0, $1) + 1 } }
   }
 
-  var current: ClusterKeys {
-    let generations = generations.withLock(\.self)
+  var current: ClusterKeys { next(past: [:]) }
+
+  /// Returns the keys as they will be after ``advance(past:)``.
+  func next(past standing: [NodeName: Int]) -> ClusterKeys {
+    let generations = generations.withLock { $0.merging(standing) { max($0, $1) + 1 } }
     var hosts: [NodeName: ClusterKeys.Host] = [:]
     for (index, node) in nodes.enumerated() {
       let generation = generations[node] ?? 1

@@ -8,8 +8,8 @@ import ForgeSimulation
 /// the plan showed to the operator.
 struct SimulatedOperator: RunDelegate {
   let invariants: Invariants
-  let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
-  let restore: @Sendable ([NodeName: Int]) -> ClusterKeys
+  let keys: SimulatedKeys
+  let cluster: SimulatedCluster
 
   var isPreapproved = true
   var isAttended: Bool { false }
@@ -24,11 +24,22 @@ struct SimulatedOperator: RunDelegate {
     return .preapproved
   }
 
-  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    try renew(generations)
+  func nextKeys(past generations: [NodeName: Int]) -> ClusterKeys { keys.next(past: generations) }
+
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) {
+    try checkAlive()
+    keys.advance(past: generations)
   }
 
-  func restoreKeys(of generations: [NodeName: Int]) -> ClusterKeys { restore(generations) }
+  func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    try checkAlive()
+    return keys.restore(generations)
+  }
+
+  /// Throws if the command was killed, because a dead process cannot write to the state directory.
+  private func checkAlive() throws(ForgeError) {
+    guard cluster.read(\.isRunAlive) else { throw .stopped }
+  }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
 }

@@ -202,7 +202,7 @@ struct SimulationDriver {
 
   var delegate: SimulatedOperator {
     SimulatedOperator(
-      invariants: invariants, renew: keys.renewal(on: cluster), restore: keys.restore)
+      invariants: invariants, keys: keys, cluster: cluster)
   }
 
   /// Runs `up --yes` on the simulated cluster.

@@ -98,12 +98,7 @@ struct AdoptionBench {
     defer { invariants.begin(.up(changing: nil)) }
     let report = try Simulation.run(on: cluster) { _ in
       let request = Request(.wipe(nodes.map(\.name), .machines(of: nodes.map(\.name))), force: true)
-      let delegate = SimulatedOperator(invariants: invariants) { (generations) throws(ForgeError) in
-        try stateDirectory.advanceGenerations(past: generations)
-        return try stateDirectory.keys(for: spec).all
-      } restore: { _ in
-        keys.all
-      }
+      let delegate = UnattendedDelegate(ring: StoredKeys(stateDirectory, spec), telling: invariants)
       return try await Workflow(request, wanted, context: context(keys.user)).run(
         delegate: delegate)
     }.value

@@ -129,7 +129,7 @@ import Testing
 
   @Test func upRefusesAWipeThatIsPendingInTheStateDirectoryButNotInTheVMMetadata() throws {
     let bench = try running(5)
-    _ = bench.ring.renew([Self.agent: 1])
+    bench.ring.renew([Self.agent: 1])
     #expect(try refusal(bench) { try bench.up() }.summary.contains("the VM does not record"))
   }
 
@@ -198,8 +198,9 @@ import Testing
       return .confirmedAtPrompt
     }
 
-    func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
-    {
+    func commitNextGenerations(past generations: [NodeName: Int]) {}
+
+    func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
       throw ForgeError(.internalFault, "no keys to renew")
     }
 

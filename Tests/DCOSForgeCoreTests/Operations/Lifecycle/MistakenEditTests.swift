@@ -73,19 +73,6 @@ import Testing
     #expect(Planner(wanted, observed: observed).plan().needsConfirmation == asks)
   }
 
-  @Test(arguments: [("lxb001", true), ("lxzk01", false)])
-  func formerSystemDiskIsOfferedForAnAgentButNotForOneOfSeveralMasters(name: String, can: Bool) {
-    let identity = ClusterIdentity(Samples.spec)
-    var wanted = Samples.wanted()
-    wanted.keys.hosts[Samples.name(name)]?.generation = 2
-    var found = Samples.complete(wanted).only
-    found.poolContents?.volumes += Samples.volumes(name)
-    let former = identity.formerSystemDisk(
-      before: identity.domain(of: Samples.name(name), among: found.domains),
-      among: identity.keptDisks(on: "", found))
-    #expect(former?.id.name == (can ? Samples.volumes(name)[0] : nil))
-  }
-
   /// The test starts as if a wipe had created a new VM for the node, and someone had then deleted
   /// that VM and its disks.
   @Test func adoptReturnsANodeWhoseReplacementVMWasDeletedToItsPreviousDisks() throws {

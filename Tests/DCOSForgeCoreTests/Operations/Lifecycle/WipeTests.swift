@@ -85,7 +85,7 @@ import Testing
     let node = Samples.name("lxb001")
     bench.commitWipe(node)
     let second = bench.wanted
-    _ = bench.ring.renew([node: 2])
+    bench.ring.renew([node: 2])
     let third = bench.wanted
     let report = try Simulation.run(on: bench.cluster) { cluster in
       let context = cluster.context()
@@ -120,8 +120,9 @@ import Testing
       return .confirmedAtPrompt
     }
 
-    func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
-    {
+    func commitNextGenerations(past generations: [NodeName: Int]) {}
+
+    func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
       throw ForgeError(.internalFault, "the wipe was committed")
     }
 

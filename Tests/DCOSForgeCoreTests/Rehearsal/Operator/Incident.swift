@@ -127,7 +127,8 @@ struct Incident: Sendable, CustomStringConvertible {
     case (.filesDeleted, .external(.provideFile, _)), (.hostDown, .external(.startHypervisor, _)),
       (.hostFull, .external(.freeSpace, _)), (.unmountedPool, .external(.mountPool, _)),
       (.missingVolume, .external(.restoreVolume, _)), (.overlay, .external(.mergeOverlay, _)),
-      (.migration, .external(.undefineDomain, _)), (.clone, .external(.stopDomain, _)):
+      (.migration, .external(.undefineDomain, _)), (.clone, .external(.stopDomain, _)),
+      (.clone, .external(.undefineDomain, _)):
       true
     default: false
     }
@@ -201,7 +202,7 @@ struct Incident: Sendable, CustomStringConvertible {
       }
     case .foreignWipe:
       // The state directory counts a wipe of another cluster's node, until `adopt` corrects it.
-      let restore = driver.delegate.restore
+      let restore = driver.delegate.keys.restore
       _ = restore([name: (vm?.metadata?.generation ?? 1) + 1])
       return {
         let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record.metadata

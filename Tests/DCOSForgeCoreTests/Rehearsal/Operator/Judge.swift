@@ -94,7 +94,8 @@ struct Judge {
       guard command.nodes.contains(node.name) else { continue }
       let state = machine.flatMap { after.domains.on(disk: $0.disk) }?.record.state
       if command.name == "stop" && state?.isOn == true
-        || (command.name == "start" || command.isUndo) && state != .running
+        || command.name == "start" && state != .running
+        || command.isUndo && state != .running && !warns(of: "\(node.name) stays as it is")
       {
         throw Violation("exits with 0 although a VM is in the wrong state", "\(node.name)")
       }
@@ -104,12 +105,27 @@ struct Judge {
         throw Violation("exits with 0 although a node is not wiped", "\(node.name)")
       }
     }
+    guard command.isWipe, command.has("--rejoin"), after.hasMastersOf(before) else { return }
+    let volumes = Set(after.machines.values.flatMap(\.residentVolumes))
+    let erased = Set(before.machines.values.flatMap(\.residentVolumes)).subtracting(volumes)
+    for app in after.marathon.residents.values
+    where erased.contains(app.volume) && app.state != .released && !warns(of: "--wipe") {
+      throw Violation("an app waits for a volume that is erased", app.name)
+    }
+  }
+
+  private func warns(of text: String) -> Bool {
+    let warnings =
+      (run.report?.plan.warnings ?? []) + (run.report?.records ?? []).flatMap(\.outcome.warnings)
+    return warnings.contains { $0.contains(text) }
   }
 
   private func checkUndo() throws(Violation) {
     func keptContent(of node: NodeName) -> Bool {
-      after.machines.values.contains {
-        $0.name == node && $0.disk != after.node(node)?.disk && !PlantedContent.on($0).isEmpty
+      let volumes = Set(after.pools.values.flatMap(\.volumes.keys))
+      return after.machines.values.contains {
+        volumes.contains($0.disk.fileName) && $0.name == node && $0.disk != after.node(node)?.disk
+          && !PlantedContent.on($0).isEmpty
       }
     }
     if error?.summary == "has no earlier system disk to return to",
@@ -137,6 +153,11 @@ extension SimulationRun.CommandRun {
 }
 
 extension SimulatedWorld {
+  /// Returns whether a master of the earlier world is still in place, and with it Marathon's apps.
+  fileprivate func hasMastersOf(_ earlier: SimulatedWorld) -> Bool {
+    earlier.nodes.contains { $0.installedRole == .master && node($0.name)?.disk == $0.disk }
+  }
+
   /// Returns whether the node does its job: an agent takes tasks, and a master can be relied on.
   func serves(_ node: NodeSpec) -> Bool {
     guard let machine = self.node(node.name), machine.isUp else { return false }

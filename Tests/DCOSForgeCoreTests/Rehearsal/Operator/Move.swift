@@ -18,7 +18,7 @@ enum Move: Sendable, CustomStringConvertible {
   case hurry
 
   /// An intended change of the cluster file or of `genconf/`.
-  enum Edit: Sendable {
+  enum Edit: Hashable, Sendable {
     case memory(NodeName), attribute(NodeName), parameter
   }
 
@@ -78,12 +78,12 @@ struct MoveGenerator {
   private mutating func moves() -> [Move] {
     for kind in Kind.allCases {
       let isCommon = [.converge, .wipe, .undo, .advice].contains(kind)
-      kinds += Array(repeating: kind, count: pick(isCommon ? [0, 2, 3, 5] : [0, 0, 1, 2]))
+      kinds += Array(repeating: kind, count: pick(isCommon ? [1, 3, 4, 6] : [0, 0, 1, 3]))
     }
     kinds.append(.incident)
     let members = spec.members.map(\.name)
-    favorites = [pick(members), pick(members)]
-    interruptedPercent = pick([20, 60, 90])
+    favorites = (0..<pick([1, 1, 2])).map { _ in pick(members) }
+    interruptedPercent = pick([30, 70, 90, 100])
     forcedPercent = pick([0, 0, 0, 25])
     let apps = agents.filter { _ in draw.chance(percent: 70) }.map(Move.startApp)
     return apps + (0..<pick([4, 8, 12, 20])).flatMap { _ in next() }
@@ -96,7 +96,7 @@ struct MoveGenerator {
   }
 
   private mutating func node() -> NodeName {
-    pick(draw.chance(percent: 75) ? favorites : spec.nodes.map(\.name))
+    pick(draw.chance(percent: 85) ? favorites : spec.nodes.map(\.name))
   }
 
   private mutating func agent() -> NodeName {
@@ -119,7 +119,7 @@ struct MoveGenerator {
   /// Returns a kill or a Ctrl-C, most often early, where a command takes things away.
   private mutating func interruption(percent: Int) -> Scenario.Interruption? {
     guard draw.chance(percent: percent) else { return nil }
-    let point = 1 + draw.index(below: pick([8, 20, 20, 40, 120]))
+    let point = 1 + draw.index(below: pick([8, 20, 30, 40, 120]))
     return pick([
       .stopAtRecord(point), .stopAtRecord(point), .cancelAtRecord(point), .killAtRecord(point),
       .killAtChange(1 + point / 2),
@@ -149,7 +149,7 @@ struct MoveGenerator {
       return run("wipe \(selection())" + options + force())
     case .undo: return run("wipe \(selection()) --undo" + force())
     case .power:
-      let action = pick(["stop", "stop", "start", "start", "restart"])
+      let action = pick(["stop", "stop", "stop", "start", "start", "restart"])
       let options = action == "restart" ? option("--drain", percent: 40) : ""
       return run("\(action) \(selection(all: 50))" + options + (action == "start" ? "" : force()))
     case .snapshot: return run("snapshot \(pick(["create", "create", "restore", "delete"])) old")

@@ -37,7 +37,9 @@ struct RandomOperator {
   private var wanted: WantedCluster {
     var wanted = driver.wanted
     for (incident, _) in open { incident.edit(&wanted) }
-    for (number, edit) in edits.enumerated() { edit.apply(to: &wanted, number: number) }
+    for (index, edit) in edits.enumerated() {
+      edit.apply(to: &wanted, number: edits[...index].count { $0 == edit })
+    }
     return wanted
   }
 
@@ -67,7 +69,8 @@ struct RandomOperator {
       open.append((incident, incident.inject(driver)))
       note("\(incident)")
     case .mend:
-      guard !open.isEmpty else { return }
+      // Once a wipe has applied a wrong edit, reverting it would be another wrong edit.
+      guard let oldest = open.first, !oldest.incident.isEdit || !acceptsErasures else { return }
       note("mended: \(open[0].incident)")
       open.removeFirst().undo()
     case .edit(let edit):
@@ -92,9 +95,10 @@ struct RandomOperator {
 
   /// Runs and judges a command, and returns the remedies that it advises, or nil if it succeeds.
   @discardableResult
-  mutating func run(_ line: String, interruptedBy interruption: Scenario.Interruption? = nil) throws
-    -> [Remedy]?
-  {
+  mutating func run(
+    _ line: String, interruptedBy interruption: Scenario.Interruption? = nil,
+    isAdvised: Bool = false
+  ) throws -> [Remedy]? {
     // The invariants let `start` change the libvirt network and pool only after an accident.
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
     driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: cluster)
@@ -106,6 +110,10 @@ struct RandomOperator {
       return diagnosis.health.isHealthy ? nil : printed
     }
     let command = parse(line)
+    // An undo must not harm a healthy cluster, whether it was advised or not.
+    let mustStayHealthy =
+      try (isAdvised && command.name != "stop" || command.isUndo && !command.has("--force"))
+      && interruption == nil && status().isHealthy
     var delegate = driver.delegate
     delegate.isPreapproved = !command.has("</dev/null")
     let before = cluster.state
@@ -127,6 +135,12 @@ struct RandomOperator {
     try checkMastersWentTogether(command, from: generations)
     try checkWaits(last)
     try checkStatus()
+    if mustStayHealthy, last.changes > 0 {
+      try wait()
+      if case let health = try status(), !health.isHealthy {
+        throw Violation("makes a healthy cluster unhealthy", health.summary)
+      }
+    }
     let remedies = last.error.map {
       $0.next.isEmpty ? KnownFaults.of($0)?.nextWithoutNode ?? [] : $0.next
     }
@@ -154,9 +168,22 @@ struct RandomOperator {
       || world.nodes.contains(where: \.isGone)
   }
 
+  private var isUpgradeDue: Bool {
+    func parameter(_ config: [UInt8]?) -> Substring? {
+      String(decoding: config ?? [], as: UTF8.self).firstMatch(of: #/d\d+\.example/#)?.0
+    }
+    let value = parameter(wanted.genconf.config)
+    return cluster.state.nodes.contains {
+      $0.installedRole != nil && parameter($0.genconf["config"]) != value
+    }
+  }
+
   private func checkWaits(_ run: SimulationRun.CommandRun) throws(Violation) {
     let errors = (run.report?.records.compactMap(\.failure) ?? []) + [run.error].compactMap(\.self)
-    guard let timeout = errors.first(where: { $0.category == .timeout }), !needsOperator else {
+    let timeouts = errors.filter {
+      $0.category == .timeout && !$0.summary.hasPrefix("stopped waiting")
+    }
+    guard let timeout = timeouts.first, !needsOperator else {
       return
     }
     throw Violation("waits for what nobody starts", "\(timeout)")
@@ -197,26 +224,26 @@ struct RandomOperator {
   private mutating func takeAdvice(_ index: Int, _ interruption: Scenario.Interruption?) throws {
     try wait()
     let health = try status()
-    var remedies = printed + health.unfinishedWipes.flatMap(\.next)
+    var remedies = printed + (health.unfinishedWipes + health.keptVolumes).flatMap(\.next)
     if remedies.isEmpty, !health.isHealthy { remedies = try driver.diagnose(wanted).next }
+    // The operator knows that disks which are only out of sight are not lost for good.
+    if open.contains(where: \.incident.kind.hidesDisks) {
+      remedies.removeAll { $0.action == Remedy.replaceMissingDisks.action }
+    }
     let lines = remedies.compactMap { remedy -> String? in
       if case .run(let line) = remedy.action, parse(line).isSimulated { line } else { nil }
     }
     guard !lines.isEmpty else { return }
     let line = lines[index % lines.count]
     log.append("# as advised:")
-    let wasTroubled = needsOperator
-    try run(line, interruptedBy: interruption)
+    // Advice that is printed without reading `genconf/` cannot know of an upgrade that is due.
+    let wasTroubled = needsOperator || isUpgradeDue
+    try run(line, interruptedBy: interruption, isAdvised: true)
     guard line != "diagnose", interruption == nil else { return }
     if case .threw(let error)? = driver.simulationRun.commandRuns.last?.ending, !wasTroubled,
       [.refused, .configuration].contains(error.category)
     {
       throw Violation("advice is refused", "\(line): \(error)")
-    }
-    guard health.isHealthy, !line.hasPrefix("stop") else { return }
-    try wait()
-    if case let now = try status(), !now.isHealthy {
-      throw Violation("advice makes a healthy cluster unhealthy", "\(line): \(now.summary)")
     }
   }
 
@@ -253,11 +280,20 @@ struct RandomOperator {
       guard acceptsErasures || remedy.erases.isEmpty else {
         throw Violation("advises an erasure", remedy.text)
       }
-      guard seen.insert("\(command) \(remedy) \(open.count) \(cluster.read(\.changes))").inserted
+      guard
+        seen.insert("\(command) \(remedy) \(open.count) \(edits.count) \(cluster.read(\.changes))")
+          .inserted
       else { throw Violation("advice repeats without progress", remedy.text) }
       log.append("  → \(remedy.text)")
       if let index = open.firstIndex(where: { $0.incident.isResolved(by: remedy) }) {
         open.remove(at: index).undo()
+      } else if remedy.action == .revert {
+        edits.remove(at: edits.lastIndex { $0 == .parameter } ?? edits.count - 1)
+      } else if let agent = goneAgent(savedBy: remedy) {
+        cluster.change { world in
+          world.dropAgentID(agent.disk)
+          world.startAgent(agent.disk)
+        }
       } else if case .run(let line) = remedy.action {
         command = line
       }
@@ -270,8 +306,14 @@ struct RandomOperator {
     return switch remedy.action {
     case .run(let line): parse(line).isSimulated
     case .retry(let options): options.isEmpty
-    default: false
+    case .revert: !edits.isEmpty
+    default: goneAgent(savedBy: remedy) != nil
     }
+  }
+
+  /// Returns an agent that was marked gone, if the remedy is to give it a new ID by hand.
+  private func goneAgent(savedBy remedy: Remedy) -> SimulatedNode? {
+    remedy.purpose.contains("meta/slaves/latest") ? cluster.state.nodes.first(where: \.isGone) : nil
   }
 }
 

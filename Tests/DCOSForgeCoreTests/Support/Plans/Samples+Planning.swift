@@ -143,7 +143,7 @@ extension Planner {
       acceptsRisk: acceptsRisk, usesPreparedLayer: usesPreparedLayer)
     var replacement = Replacement(for: request)
     replacement.nodes = Set(nodes)
-    replacement.isCommitted = true
+    replacement.committed = Set(nodes)
     self.init(wanted, observed: observed, request, replacement)
   }
 }

@@ -10,45 +10,6 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// This class keeps a cluster's SSH keys in memory, in place of the state directory.
-///
-/// As in the real directory, the generation that a wipe increments persists between runs.
-final class KeyRing: Sendable {
-  private let keys: Locked<ClusterKeys>
-  private let earlier = Locked<[NodeName: [ClusterKeys.Host]]>([:])
-
-  init(_ keys: ClusterKeys) { self.keys = Locked(keys) }
-
-  var all: ClusterKeys { keys.withLock { $0 } }
-
-  func renew(_ standing: [NodeName: Int]) -> ClusterKeys {
-    keys.withLock { keys in
-      for (node, generation) in standing {
-        guard let host = keys.hosts[node] else { continue }
-        earlier.withLock { $0[node, default: []].append(host) }
-        let next = max(host.generation, generation) + 1
-        let byte = Int(host.key.publicBytes[0]) + 100
-        keys.hosts[node] = .init(
-          key: .init(
-            privateText: "private \(node) \(next)", publicLine: Samples.publicLine(byte),
-            publicBytes: [UInt8](repeating: UInt8(truncatingIfNeeded: byte), count: 32)),
-          generation: next)
-      }
-      return keys
-    }
-  }
-
-  func restore(_ generations: [NodeName: Int]) -> ClusterKeys {
-    keys.withLock { keys in
-      for (node, generation) in generations {
-        let host = earlier.withLock { $0[node]?.last { $0.generation == generation } }
-        keys.hosts[node] = host ?? keys.hosts[node]
-      }
-      return keys
-    }
-  }
-}
-
 /// This fixture combines a simulated cluster with the cluster file, inputs and keys that a
 /// workstation keeps between runs.
 struct Bench {
@@ -178,7 +139,7 @@ struct Bench {
   /// for wiping and incremented the node's wipe counter.
   func commitWipe(_ name: NodeName) {
     cluster.recordWipe(of: [name])
-    _ = ring.renew([name: 1])
+    ring.renew([name: 1])
   }
 
   /// Changes a node's domain as an operator would with virsh.

@@ -14,32 +14,28 @@ final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
   private let beforeRun: @Sendable () async throws -> Void
-  private let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
-  private let ring: KeyRing?
+  private let ring: (any KeyStore)?
+  private let invariants: Invariants?
 
   /// Creates a delegate that acts as if `--yes` were given when `yes` is true.
   ///
   /// `ring` contains the SSH host keys that a wipe replaces, and is needed only if a node gets a
   /// new VM. `beforeRun` is called after the plan is confirmed and before its first step.
-  convenience init(
-    yes: Bool = true, ring: KeyRing? = nil,
-    beforeRun: @escaping @Sendable () async throws -> Void = {}
-  ) {
-    self.init(yes: yes, ring: ring, beforeRun: beforeRun) { (generations) throws(ForgeError) in
-      guard let ring else { throw ForgeError(.internalFault, "no keys to renew") }
-      return ring.renew(generations)
-    }
-  }
-
   init(
-    yes: Bool = true, ring: KeyRing? = nil,
-    beforeRun: @escaping @Sendable () async throws -> Void = {},
-    commitNextGenerations: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
+    yes: Bool = true, ring: (any KeyStore)? = nil, telling invariants: Invariants? = nil,
+    beforeRun: @escaping @Sendable () async throws -> Void = {}
   ) {
     canConfirm = yes
     self.beforeRun = beforeRun
     self.ring = ring
-    renew = commitNextGenerations
+    self.invariants = invariants
+  }
+
+  private var store: any KeyStore {
+    get throws(ForgeError) {
+      guard let ring else { throw ForgeError(.internalFault, "has no keys") }
+      return ring
+    }
   }
 
   var isAttended: Bool { false }
@@ -48,7 +44,10 @@ final class UnattendedDelegate: RunDelegate {
 
   func showRefusals(of plan: Plan) {}
 
-  func show(_ losses: [Loss]) { shown.withLock { $0 += losses } }
+  func show(_ losses: [Loss]) {
+    shown.withLock { $0 += losses }
+    invariants?.agree(to: losses)
+  }
 
   func confirm(_ plan: Plan) throws(ForgeError) -> Approval {
     guard canConfirm else {
@@ -60,13 +59,16 @@ final class UnattendedDelegate: RunDelegate {
     return .preapproved
   }
 
-  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    try renew(generations)
+  func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    try store.next(past: generations)
+  }
+
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) {
+    try store.renew(generations)
   }
 
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    guard let ring else { throw ForgeError(.internalFault, "no keys to restore") }
-    return ring.restore(generations)
+    try store.restore(generations)
   }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport {

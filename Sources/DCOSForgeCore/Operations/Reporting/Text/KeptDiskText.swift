@@ -42,9 +42,8 @@ package struct KeptDiskText: Sendable {
         disk.id.pool + (disk.id.hypervisor.isEmpty ? "" : " on \(disk.id.hypervisor)"),
       ])
     }
-    let undoHints = disks.filter(\.isUndoTarget).map { disk in
-      "To return \(disk.node) to \(disk.id.name): \(Remedy.undoWipe("\(disk.node)").command)"
-        .advised
+    let undoHints = disks.compactMap { disk in
+      disk.undo.map { "To return \(disk.node) to \(disk.id.name): \($0.command)".advised }
     }
     return table.lines + (undoHints.isEmpty ? [] : [""] + undoHints)
   }

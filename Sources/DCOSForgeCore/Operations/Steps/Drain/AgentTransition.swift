@@ -128,6 +128,7 @@ struct AgentTransition {
         case .wait(let awaited): blocker = awaited
         case .send(let call):
           defer { lastCall = context.now }
+          if case .drain = call { try await recordDrain(context) }
           try await context.gate.incur(losses(of: call)) { () async throws(ForgeError) in
             _ = try await context.mesos.send(call, via: master)
           }
@@ -142,6 +143,12 @@ struct AgentTransition {
       }
       return .pending(blocker.status, timeout())
     }
+  }
+
+  /// Records in the VM's metadata that the agent must be reactivated if it stays in the cluster.
+  private func recordDrain(_ context: StepContext) async throws(ForgeError) {
+    let node = NodeSpec(name: agent, role: .agent, address: address)
+    try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
   }
 
   private func losses(of call: OperatorCall) -> [Loss.Key] {

@@ -7,22 +7,15 @@ import ForgePlanning
 
 /// Stops the tasks of an agent whose VM is about to be removed.
 ///
-/// Draining requires DC/OS 2.0 or later. The agents in `former`, whose disks the run erases, are
-/// then marked gone in Mesos. Any other agent can be reactivated afterward.
+/// Draining requires DC/OS 2.0 or later. The agent can be reactivated afterward.
 struct DrainStep: Step {
   let agent: NodeName
-  var former: [FormerAgent] = []
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let erasesDisks = !former.isEmpty || context.blueprint.request.erasesDisks(of: agent)
+    let erasesDisks = context.blueprint.request.erasesDisks(of: agent)
     var outcome = StepOutcome.unchanged("not registered with Mesos")
     if let vm = try await context.machines.findVM(of: agent), vm.record.state == .running {
       let node = NodeSpec(name: agent, role: vm.metadata.role, address: vm.metadata.address)
-      if context.spec.dcos.version.drainsAgents {
-        // The pending reactivation is recorded before the drain, so that the agent is reactivated
-        // if it returns to service.
-        try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
-      }
       try await runTransition(node.address, context) { listed in
         guard let listed else { return .finish }
         guard listed.canDrain else {
@@ -47,8 +40,7 @@ struct DrainStep: Step {
         try await context.recordAgentIDs(of: [node])
       }
     }
-    guard !former.isEmpty else { return outcome }
-    return try await MarkGoneStep(node: agent, agents: former).run(context)
+    return outcome
   }
 
   /// Polls the Mesos leader's entry for an agent that is leaving the cluster, and acts on it as

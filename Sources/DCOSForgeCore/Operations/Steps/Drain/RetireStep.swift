@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
@@ -19,13 +20,8 @@ struct RetireStep: Step {
     if vm.record.state.isOn, !vm.metadata.pending.contains(.installation) {
       try await context.guardAgent(node, before: "retire")
     }
-    if node.role.isAgent, vm.metadata.agentID == nil {
-      try await context.recordAgentIDs(of: [node])
-    }
+    if node.role.isAgent { try await recordAgent(node, context) }
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
-      // The pending reactivation is recorded before the drain, so that a later run reactivates the
-      // agent if it is added back to the cluster file.
-      try await machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       let limited = context.limited(to: context.limits.join)
       try await DrainStep(agent: agent).runTransition(node.address, limited) { listed in
         guard let listed, listed.canDrain, listed.drain == nil, listed.isActive else {
@@ -40,5 +36,18 @@ struct RetireStep: Step {
     _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)
     return .changed("retired; its disks are kept")
+  }
+
+  /// Records the agent's ID, and the apps that will wait for its volumes, if Mesos lists it.
+  private func recordAgent(_ node: NodeSpec, _ context: StepContext) async throws(ForgeError) {
+    for master in context.spec.nodes(.master) {
+      guard let list = try? await context.mesos.agents(via: master), list.agents != nil else {
+        continue
+      }
+      return try await context.machines.updateMetadata(of: [node]) {
+        $0.agentID = $0.agentID ?? list.id(at: node.address)
+        $0.volumeOwners = list.agents(at: node.address).first?.volumes.owners ?? $0.volumeOwners
+      }
+    }
   }
 }

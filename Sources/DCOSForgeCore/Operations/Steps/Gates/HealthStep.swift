@@ -22,12 +22,15 @@ struct HealthStep: Step {
   /// The step's outcome lists at most this many failures of ignored checks.
   private static let maximumShownFindings = 5
 
+  /// The states that a healthy node disproves: an agent that Mesos has accepted is not gone.
+  private static let endedByHealth: Set<VMMetadata.PendingWork> = [.rejoin, .gone]
+
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
     let reader = context.healthReader(for: nodes)
     var unrecorded = nodes.filter { $0.existing == nil }
     var watch = context.faultWatch
-    var resized: Set<NodeName> = []
+    var awaited: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
     // Agent IDs are stored in the VMs' metadata here instead of in the `join` step, so that one
     // query serves all agents. They are stored before the wait for health, because the cluster may
@@ -42,7 +45,7 @@ struct HealthStep: Step {
       var failure: ForgeError?
       do throws(ForgeError) {
         try await context.machines.updateMetadata(of: unrecorded) { metadata in
-          metadata.pending.remove(.installation)
+          metadata.pending.subtract([.installation, .blank])
           if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
           // A wipe is committed by incrementing the node's wipe counter (its generation). If the
           // counter is not ahead of this VM's, any wipe was killed before its commit, so the VM is
@@ -54,7 +57,9 @@ struct HealthStep: Step {
           }
           metadata.isFromFile = metadata.isFromFile || context.blueprint.wanted.isFromFile
           metadata.clusterID = context.spec.id ?? metadata.clusterID
-          if metadata.pending.contains(.rejoin) { resized.insert(metadata.node) }
+          if !metadata.pending.isDisjoint(with: Self.endedByHealth) {
+            awaited.insert(metadata.node)
+          }
         }
         unrecorded = []
       } catch {
@@ -69,11 +74,14 @@ struct HealthStep: Step {
         health = await reader.read(reusing: &healthy)
       }
       guard health.isHealthy else {
-        return await watch.pending(health.summary, timeout(health, context), failing: health.causes)
+        return await watch.pending(
+          health.summary, timeout(health, context), failing: health.causes, in: health)
       }
       do throws(ForgeError) {
-        let back = nodes.filter { resized.contains($0.name) }
-        try await context.machines.updateMetadata(of: back) { $0.pending.remove(.rejoin) }
+        let back = nodes.filter { awaited.contains($0.name) }
+        try await context.machines.updateMetadata(of: back) {
+          $0.pending.subtract(Self.endedByHealth)
+        }
         if !hasAgentIDs { try await context.recordAgentIDs(of: nodes) }
       } catch {
         failure = error

@@ -16,12 +16,15 @@ struct QuorumGuardStep: Step {
     let spec = context.spec
     let masters = spec.nodes(.master)
     let domains = try await context.forge.hypervisors.domains()
-    let leaving = [master.name] + context.blueprint.request.undoing
+    let leaving = [master.name] + context.blueprint.replacement.nodes
     let leavingMasters = masters.filter {
       leaving.contains($0.name) || context.blueprint.transition($0, among: domains).createsVM
     }.map(\.name)
     let staying = masters.filter { !leavingMasters.contains($0.name) }
     let metadata = context.blueprint.identity.domain(of: master.name, among: domains)?.metadata
+    let isUninstalled =
+      context.commit.wipe?.mastersWithoutData.contains(master.name)
+      ?? (metadata?.pending.contains(.uninstalled) == true)
     let unverified = QuorumGuard(masters, [:]).refusal(wiping: [master.name], of: spec)
     return try await context.wait(timeout: unverified ?? .stopped) {
       let round = await context.connections.readQuorum(masters, on: staying)
@@ -34,7 +37,7 @@ struct QuorumGuardStep: Step {
       // installed. The log needs all masters to form for the first time, so a master with a broken
       // installation would otherwise block its own wipe.
       let hasLog = replicas.values.contains(where: \.isLogRecovered)
-      if !hasLog, metadata?.pending.contains(.uninstalled) == true { replicas = [:] }
+      if !hasLog, isUninstalled { replicas = [:] }
       replicas[master.name] = .wiped
       let survivors = QuorumGuard(
         masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),

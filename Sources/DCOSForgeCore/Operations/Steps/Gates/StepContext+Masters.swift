@@ -70,7 +70,8 @@ extension StepContext {
       // Watch for failures only on the nodes that are named in `status`, the reason for waiting.
       // The master that is about to be repaired or restarted is allowed to be unhealthy.
       let failing = health.causes.filter { status.contains("\($0.node): ") }
-      return await watch.pending(status, timeout(status, health.ignoreAdvice()), failing: failing)
+      return await watch.pending(
+        status, timeout(status, health.ignoreAdvice()), failing: failing, in: health)
     }
   }
 }

@@ -9,6 +9,9 @@ struct InstallStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let installation = Installation(of: node, installer: try installer.get(), context)
+    if context.blueprint.generation(node) > 1 {
+      try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.blank) }
+    }
     let result = try await context.runWithProgress(
       .install(installation), on: node, timeout: context.limits.install)
     let report = try InstallReport(result, for: installation, on: node.name)

@@ -162,10 +162,11 @@ struct MachineStep: Step {
     let chain = old.record.systemDisk?.chain.map(\.fileName) ?? []
     var domain = domain.using(volumes.withLatestSystemDisk(among: chain) ?? volumes)
     domain.metadata.agentID = old.metadata.agentID
+    domain.metadata.replacedDisk = domain.metadata.replacedDisk ?? old.metadata.replacedDisk
     domain.metadata.keptSerials = old.metadata.keptSerials
     if old.metadata.isReimaging {
       domain.metadata.pending.formUnion([.recovery, .disks])
-      domain.metadata.pending.formUnion(old.metadata.pending.intersection([.newDisks]))
+      domain.metadata.pending.formUnion(old.metadata.pending.intersection([.newDisks, .blank]))
       domain.metadata.awaitsQuorumVerification = old.metadata.awaitsQuorumVerification
     }
     if old.metadata.isReimaging,

@@ -355,7 +355,7 @@ extension VMMetadata {
       || agentID != old.agentID
       || !toggledStates.isDisjoint(with: [.reimage, .recovery])
       || parts != old.parts || cancelsReplacement
-      || !clearedStates.isDisjoint(with: [.disks, .verification])
+      || !clearedStates.isDisjoint(with: [.disks, .verification, .blank])
   }
 }
 

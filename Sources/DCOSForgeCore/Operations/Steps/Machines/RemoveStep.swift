@@ -6,37 +6,47 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Removes a node's VM, and keeps its disks unless the plan lists them in `disks`, as it does when
-/// the pool is full.
+/// Removes a node's VM, and keeps its disks unless the plan lists them in `disks`.
 ///
-/// The domain is undefined last, because its metadata tells a later run that the removal is
-/// unfinished.
+/// A wipe takes hold of the node here, once the VM is off. The domain is undefined last, because
+/// its metadata tells a later run that the removal is unfinished.
 struct RemoveStep: Step {
   let node: NodeSpec
   let disks: [VolumeID]
+  /// The agents to mark gone, because their recorded IDs are erased with `disks`.
+  let formerAgents: [FormerAgent]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
+    if let vm = try await machines.findVM(of: node.name) {
+      guard
+        vm.metadata.generation < context.blueprint.generation(node)
+          || context.blueprint.request.undoing.contains(node.name)
+      else { throw .stalePlan("the VM was recreated after planning", on: node.name) }
+      if disks.isEmpty { await flushDisks(of: vm, context) }
+      try await context.gate.powerOff(vm.record)
+    }
+    try await context.commit.takeHold(of: node.name, context)
+    var warnings: [String] = []
+    if !formerAgents.isEmpty {
+      warnings = try await MarkGoneStep(node: node.name, agents: formerAgents).run(context).warnings
+    }
+    if !disks.isEmpty, formerAgents.isEmpty, context.blueprint.request.erasesDisks(of: node.name) {
+      warnings = try await LostVolumes.advice(afterErasing: disks, context)
+    }
+    let erased = "erased \(disks.count.of("disk"))"
     guard let vm = try await machines.findVM(of: node.name) else {
       guard !disks.isEmpty else { return .unchanged("the VM no longer exists") }
       try await machines.erase(disks, of: nil)
-      return .changed("erased \(disks.count.of("disk"))")
+      return .changed(erased, warnings: warnings)
     }
-    let isReplaced =
-      vm.metadata.generation < context.blueprint.generation(node)
-      && vm.metadata.isPendingReplacement
-    guard isReplaced || context.blueprint.request.undoing.contains(node.name) else {
-      throw .stalePlan("the VM was recreated after planning", on: node.name)
-    }
-    if disks.isEmpty { await flushDisks(of: vm, context) }
-    try await context.gate.powerOff(vm.record)
     guard !disks.isEmpty else {
       try await machines.undefineKeepingDisks(vm)
       return .changed("domain \(vm.record.name); its disks are kept")
     }
     try await machines.erase(disks, of: vm)
     try await context.gate.undefine(vm.record)
-    return .changed("domain \(vm.record.name), \(disks.count.of("disk"))")
+    return .changed("domain \(vm.record.name), \(disks.count.of("disk"))", warnings: warnings)
   }
 
   /// Runs `sync` in the guest if it is reachable, because the node may later return to these disks.

@@ -17,7 +17,7 @@ struct RestartStep: Step {
     let vm = try await context.machines.vm(of: node)
     let isMember = node.role != .bootstrap && !vm.metadata.pending.contains(.installation)
     let masters = context.spec.nodes(.master)
-    var mustRejoin = node.role == .master
+    var mustRejoin = node.role == .master && !vm.metadata.hasNeverJoined
     if mustRejoin, mode == .forced {
       // A forced restart waits for the master to rejoin only if a quorum may exist. Otherwise there
       // is no quorum to lose, and forming one may require restarting the next master.
@@ -30,9 +30,6 @@ struct RestartStep: Step {
     if isMember, node.role.isAgent, vm.record.state == .running,
       context.blueprint.request.drains
     {
-      // The VM's metadata records that the agent needs reactivation before it is drained, so that a
-      // later run reactivates the agent even if this run fails.
-      try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
       context.progress("draining")
       try await AgentMaintenance(agent: node).drain(context)
       outcomes.append(.changed("drained"))

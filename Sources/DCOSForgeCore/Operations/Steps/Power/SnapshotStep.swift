@@ -17,6 +17,7 @@ struct SnapshotStep: Step {
   private static let atOnce = 16
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    try await context.commit.recordRestore(context)
     let domains = try await context.forge.hypervisors.domains()
     let vms = context.blueprint.identity.owned(among: domains)
     let byNode = Dictionary(vms.map { ($0.metadata.node, $0) }) { first, _ in first }

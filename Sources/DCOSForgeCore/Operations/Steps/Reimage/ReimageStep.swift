@@ -1,5 +1,6 @@
 import ForgeClusterAccess
 import ForgeDCOS
+import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -18,11 +19,15 @@ struct ReimageStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
-    if try await !machines.vm(of: agent).metadata.isReimaging {
+    let isResumed = try await machines.vm(of: agent).metadata.isReimaging
+    if !isResumed {
       if !isForced { try await context.guardAgent(agent, before: "reimage") }
       // Discard any saved Mesos checkpoint, which may remain if restoring a snapshot canceled an
       // earlier `wipe --keep-data-disks`.
       try await AgentCheckpoint(agent, context).discard()
+      // The wipe takes hold of the agent only after the drain, which can be taken back.
+      if savesCheckpoint { try await drain(context) }
+      if context.forge.stop.isRaised { throw .stopped }
     }
     try await machines.updateMetadata(of: [agent]) { metadata in
       metadata.cancelReplacement()
@@ -33,14 +38,19 @@ struct ReimageStep: Step {
       }
     }
     let metadata = try await machines.vm(of: agent).metadata
-    if !metadata.pending.contains(.recovery) { try await save(context) }
+    if !metadata.pending.contains(.recovery) {
+      if isResumed { try await drain(context) }
+      try await AgentCheckpoint(agent, context).save()
+      try await machines.updateMetadata(of: [agent]) { $0.pending.insert(.recovery) }
+    }
     let mode: StopMode = isForced || !metadata.hasCompletedFirstBoot ? .forced : .graceful
     _ = try await StopStep(node: agent, mode: mode).run(context)
     try await erase(try await machines.vm(of: agent), context)
     return .changed("erased the system disk")
   }
 
-  private func save(_ context: StepContext) async throws(ForgeError) {
+  /// Starts the VM if it is off, and stops its tasks.
+  private func drain(_ context: StepContext) async throws(ForgeError) {
     do throws(ForgeError) {
       _ = try await StartStep(node: agent, appliesChanges: false).run(context)
       _ = try await ReachableStep(node: agent).waitForBoot(context.limited(to: context.limits.boot))
@@ -58,8 +68,6 @@ struct ReimageStep: Step {
         return .send(.drain(agent: entry.id))
       }
     }
-    try await AgentCheckpoint(agent, context).save()
-    try await context.machines.updateMetadata(of: [agent]) { $0.pending.insert(.recovery) }
   }
 
   private func erase(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {

@@ -20,6 +20,8 @@ package struct Wait: Sendable {
   }
 
   private let reader: HealthReader
+  /// Whether the caller holds the cluster's lock, so that nobody can install a node meanwhile.
+  var holdsLock = false
 
   /// Prepares to poll the cluster's health.
   ///
@@ -61,7 +63,7 @@ package struct Wait: Sendable {
               observed: status, next: health.obstacle?.next ?? [],
               advice: "`dcosforge diagnose` explains the root cause"
                 + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final),
-            failing: failing)
+            failing: failing, in: holdsLock ? health : nil)
         })
     }
   }

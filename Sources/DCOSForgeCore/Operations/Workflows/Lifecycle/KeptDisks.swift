@@ -18,8 +18,10 @@ package struct KeptDisks: Sendable {
   /// Returns the cluster's unattached disks, and the prepared layers (backing images) that no disk
   /// uses.
   ///
-  /// Throws an error of category `refused` if a pool that may contain such disks cannot be listed.
+  /// With `keys`, the new VMs are asked whether an undo would erase anything. Throws an error of
+  /// category `refused` if a pool that may contain such disks cannot be listed.
   package func list(
+    keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:]),
     warn: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (disks: [KeptDisk], layers: [UnusedLayer]) {
     let observed = try await Observer.readHypervisorObjects(of: spec, context, reachableOnly: true)
@@ -27,15 +29,8 @@ package struct KeptDisks: Sendable {
       warn("warning: the list may be incomplete: hypervisor \(host) is unreachable")
     }
     var disks = try disks(in: observed)
-    let identity = ClusterIdentity(spec)
-    let domains = identity.candidates(among: observed.domains)
-    let former = Dictionary(grouping: disks, by: \.node).compactMap { node, kept -> VolumeID? in
-      let vm = identity.domain(of: node, among: domains[node, default: []])
-      let disk = identity.formerSystemDisk(before: vm, among: kept)
-      let isReplaced = vm != nil || disk?.metadata?.isPendingReplacement == true
-      return spec.node(node) != nil && isReplaced ? disk?.id : nil
-    }
-    for index in disks.indices { disks[index].isUndoTarget = former.contains(disks[index].id) }
+    let undoable = await KeptData.read(spec, keys: keys, observed, context: context).undoable
+    for index in disks.indices { disks[index].undo = undoable[disks[index].id] }
     return (disks, layers(in: observed))
   }
 

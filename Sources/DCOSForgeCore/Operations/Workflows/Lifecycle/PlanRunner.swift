@@ -60,28 +60,28 @@ struct PlanRunner: Sendable {
   /// Runs a confirmed plan while the delegate shows the progress and handles Ctrl-C.
   func apply(_ prepared: PreparedRun, within consent: Consent) async throws -> RunReport {
     let report = try await delegate.supervise { show in
-      try await commitAndExecute(prepared, within: consent, show: show)
+      try await execute(prepared, within: consent, show: show)
     }
     if let skipped = prepared.plan.skipped, report.status == .success { throw skipped }
     return report
   }
 
-  /// Records any wipe or snapshot restore as started, and runs the plan.
-  ///
-  /// If a step finds the plan outdated, it plans and runs a second time.
-  func commitAndExecute(
+  /// Runs the plan, and plans and runs a second time if a step finds it outdated.
+  func execute(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> RunReport {
-    let prepared = try await commit(prepared)
-    let first = try await execute(prepared, within: consent, show: show)
+    let (first, held) = try await executeOnce(prepared, within: consent, show: show)
     let isOutdated = first.records.contains { $0.failure?.disposition == .replan }
     // A `snapshot` command is not planned and run a second time, so that a snapshot is never taken
     // or reverted twice.
     guard isOutdated, !context.stop.isRaised, prepared.blueprint.request.command != .snapshot else {
       return first
     }
-    let current = try await prepared.workflow.prepare()
-    var second = try await execute(current, within: consent, show: show)
+    var workflow = prepared.workflow
+    workflow.replacement.committed.formUnion(held)
+    if !held.isEmpty { workflow.wanted.keys = try delegate.nextKeys(past: [:]) }
+    var (second, _) = try await executeOnce(
+      try await workflow.prepare(), within: consent, show: show)
     second.losses = first.losses + second.losses
     return second
   }
@@ -103,53 +103,67 @@ struct PlanRunner: Sendable {
     }
   }
 
-  /// Records a wipe or a snapshot restore as started, so that a later run can finish it.
-  ///
-  /// Both are first recorded in the VMs' metadata. A wipe takes effect only once the state
-  /// directory has its nodes' incremented wipe counters. Before that point, the next `up` cancels
-  /// it.
-  private func commit(_ prepared: PreparedRun) async throws(ForgeError) -> PreparedRun {
-    guard let commit = prepared.plan.commit, !context.stop.isRaised else { return prepared }
-    let vms = prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
-    func write(_ change: (VMMetadata) -> VMMetadata?) async throws(ForgeError) {
-      for (record, old) in vms {
-        guard let metadata = change(old) else { continue }
-        try await context.hypervisors.named(record.hypervisor).setMetadata(
-          metadata, uuid: record.uuid)
-      }
-    }
-    do throws(ForgeError) { try await write(commit.applied) } catch {
-      // A snapshot restore that could not be started has changed no disk, so each VM's old metadata
-      // is put back, including any earlier restore that was pending in it.
-      if case .restore = commit { try? await write { $0 } }
-      throw error
-    }
-    guard case .wipe(let wipe) = commit else { return prepared }
-    await prepared.connections.close()
-    var wanted = prepared.blueprint.wanted
-    wanted.keys = try delegate.commitNextGenerations(past: wipe.generations)
-    var committed = prepared
-    committed.workflow.wanted.keys = wanted.keys
-    committed.workflow.replacement.isCommitted = true
-    committed.blueprint = Blueprint(
-      wanted, committed.workflow.request, committed.workflow.replacement)
-    committed.connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
-    return committed
-  }
-
-  private func execute(
+  /// Runs the plan's steps, and returns their report with the nodes that a wipe has taken hold of.
+  private func executeOnce(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
-  ) async throws(ForgeError) -> RunReport {
+  ) async throws(ForgeError) -> (RunReport, held: Set<NodeName>) {
     let plan = prepared.plan
-    let spec = prepared.blueprint.wanted.spec
     try await check(prepared, within: consent)
     delegate.show(consent.unseen(among: plan.losses))
+    // The steps work with the keys and names of the new VMs.
+    var running = prepared
+    var wanted = prepared.blueprint.wanted
+    if case .wipe(let wipe)? = plan.commit {
+      await prepared.connections.close()
+      wanted.keys = try delegate.nextKeys(past: wipe.generations)
+      running.connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    }
+    if plan.commit != nil || !plan.replacedDisks.isEmpty {
+      var replacement = prepared.blueprint.replacement
+      replacement.disks = plan.replacedDisks
+      running.blueprint = Blueprint(wanted, prepared.blueprint.request, replacement)
+    }
+    let commit = PendingCommit(plan.commit, advanceGenerations: delegate.commitNextGenerations)
     show(plan)
+    var report = await runSteps(of: running, committing: commit)
+    report.records += await reactivateUntouchedAgents(after: report, of: prepared, show: show)
+    return (report, commit.nodes)
+  }
+
+  /// Returns the agents to service that a stopped or failed wipe has drained, but not taken.
+  ///
+  /// After a kill, the next `up`, `start` or `repair` does that.
+  private func reactivateUntouchedAgents(
+    after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void
+  ) async -> [StepRecord] {
+    let draining = report.records.filter {
+      [.drain, .reimage].contains($0.step.id.kind) && $0.failure == nil
+    }
+    guard report.status != .success, !draining.isEmpty, !Task.isCancelled,
+      let domains = try? await context.hypervisors.domains()
+    else { return [] }
+    var wanted = prepared.workflow.wanted
+    let plan = Plan(
+      reactivating: Set(draining.compactMap(\.step.id.node)), among: domains, of: &wanted.spec)
+    guard !plan.steps.isEmpty else { return [] }
+    var undoing = prepared
+    undoing.plan = plan
+    undoing.blueprint = Blueprint(wanted, prepared.blueprint.request)
+    undoing.connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    show(plan)
+    return await PlanRunner(context.ignoringStop, delegate).runSteps(of: undoing).records
+  }
+
+  private func runSteps(
+    of prepared: PreparedRun, committing commit: PendingCommit = PendingCommit()
+  ) async -> RunReport {
+    let spec = prepared.blueprint.wanted.spec
     let steps = StepRunner(
-      plan, blueprint: prepared.blueprint, context: context, connections: prepared.connections,
-      hosts: prepared.observed.hosts, servedInstaller: prepared.servedInstaller)
+      prepared.plan, blueprint: prepared.blueprint, context: context,
+      connections: prepared.connections, hosts: prepared.observed.hosts,
+      servedInstaller: prepared.servedInstaller, commit: commit)
     var report = await runSteps(
-      of: plan, as: prepared.blueprint.journalName, cluster: spec.name,
+      of: prepared.plan, as: prepared.blueprint.journalName, cluster: spec.name,
       within: spec.parallel(on: prepared.observed.hosts), closing: prepared.connections
     ) { (step, deadline) async throws(ForgeError) in
       try await steps.run(step, until: deadline)

@@ -44,6 +44,17 @@ extension Repair {
     return await healthProblems(planner.plan(), besides: problems)
   }
 
+  /// Returns a problem for each node that lacks DC/OS, so that no round waits for its health before
+  /// a later one has installed it.
+  private func installationProblems(_ plan: Plan) -> [Problem] {
+    plan.steps.filter { [.installMaster, .installAgent].contains($0.id.kind) }.compactMap { step in
+      guard case .facts(let facts)? = step.id.node.flatMap({ observed?.nodes[$0] }),
+        !facts.dcos.isFinished
+      else { return nil }
+      return Problem(.unhealthy, on: step.id.node, seen: "DC/OS is not installed", .make)
+    }
+  }
+
   /// Returns `problems` together with those inside running nodes, such as wrong clocks or corrupt
   /// data.
   ///
@@ -68,7 +79,10 @@ extension Repair {
     }
     // Resizing or otherwise changing VMs to match the cluster file is postponed while nodes have
     // internal problems, because it requires a quorum.
-    guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
+    guard inside.isEmpty else {
+      let others = problems.filter { $0.kind != .machineChanged }
+      return (others.isEmpty ? installationProblems(plan) : others) + inside
+    }
     guard problems.isEmpty else { return problems }
     let node = health.firstCause?.node
     if plan.hasChanges, plan.refusals.isEmpty {

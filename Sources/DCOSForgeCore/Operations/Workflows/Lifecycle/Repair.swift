@@ -125,7 +125,7 @@ package struct Repair: Sendable {
       let report = try await PlanRunner(context, delegate).run(round)
       // The SSH keys are reloaded, because a VM that was replaced has a new host key.
       if round.plan.commit != nil {
-        repair.workflow.wanted.keys = try delegate.commitNextGenerations(past: [:])
+        repair.workflow.wanted.keys = try delegate.nextKeys(past: [:])
       }
       if report.status == .success, report.awaitedHealth, manual == nil { return report }
       guard report.status == .success || report.status == .timeout else { return report }

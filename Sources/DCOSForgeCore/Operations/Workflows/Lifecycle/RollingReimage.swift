@@ -32,7 +32,7 @@ extension Workflow {
         request.with(action: .reimage([name])), agreed.workflow.wanted, context: context)
       let earlier = report == nil ? agreed.observed : nil
       report = try await delegate.supervise { show in
-        try await runner.commitAndExecute(
+        try await runner.execute(
           try await next.prepare(reusing: earlier), within: consent, show: show)
       }
       guard report?.status == .success else { break }

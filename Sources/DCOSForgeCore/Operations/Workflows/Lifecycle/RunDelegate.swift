@@ -36,11 +36,13 @@ package protocol RunDelegate: Sendable {
   /// Throws unless the operator agrees to the plan.
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
-  /// Sets each wiped node's wipe counter to one more than its value in `generations`, and returns
-  /// the cluster's SSH keys with new host keys for those nodes.
+  /// Returns the SSH keys that the cluster will have once each node has gone past its generation in
+  /// `generations`, without changing any generation.
+  func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
+  /// Sets each node's generation to one more than its value in `generations`.
   ///
   /// The change must be on disk before this returns.
-  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
+  func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError)
 
   /// Undoes a wipe's increment of each node's wipe counter by setting it to the value in
   /// `generations`, and returns the cluster's SSH keys for those values.

@@ -37,10 +37,10 @@ package struct Snapshots: Sendable {
         let next = try await Workflow(
           Request(.snapshot(phase, name: name)), wanted, context: context
         ).prepare()
-        return try await PlanRunner(context, delegate).commitAndExecute(
+        return try await PlanRunner(context, delegate).execute(
           next, within: Consent(to: next.plan.losses), show: show)
       }
-      var report = try await runner.commitAndExecute(prepared, within: consent, show: show)
+      var report = try await runner.execute(prepared, within: consent, show: show)
       if context.stop.isRaised, let last = report.records.indices.last {
         report.records[last].outcome = .stopped
       }
@@ -70,8 +70,9 @@ package struct Snapshots: Sendable {
   package func awaitHealth(within limit: Duration, seen: (String) -> Void = { _ in })
     async throws(ForgeError) -> ClusterHealth
   {
-    try await Wait(wanted.spec, keys: wanted.keys, context: context)
-      .until(.healthy, within: limit, seen: seen)
+    var wait = Wait(wanted.spec, keys: wanted.keys, context: context)
+    wait.holdsLock = true
+    return try await wait.until(.healthy, within: limit, seen: seen)
   }
 
   /// Deletes the snapshot, and abandons an unfinished restore of it.

@@ -16,13 +16,13 @@ extension Workflow {
       await prepared.closeConnections()
     } else {
       let report = try await delegate.supervise { show in
-        try await runner.commitAndExecute(prepared, within: consent, show: show)
+        try await runner.execute(prepared, within: consent, show: show)
       }
       guard report.status == .success else { return report }
     }
     var wanted = wanted
     let generations = prepared.plan.restoredGenerations
-    // The old generations (wipe counters) are restored in the state directory before the VMs'
+    // The old generations  are restored in the state directory before the VMs'
     // metadata is updated, because a pending replacement in that metadata has no effect unless the
     // state directory has a later generation.
     wanted.keys = try delegate.restoreKeys(of: generations)
@@ -32,7 +32,9 @@ extension Workflow {
       try await context.hypervisors.named(vm.record.hypervisor).setMetadata(
         vm.metadata, uuid: vm.record.uuid)
     }
-    let start = Request(.up(.machines(of: request.undoing)), usesPreparedLayer: false)
+    let resumed = Set(prepared.plan.steps.compactMap(\.id.node))
+    let nodes = request.undoing.filter { generations[$0] != nil || resumed.contains($0) }
+    let start = Request(.up(.machines(of: nodes)), usesPreparedLayer: false)
     var next = try await Workflow(start, wanted, context: context).prepare()
     next.plan.warnings += prepared.plan.warnings
     return try await runner.run(next)

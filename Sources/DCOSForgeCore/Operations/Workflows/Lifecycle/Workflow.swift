@@ -12,7 +12,7 @@ package struct Workflow: Sendable {
   var replacement: Replacement
   /// This is the desired state of the cluster.
   ///
-  /// Its SSH host keys are replaced when a wipe is committed.
+  /// Its SSH host keys are replaced once a wipe has taken hold.
   var wanted: WantedCluster
   let context: ForgeContext
 
@@ -49,8 +49,7 @@ package struct Workflow: Sendable {
     // 3. Stop if the plan is refused. Otherwise show what it destroys or interrupts, and ask the
     //    operator if necessary.
     let (confirmed, consent) = try await runner.confirm(proposed)
-    // 4. Record any wipe as started, run the steps, and plan once more if a step finds the plan
-    //    outdated.
+    // 4. Run the steps, and plan once more if a step finds the plan outdated.
     return try await runner.apply(confirmed, within: consent)
   }
 

@@ -18,7 +18,11 @@ struct HealthEvaluator {
     if component == .exhibitor, let seen = exhibitorStart {
       return ComponentHealth(component, .fail("starting: \(seen)", .exhibitorStarting))
     }
-    return ComponentHealth(component, .worst(of: units(component) + answers(component)))
+    let worst = Observation.worst(of: units(component) + answers(component))
+    guard worst.state != .fail || reading.installation.state != "broken" else {
+      return ComponentHealth(component, .fail("DC/OS is only partly installed", .leftovers))
+    }
+    return ComponentHealth(component, worst)
   }
 
   /// Maps each component to the fault code to report if its unit is not running or its port does

@@ -183,7 +183,14 @@ struct HostEvaluator {
         .coded($0.load != "loaded" || $0.active == "inactive" ? .dockerStopped : .dockerFails)
         .about(["docker.service"])
     }
-    if let unit, unit.state != .ok { return unit }
+    if let unit, unit.state != .ok {
+      // `up` installs Docker before DC/OS, so its absence from a new VM is no fault of its own.
+      let isNew =
+        node.role == .bootstrap
+        ? reading.units["docker.service"]?.load == "not-found"
+        : reading.installation.state == "absent"
+      return isNew ? .fail("DC/OS is not installed", .notInstalled) : unit
+    }
     guard let ping = reading.docker, ping.status != 124 else {
       return reading.timeoutsAreHangs && reading.isComplete
         ? .fail("the daemon does not respond to a ping: timed out", .dockerStuck)

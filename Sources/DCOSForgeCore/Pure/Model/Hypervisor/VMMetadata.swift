@@ -54,6 +54,12 @@ package struct VMMetadata: Hashable, Sendable {
   ///
   /// The ID is stored because Mesos's registry keeps no address for an unreachable agent.
   package var agentID: String?
+  /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns.
+  ///
+  /// The name stays after the disk is erased. dcosforge 0.4.0 and earlier did not record it.
+  package var replacedDisk: String?
+  /// The apps that had persistent volumes on the VM when it was removed, or nil if that is unknown.
+  package var volumeOwners: [String]?
   /// These are the serial numbers of the existing data disks, which a run must neither create nor
   /// format when it finishes the ``pending`` work.
   package var keptSerials: [String] = []
@@ -125,7 +131,13 @@ package struct VMMetadata: Hashable, Sendable {
     /// This state is set just before dcosforge marks it, and remains if the replacement of the
     /// agent's VM is canceled.
     case gone
-    /// The master to be replaced had no finished DC/OS installation that could be lost.
+    /// The wipe leaves at least one master in place.
+    ///
+    /// This state is set together with `replacement`.
+    case mastersStay = "masters-stay"
+    /// The VM replaces another, and DC/OS's installer has not been started on it.
+    case blank
+    /// The node to be replaced had no finished DC/OS installation that could be lost.
     ///
     /// This state is set together with `replacement`.
     case uninstalled
@@ -146,7 +158,19 @@ package struct VMMetadata: Hashable, Sendable {
   package var isPendingReplacement: Bool { pending.contains(.replacement) }
 
   package mutating func cancelReplacement() {
-    pending.subtract([.replacement, .wiping, .missingDisk, .uninstalled])
+    pending.subtract([.replacement, .wiping, .missingDisk, .uninstalled, .mastersStay])
+    volumeOwners = nil
+  }
+
+  /// Whether the agent may have been drained, and can still return to service.
+  package var awaitsReactivation: Bool {
+    role.isAgent && pending.contains(.reactivation) && pending.isDisjoint(with: [.gone, .blank])
+  }
+
+  /// Whether the metadata alone shows that the VM has never been part of the cluster.
+  package var hasNeverJoined: Bool {
+    pending.contains(.blank) || pending.isSuperset(of: [.installation, .uninstalled])
+      || !hasCompletedFirstBoot && !isReimaging
   }
 
   /// This is true if the node may be removed from the cluster file, which holds for any agent, and

@@ -20,10 +20,8 @@ package enum StepArguments: Hashable, Sendable {
   /// `isStaged` is true if that image contains DC/OS's unpacked packages.
   case layer(isStaged: Bool)
   case saveSurvivor(among: [NodeName])
-  /// The step drains an agent, and then marks the listed agents as gone in Mesos.
-  ///
-  /// Agents are listed only if the next step erases their disks.
-  case drain(thenMarkingGone: [FormerAgent])
+  /// The step removes a VM, and marks the listed agents gone before it erases their disks.
+  case remove(markingGone: [FormerAgent])
   case markGone([FormerAgent])
   /// The step erases the old disks of wiped nodes.
   ///

@@ -12,6 +12,12 @@ package enum StepCatalog {
   /// It also ends an agent's tasks, and detaches devices that only the running VM has.
   private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
 
+  /// What must happen to the agents of a wipe before it takes a master.
+  private static let wipedAgents: [StepRow.Wait] = [
+    .some(.drain, of: .agents, "for a master: all drains"),
+    .some(.remove, of: .agents, "the agents' removal"), .some(.markGone, of: .agents, "mark-gone"),
+  ]
+
   /// The catalog has one row for each kind of step, in the order of the cases of ``StepKind``.
   package static let rows: [StepRow] = [
     // The timeout covers five attempts. In each, logging in, reading a host key and writing a user
@@ -35,12 +41,12 @@ package enum StepCatalog {
     StepRow(
       .drain, .each(.agents), stage: .machines, retry: .never, typicalDuration: .seconds(15),
       limit: \.join,
-      losses: [.markGone, .interrupt], requires: [.rejoinGates],
+      losses: [.interrupt], requires: [.rejoinGates],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .quorumGuard, .each(.masters), stage: .machines, retry: .never, typicalDuration: .seconds(1),
       limit: \.boot, changes: false,
-      requires: [.some(.drain, of: .agents, "all drains"), .rejoinGates],
+      requires: Self.wipedAgents + [.rejoinGates],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .saveSurvivor, .once, stage: .machines, retry: .node, typicalDuration: .seconds(50),
@@ -49,11 +55,11 @@ package enum StepCatalog {
     StepRow(
       .remove, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
       typicalDuration: .seconds(1),
-      limit: { _ in .seconds(60) }, losses: [.erase, .detach, .powerOff, .interrupt],
+      limit: { _ in .seconds(60) }, losses: [.erase, .detach, .markGone, .powerOff, .interrupt],
       requires: [
-        .step(.pool), .step(.quorumGuard), .step(.saveSurvivor),
-        .some(.drain, of: .agents, "its drain (for a master: all drains)"), .rejoinGates,
-      ]),
+        .step(.pool), .step(.saveSurvivor), .step(.drain),
+        .some(.quorumGuard, of: .masters, "for a master: all quorum guards"),
+      ] + Self.wipedAgents + [.rejoinGates]),
     StepRow(
       .reimage, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(30),
       limit: { $0.quorum + $0.boot + $0.join + $0.transfer + LimitSpec.powerOff },

@@ -67,7 +67,7 @@ final class StepFactory: Sendable {
   func arguments(of kind: StepKind) -> StepArguments? {
     let appliesChanges = [.up, .wipe, .repair].contains(request.command)
     return switch kind {
-    case .drain: .drain(thenMarkingGone: [])
+    case .remove: .remove(markingGone: [])
     case .machine: .machine(returning: nil)
     case .stop: .stop(request.rebooting.isEmpty ? .graceful : .guarded)
     case .start: .start(appliesChanges: appliesChanges)

@@ -97,6 +97,12 @@ final class ClusterInventory: Sendable {
     hypervisors[name]?.pools.first { $0.uuid == blueprint.identity.poolUUID }
   }
 
+  /// Returns whether the node's next VM starts from a prepared layer that is already built.
+  func hasLayer(for node: NodeSpec) -> Bool {
+    blueprint.diskVolume(node, among: layers[placement[node.name], default: []]).backing
+      != blueprint.baseVolume.name
+  }
+
   func divergedDisks(of vm: VM) -> [DivergedDisk] {
     let kinds: [DataDisk?] = [nil] + vm.metadata.dataDisks
     return zip(blueprint.identity.disks(of: vm).map(\.id), kinds).compactMap { volume, data in
@@ -122,6 +128,38 @@ final class ClusterInventory: Sendable {
     }
   }
 
+  /// Returns the kept system disk that the node's VM replaced, or that its next VM will replace.
+  func formerSystemDisk(of node: NodeName) -> KeptDisk? {
+    let identity = blueprint.identity
+    let disks = keptDisksByNode[node, default: []].filter {
+      $0.isSystemDisk && $0.supersededOn == nil && !$0.isMarkedSuperseded
+    }
+    let vm = vm(of: node)
+    if let name = vm?.metadata.replacedDisk { return disks.first { $0.id.name == name } }
+    // Without a VM, or with one that dcosforge 0.4.0 created, it is the last disk that served.
+    func order(_ name: String, _ generation: Int) -> (Int, Int64) {
+      let volumes = identity.volumes(of: node, generation: generation)
+      return (generation, volumes.creationTime(ofSystemDisk: name) ?? 0)
+    }
+    let limit = vm.map { order(identity.volumes(of: $0).disk, $0.metadata.generation) }
+    let earlier = disks.filter { order($0.id.name, $0.generation) < limit ?? (.max, 0) }
+      .sorted { order($0.id.name, $0.generation) < order($1.id.name, $1.generation) }
+    return earlier.last { !$0.hasNeverServed } ?? earlier.last
+  }
+
+  /// Returns whether most masters run and have DC/OS, once the masters in `starting` have booted.
+  func hasRunningQuorum(starting: some Sequence<NodeName> = []) -> Bool {
+    let masters = spec.nodes(.master)
+    let running = masters.count { master in
+      guard master.existing == nil else { return true }
+      guard let vm = vm(of: master.name) else { return starting.contains(master.name) }
+      return
+        (vm.record.state == .running && !vm.record.isDisconnected
+        || starting.contains(master.name)) && !vm.metadata.hasNeverJoined
+    }
+    return running > masters.count / 2
+  }
+
   /// Returns whether the agent may have registered with Mesos, judging only by the VMs' metadata.
   func mayHaveRegistered(_ agent: NodeSpec) -> Bool {
     guard let metadata = vm(of: agent.name)?.metadata, metadata.pending.contains(.installation),
@@ -134,7 +172,7 @@ final class ClusterInventory: Sendable {
         $0.metadata.awaitsQuorumVerification && $0.metadata.generation == 1
       } ?? false
     }
-    return metadata.hasCompletedFirstBoot && !awaitsFirstQuorum
+    return !metadata.hasNeverJoined && !awaitsFirstQuorum
   }
 
   /// Returns one disk from `erased` for each agent that has no VM or other disk left, and so can

@@ -111,6 +111,20 @@ struct NodeState {
   /// This is true if the node's VM predates the node's latest wipe, and is about to be removed.
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
+  /// Returns the name of the system disk that the node's new VM replaces, or nil if it gets none or
+  /// keeps its data disks.
+  ///
+  /// A replacement that never joined passes its record on.
+  func replacedDisk(_ inventory: ClusterInventory) -> String? {
+    guard transition.createsVM, !reusesSystemDisk, !keepsDataDisks else { return nil }
+    let former = inventory.formerSystemDisk(of: node.name)?.id.name
+    guard let vm else { return former }
+    guard vm.metadata.hasNeverJoined, let record = former ?? vm.metadata.replacedDisk else {
+      return isReplaced ? inventory.blueprint.identity.volumes(of: vm).disk : nil
+    }
+    return record
+  }
+
   /// This is true if blank disks replace the node's missing disks, while the node keeps its other
   /// disks and its wipe counter (generation) stays the same.
   var replacesDisks: Bool {

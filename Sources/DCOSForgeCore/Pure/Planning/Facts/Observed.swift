@@ -44,8 +44,8 @@ package struct ObservedCluster: Sendable {
   /// The surviving master has no record of these persistent volumes, so rebuilding the masters from
   /// its data would destroy them.
   ///
-  /// The set is empty unless such a rebuild is planned.
-  package var volumesLostByRebuild: Set<PersistentVolume> = []
+  /// It is empty unless such a rebuild is planned.
+  package var volumesLostByRebuild = AgentSurvey()
   /// This is the `genconf/` on the bootstrap node.
   ///
   /// It is fetched only if the configuration inputs that the nodes have recorded differ from the

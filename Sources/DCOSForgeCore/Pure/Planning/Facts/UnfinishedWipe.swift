@@ -1,14 +1,14 @@
 package import ForgeModel
 
-/// A wipe of a node that was started but not finished.
+/// A wipe that has taken hold of a node, but has not erased its old disks.
 ///
 /// Every command that encounters one reports it.
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
+    /// The run ended between powering the old VM off and removing it, or between two masters.
     case oldVMExists
-    /// The wipe has undefined the old VM, but has not installed the new VM yet.
+    /// The old VM is removed, and DC/OS is not installed on the new one yet.
     case reinstalling
-    /// The new VM is installed, but the old disks have not been erased yet.
     case reinstalled
     /// `wipe --keep-data-disks` has not erased the system disk yet.
     case reimaging
@@ -16,53 +16,15 @@ package struct UnfinishedWipe: Hashable, Sendable {
 
   package let node: NodeName
   let progress: Progress
-  var canBeUndone = true
-  /// Mesos never admits an agent again that was marked gone, so an undo only gives its files back.
-  var isMarkedGone = false
-  /// This names the old VM's disks that the wipe was going to erase.
-  ///
-  /// It is empty if the wipe was going to erase every disk left by the node's removed VMs.
-  private(set) var diskNames: [String] = []
-  /// This is the SSH host key of the VM that the wipe replaces, and is set only while that VM
-  /// exists.
-  package private(set) var hostKey: [UInt8]?
+  /// The `wipe --undo` that would return the node, or nil if that would be refused or do harm.
+  var undo: Remedy?
+  /// The names that make `disks delete` erase only this wipe's disks.
+  var disks = ""
+  var volumeOwners: [String] = []
 
-  /// Returns the unfinished wipes that the VMs and the disks of removed VMs reveal, in cluster file
-  /// order.
-  package static func all(
-    in spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
-    keptDisks: [KeptDisk]
-  ) -> [UnfinishedWipe] {
-    let vms = Dictionary(vms.map { ($0.metadata.node, $0) }) { first, _ in first }
-    let kept = Dictionary(grouping: keptDisks, by: \.node)
-    return spec.nodes.map(\.name).compactMap { node in
-      let generation = keys.hosts[node]?.generation ?? 1
-      let metadata = vms[node]?.metadata
-      if let metadata, metadata.isPendingReplacement, metadata.generation < generation {
-        let hostKey = metadata.parts[.hostKey].flatMap(HostKey.publicKey)
-        return UnfinishedWipe(
-          node: node, progress: .oldVMExists, isMarkedGone: metadata.pending.contains(.gone),
-          hostKey: hostKey)
-      }
-      if metadata?.isReimageUndoable == true {
-        return UnfinishedWipe(node: node, progress: .reimaging)
-      }
-      let left = kept[node, default: []].filter { $0.isLeftByWipe && $0.generation < generation }
-      guard !left.isEmpty else { return nil }
-      let isInstalled = metadata?.pending.contains(.installation) == false
-      return UnfinishedWipe(
-        node: node, progress: isInstalled ? .reinstalled : .reinstalling,
-        canBeUndone: left.contains(where: \.isSystemDisk),
-        isMarkedGone: left.max { $0.generation < $1.generation }?.isOfGoneAgent == true,
-        diskNames: left.count == kept[node]?.count ? [] : left.map(\.id.name))
-    }
-  }
-
-  /// This error describes the node's state, and advises one command to finish the wipe and, if
-  /// possible, one to undo it.
+  /// The node's state, with one command to finish the wipe and, if possible, one to undo it.
   package var error: ForgeError {
     let reinstall = Remedy.run("up", to: "finish it, and keep the old disks")
-    let disks = diskNames.isEmpty ? "\(node)" : diskNames.joined(separator: " ")
     let (observed, finish): (String, Remedy) =
       switch progress {
       case .oldVMExists: ("its old VM still exists", reinstall)
@@ -78,17 +40,113 @@ package struct UnfinishedWipe: Hashable, Sendable {
           .reimage("\(node)", to: "finish it")
         )
       }
-    let undo = Remedy.undoWipe(
-      "\(node)",
-      to: isMarkedGone ? "save its old files, although Mesos will refuse the old agent" : "undo it")
+    let volumes = volumeOwners.isEmpty ? "" : "\nthey hold \(Self.volumes(of: volumeOwners))"
     return ForgeError(
-      .unreachable, "a wipe is unfinished", on: "\(node)", observed: observed,
-      next: (canBeUndone ? [undo] : []) + [finish], disposition: .final)
+      .unreachable, "a wipe is unfinished", on: "\(node)", observed: observed + volumes,
+      next: [undo, finish].compactMap(\.self), disposition: .final)
+  }
+
+  fileprivate static func volumes(of owners: [String]) -> String {
+    "the persistent volumes of " + owners.joined(separator: ", ")
+  }
+}
+
+/// What the cluster's kept disks and unfinished wipes mean for the operator.
+package struct KeptData: Sendable {
+  /// The unfinished wipes, in the order of the cluster file.
+  package private(set) var wipes: [UnfinishedWipe] = []
+  /// One note for each other agent whose persistent volumes lie on a kept disk, because it was
+  /// retired or replaced.
+  package private(set) var notes: [ForgeError] = []
+  /// The disks to which `wipe --undo` would return a node without harm, with that command.
+  package private(set) var undoable: [VolumeID: Remedy] = [:]
+
+  package init() {}
+
+  package init(_ wanted: WantedCluster, _ observed: ObservedCluster) {
+    let inventory = ClusterInventory(Blueprint(wanted), observed)
+    let review = UndoReview(inventory: inventory, observed: observed)
+    let unlocated = Set(observed.unlocatedNodes(of: wanted.spec).map(\.name))
+    let retired = inventory.keptDisksByNode.keys.filter { wanted.spec.node($0) == nil }.sorted()
+    for node in wanted.spec.nodes.map(\.name) + retired where !unlocated.contains(node) {
+      add(node, review)
+    }
+  }
+
+  private mutating func add(_ node: NodeName, _ review: UndoReview) {
+    let inventory = review.inventory
+    let vm = inventory.vm(of: node)?.metadata
+    let generation = inventory.blueprint.wanted.keys.hosts[node]?.generation ?? 1
+    let isRetired = vm == nil && inventory.spec.node(node) == nil
+    let all = inventory.keptDisksByNode[node, default: []].filter { $0.supersededOn == nil }
+    let unused = all.filter { isRetired || vm != nil || $0.generation < generation }
+    let undo = Self.undo(of: node, review)
+    var former: KeptDisk?
+    switch review.targets[node] {
+    case .oldVM(let old)? where old.metadata.generation < generation:
+      return wipes.append(UnfinishedWipe(node: node, progress: .oldVMExists, undo: undo))
+    case .reimagedVM?:
+      return wipes.append(UnfinishedWipe(node: node, progress: .reimaging, undo: undo))
+    case .disk(let disk)? where unused.contains(disk):
+      former = disk
+      undoable[disk.id] = undo
+    default: break
+    }
+    let older = unused.filter { isRetired || $0.generation != vm?.generation }
+    let owners = Set(older.flatMap { $0.metadata?.volumeOwners ?? [] }).sorted()
+    func names(_ disks: [KeptDisk]) -> String {
+      disks.count == all.count ? "\(node)" : disks.map(\.id.name).joined(separator: " ")
+    }
+    let left = older.filter { $0.isLeftByWipe && $0.generation < generation }
+    if !left.isEmpty, !isRetired {
+      let isInstalled = vm?.pending.contains(.installation) == false
+      return wipes.append(
+        UnfinishedWipe(
+          node: node, progress: isInstalled ? .reinstalled : .reinstalling,
+          undo: former == nil ? nil : undo, disks: names(left), volumeOwners: owners))
+    }
+    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced.
+    let isUnknown = former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } ?? false
+    guard !owners.isEmpty || isUnknown else { return }
+    let volumes = owners.isEmpty ? "any persistent volumes" : UnfinishedWipe.volumes(of: owners)
+    let back: Remedy? = isRetired ? .edit("put the agent back into the cluster file") : undo
+    notes.append(
+      ForgeError(
+        .unreachable, isRetired ? "is retired, and its disks are kept" : "its old disks are kept",
+        on: "\(node)", observed: "they hold " + volumes,
+        next: [back, .run("disks", to: "list them")].compactMap(\.self), disposition: .final))
+  }
+
+  private static func undo(of node: NodeName, _ review: UndoReview) -> Remedy? {
+    let group = review.group(of: node)
+    guard let target = review.targets[node],
+      group.allSatisfy({ review.refusal(of: $0, force: false) == nil })
+    else { return nil }
+    let names = group.map(\.description).joined(separator: " ")
+    return .undoWipe(
+      group.count > 1 && group.count == review.inventory.spec.nodes.count ? "--all" : names,
+      to: target.metadata?.pending.contains(.gone) == true
+        ? "save its old files, although Mesos will refuse the old agent" : "undo it")
   }
 }
 
 extension VMMetadata {
-  /// This is true if `wipe --keep-data-disks` has started on an agent that had a finished
-  /// installation.
+  /// Whether `wipe --keep-data-disks` has started on an agent that had a finished installation.
   var isReimageUndoable: Bool { pending.contains(.reimage) && !pending.contains(.installation) }
+}
+
+extension ObservedCluster {
+  /// Returns the agents that an unfinished wipe has left without DC/OS, or is about to.
+  package func halfWipedAgents(_ blueprint: Blueprint) -> Set<NodeName> {
+    let inventory = ClusterInventory(blueprint, self)
+    let agents = blueprint.spec.nodes.filter { agent in
+      guard agent.role.isAgent else { return false }
+      let vm = inventory.vm(of: agent.name)?.metadata
+      if case .replace = inventory.transition(agent) { return true }
+      return vm?.isReimaging == true
+        || vm?.pending.contains(.installation) != false
+          && inventory.formerSystemDisk(of: agent.name)?.isLeftByWipe == true
+    }
+    return Set(agents.map(\.name))
+  }
 }

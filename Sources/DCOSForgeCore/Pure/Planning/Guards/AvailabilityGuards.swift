@@ -32,7 +32,7 @@ package struct AvailabilityGuards {
   package var needsNodeChecks: Bool { resizedMaster != nil }
 
   private var applies: Bool {
-    guard plan.refusals.isEmpty, !request.force, !blueprint.replacement.isCommitted else {
+    guard plan.refusals.isEmpty, !request.force, blueprint.replacement.committed.isEmpty else {
       return false
     }
     return switch request.action {

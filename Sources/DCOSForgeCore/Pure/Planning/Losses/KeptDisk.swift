@@ -18,10 +18,10 @@ package struct KeptDisk: Hashable, Sendable {
   /// The image is read only if no VM metadata is stored with the disk, as with dcosforge 0.1.0 and
   /// earlier.
   package var seed: SeedIdentity?
-  /// This is true if `wipe --undo` would return the node to this disk.
+  /// The command that would return the node to this disk without harm, if there is one.
   ///
   /// Only the `disks` command determines it.
-  package var isUndoTarget = false
+  package var undo: Remedy?
   /// If this disk is an outdated copy, as after a migration, this names the hypervisor on which the
   /// VM now uses a disk of the same name.
   package var supersededOn: String?
@@ -39,7 +39,17 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isOfGoneAgent: Bool { metadata?.pending.contains(.gone) == true }
 
-  fileprivate var wasReplacedAsBroken: Bool {
+  /// Whether the disk's VM was replaced before it had joined the cluster.
+  ///
+  /// dcosforge 0.4.0 and earlier recorded only that its installation was unfinished.
+  var hasNeverServed: Bool {
+    guard let metadata else { return false }
+    return metadata.hasNeverJoined
+      || metadata.replacedDisk == nil && metadata.agentID == nil
+        && metadata.pending.isSuperset(of: [.installation, .replacement])
+  }
+
+  var wasReplacedAsBroken: Bool {
     guard let metadata else { return false }
     return metadata.isPendingReplacement
       && metadata.pending.isDisjoint(with: [.wiping, .missingDisk])
@@ -83,35 +93,6 @@ extension ClusterIdentity {
         id: id, node: node, generation: generation, purpose: purpose(of: id.name),
         volume: VolumeRecord(name: id.name, capacity: empty, allocation: empty, modified: nil))
     }
-  }
-
-  /// Returns the old system disk that `wipe --undo` would return a node to, given the node's
-  /// current VM and the disks left by its removed VMs.
-  package func formerSystemDisk(
-    before vm: (record: DomainRecord, metadata: VMMetadata)?, among disks: [KeptDisk]
-  ) -> KeptDisk? {
-    func age(_ name: String, _ node: NodeName, _ generation: Int) -> (Int, Int64) {
-      (generation, volumes(of: node, generation: generation).creationTime(ofSystemDisk: name) ?? 0)
-    }
-    func age(_ disk: KeptDisk) -> (Int, Int64) { age(disk.id.name, disk.node, disk.generation) }
-    var candidates = disks.filter {
-      $0.isSystemDisk && $0.supersededOn == nil && !$0.isMarkedSuperseded
-    }
-    if let vm {
-      let current = age(volumes(of: vm).disk, vm.metadata.node, vm.metadata.generation)
-      candidates.removeAll { age($0) >= current }
-      // `wipe --undo` may return a master only to the disk of an unfinished wipe. On any other disk
-      // the other masters would overwrite its data, which may be the only copy if they were
-      // recreated since.
-      if vm.metadata.role == .master, spec.nodes(.master).count > 1 {
-        candidates.removeAll { !$0.isLeftByWipe }
-      }
-      // A repeated `wipe --undo` must not go further back to a broken disk that an earlier repair
-      // replaced.
-      candidates.removeAll(where: \.wasReplacedAsBroken)
-      if vm.metadata.isReimaging { return nil }
-    }
-    return candidates.max { age($0) < age($1) }
   }
 
   /// Describes what a volume is for.

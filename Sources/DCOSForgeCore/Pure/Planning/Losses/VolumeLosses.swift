@@ -13,10 +13,7 @@ struct VolumeLosses {
   /// If `systemDiskOnly` is true, the result omits the volumes on data disks.
   func losses(on vm: VM, systemDiskOnly: Bool = false) -> [Loss] {
     let metadata = vm.metadata
-    let listed = observed.listedAgents?.agents(at: metadata.address).first
-    guard var volumes = observed.agents[metadata.node]?.volumes ?? listed?.volumes else {
-      return unknownVolumesLoss(metadata)
-    }
+    guard var volumes = volumes(on: vm) else { return unknownVolumesLoss(metadata) }
     if systemDiskOnly {
       let isOnDataDisk = metadata.dataDisks.contains {
         $0.containsPath("/var/lib/mesos/slave/volumes")
@@ -26,13 +23,25 @@ struct VolumeLosses {
     return losses(of: volumes, on: metadata.node)
   }
 
+  /// Returns the VM's persistent volumes, or nil if neither its agent nor Mesos has told of them.
+  func volumes(on vm: VM) -> Set<PersistentVolume>? {
+    if let own = observed.agents[vm.metadata.node] { return own.volumes }
+    guard !observed.hasNeverJoined(vm.metadata) else { return [] }
+    // Until a new agent has registered, Mesos may list the old one at the same address.
+    let listed = observed.listedAgents?.agents(at: vm.metadata.address).first
+    return vm.metadata.pending.contains(.installation) && listed?.id != vm.metadata.agentID
+      ? nil : listed?.volumes
+  }
+
   func losses(on disk: KeptDisk) -> [Loss] {
     // A node that is not in the cluster file must be an agent, because only agents can be removed
     // from it.
     let role = disk.metadata?.role ?? inventory.spec.node(disk.node)?.role ?? .agent
     // No volumes are listed for a wipe that has already begun, because the agent is gone from Mesos
     // by then, and the wipe's first plan has listed them.
-    guard role.isAgent, disk.supersededOn == nil, !inventory.replacement.isCommitted else {
+    guard role.isAgent, disk.supersededOn == nil,
+      !inventory.replacement.committed.contains(disk.node)
+    else {
       return []
     }
     guard let metadata = disk.metadata else { return [unknownVolumesLoss(on: disk.node)] }
@@ -74,7 +83,7 @@ struct VolumeLosses {
   }
 
   private func unknownVolumesLoss(_ metadata: VMMetadata) -> [Loss] {
-    metadata.mayHaveVolumes && !inventory.replacement.isCommitted
+    metadata.mayHaveVolumes && !inventory.replacement.committed.contains(metadata.node)
       ? [unknownVolumesLoss(on: metadata.node)] : []
   }
 
@@ -89,6 +98,6 @@ struct VolumeLosses {
 extension VMMetadata {
   /// This is true for an agent on which a Mesos framework may have created a persistent volume.
   package var mayHaveVolumes: Bool {
-    role.isAgent && (agentID != nil || isReimaging || !pending.contains(.installation))
+    role.isAgent && !hasNeverJoined
   }
 }

@@ -37,10 +37,22 @@ struct ErasurePlanner {
 
   /// Returns the disks that a wipe erases on the node and the persistent volumes on them, for the
   /// plan to list as lost.
-  func losses(of nodeState: NodeState) -> [Loss] {
-    guard inventory.request.erasesDisks(of: nodeState.node.name) else { return [] }
-    let own = replacedVM(nodeState).map { step.assessor.removal(of: $0, erases: true) } ?? []
-    return own.filter(\.erasesDiskData) + step.assessor.erasure(of: keptDisks(of: nodeState))
+  ///
+  /// They go before the new VM is created if the pool is full. So do those of a replacement that
+  /// never joined, because an undo passes over them.
+  func losses(of nodeState: NodeState, beforeNewVM: Bool) -> [Loss] {
+    let node = nodeState.node.name
+    guard inventory.request.erasesDisks(of: node) else { return [] }
+    let isFull = erasesDisksFirst(for: node)
+    var losses: [Loss] = []
+    if let vm = replacedVM(nodeState),
+      beforeNewVM
+        == (isFull || vm.metadata.hasNeverJoined && inventory.formerSystemDisk(of: node) != nil)
+    {
+      losses = step.assessor.removal(of: vm, erases: true).filter(\.erasesDiskData)
+    }
+    return losses
+      + (beforeNewVM == isFull ? step.assessor.erasure(of: keptDisks(of: nodeState)) : [])
   }
 
   /// Returns the Mesos agents that can never register again once the node's disks are erased.
@@ -51,7 +63,8 @@ struct ErasurePlanner {
       disk.metadata.map { metadata in
         FormerAgent(
           metadata: metadata, hypervisor: disk.id.hypervisor,
-          ownsAddress: disk.isLeftByWipe && nodeState.vm == nil && metadata.address == node.address)
+          ownsAddress: disk.isLeftByWipe && nodeState.vm?.metadata.hasNeverJoined != false
+            && metadata.address == node.address)
       }
     }
     if let vm = replacedVM(nodeState), inventory.mayHaveRegistered(node) {
@@ -66,7 +79,7 @@ struct ErasurePlanner {
   func steps(
     _ nodeStates: [NodeState], requiring others: [PlannedStep], guarding masters: [NodeName] = []
   ) -> [PlannedStep] {
-    let losses = nodeStates.filter { !erasesDisksFirst(for: $0.node.name) }.flatMap(losses)
+    let losses = nodeStates.flatMap { self.losses(of: $0, beforeNewVM: false) }
     guard !losses.isEmpty else { return [] }
     var erase = step(
       .eraseDisks, reason: "until then, the wipe can be undone", requires: others.map(\.id))
@@ -75,7 +88,9 @@ struct ErasurePlanner {
   }
 
   func warnings(_ nodeStates: [NodeState]) -> [String] {
-    let nodes = nodeStates.filter { erasesDisksFirst(for: $0.node.name) && !losses(of: $0).isEmpty }
+    let nodes = nodeStates.filter {
+      erasesDisksFirst(for: $0.node.name) && !losses(of: $0, beforeNewVM: true).isEmpty
+    }
     guard !nodes.isEmpty else { return [] }
     return [
       "pool \(inventory.blueprint.identity.poolName) has no room for both the old and the new "

@@ -40,7 +40,7 @@ struct MachinePlanner {
       // quorum needs every master.
       steps[steps.count - 1].mayExceedPreparationLimit =
         blueprint.spec.parallel.preparations == nil && node.role == .master
-        && (build != nil || !layerNote(node).isEmpty)
+        && (build != nil || inventory.hasLayer(for: node))
       if nodeState.replacesDisks {
         steps[steps.count - 1].losses =
           [MissingDiskReview(nodeState, inventory).loss]
@@ -112,6 +112,9 @@ struct MachinePlanner {
     if nodeState.replacesDisks { metadata.pending.insert(.newDisks) }
     metadata.keptSerials = nodeState.storage.kept.map(\.serial)
     metadata.agentID = nodeState.storage.metadata?.agentID
+    metadata.replacedDisk =
+      nodeState.replacesDisks
+      ? nodeState.storage.system.id.name : nodeState.storage.metadata?.replacedDisk
     if nodeState.keepsMasterData { metadata.awaitsQuorumVerification = false }
     return .newSystemDisk(metadata)
   }
@@ -139,9 +142,7 @@ struct MachinePlanner {
   ///
   /// The suffix is empty if the VM starts from the base image.
   private func layerNote(_ node: NodeSpec) -> String {
-    let disk = blueprint.diskVolume(
-      node, among: inventory.layers[inventory.placement[node.name], default: []])
-    return disk.backing == blueprint.baseVolume.name ? "" : "; starts from a prepared layer"
+    inventory.hasLayer(for: node) ? "; starts from a prepared layer" : ""
   }
 
   /// Returns the node states with `layerBuild` set on each node that builds, or waits for, a shared

@@ -30,6 +30,9 @@ struct ReimagePlanner {
     if !savesCheckpoint, !hasSavedCheckpoint {
       let detail = "any reservations and persistent volumes on its system disk, which is unreadable"
       reimage.losses.append(Loss(.erase, .data, of: name, detail))
+    } else if listed == nil, isAgent, !reimage.erasedDisks.isEmpty, vm.metadata.mayHaveVolumes {
+      let detail = "any persistent volumes on its system disk, which cannot be listed now"
+      reimage.losses.append(Loss(.erase, .data, of: name, detail))
     }
     reimage.arguments = .reimage(savesCheckpoint: savesCheckpoint, isForced: isForced)
     guard !isAgent else { return [reimage, recovery] }

@@ -1,5 +1,5 @@
 import ForgeDCOS
-import ForgeModel
+package import ForgeModel
 import ForgeNodeProtocol
 
 /// This planner takes wiped and retired nodes out of the cluster.
@@ -15,27 +15,31 @@ struct RemovalPlanner {
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node
-    var steps =
-      node.role.isAgent && leavesGracefully(node) && mayHaveRunningMaster
-      ? mesosSteps(nodeState) : []
+    var steps = leavesMesos(node) ? mesosSteps(nodeState) : []
     if needsQuorumGuard(nodeState) {
       steps.append(
         step(
           .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
-          requires: requiredDrains(before: node), after: startingMasterSteps))
+          requires: agentSteps(before: node), after: startingMasterSteps))
     }
-    let erased = erasure.erasesDisksFirst(for: node.name) ? erasure.losses(of: nodeState) : []
+    let isFull = erasure.erasesDisksFirst(for: node.name)
+    let erased = erasure.losses(of: nodeState, beforeNewVM: true)
     guard nodeState.isReplaced || !erased.isEmpty else { return steps }
     var remove = step(
       .remove, node.name, reason: removeReason(nodeState, erases: !erased.isEmpty),
-      requires: requiredDrains(before: node))
+      requires: agentSteps(before: node)
+        + (node.role == .master ? spec.nodes(.master) : []).map { StepID(.quorumGuard, $0.name) })
     if nodeState.isReplaced, let vm = nodeState.vm {
       remove.losses = step.assessor.removal(of: vm, erases: request.erasesDisks(of: node.name))
         .filter { !$0.erasesDiskData }
     }
     remove.losses += erased
-    if !erased.isEmpty {
-      remove.losses.append(Loss(.erase, .undo, of: node.name, "the chance to undo the wipe"))
+    guard isFull, !erased.isEmpty else { return steps + [remove] }
+    remove.losses.append(Loss(.erase, .undo, of: node.name, "the chance to undo the wipe"))
+    if leavesMesos(node), case let former = erasure.agents(of: nodeState), !former.isEmpty {
+      remove.arguments = .remove(markingGone: former)
+      remove.losses.append(.markGone(node.name))
+      remove.limit += spec.limits.join
     }
     return steps + [remove]
   }
@@ -46,27 +50,32 @@ struct RemovalPlanner {
       && (!rebuildsMasters || request.command == .wipe)
   }
 
+  private func leavesMesos(_ node: NodeSpec) -> Bool {
+    node.role.isAgent && leavesGracefully(node) && mayHaveRunningMaster
+  }
+
   /// Returns the steps that drain an agent and mark it gone in Mesos.
   ///
   /// The agent is marked gone as late as possible because, unlike a drain, that cannot be undone.
   private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
-    var drain = step(.drain, name, reason: "drain tasks before removal", after: startingMasterSteps)
-    if erasure.erasesDisksFirst(for: name), !former.isEmpty {
-      drain.arguments = .drain(thenMarkingGone: former)
-      drain.losses.append(.markGone(name))
-      return [drain]
-    }
+    let drain = step(.drain, name, reason: "drain tasks before removal", after: startingMasterSteps)
+    // With a full pool, `remove` marks the agent gone, and the drain shows that Mesos answers.
+    if erasure.erasesDisksFirst(for: name), !former.isEmpty { return [drain] }
     let hasTasks =
       nodeState.isReplaced && nodeState.vm?.record.state == .running
       && inventory.mayHaveRegistered(nodeState.node)
     guard !former.isEmpty else { return hasTasks ? [drain] : [] }
     // Mesos forgets the old agent ID when the new agent registers (`Master::_registerSlave`).
     // Before DC/OS 2.0, the old agent must also be marked gone before it becomes unreachable
-    // (MESOS-9545), which can happen during the five minutes that building the disk image for new
-    // VMs may take.
-    let isUrgent = nodeState.layerBuild != nil && !spec.dcos.version.endsUnreachableTasks
+    // (MESOS-9545), which it does in the five minutes that installing the prerequisites may take.
+    let installsPrerequisites =
+      nodeState.layerBuild != nil
+      || request.extent.lastStage > .machines && !inventory.hasLayer(for: nodeState.node)
+    let isUrgent =
+      installsPrerequisites && !spec.dcos.version.endsUnreachableTasks
+      || spec.nodes(.master).contains(where: isRemovedWhileOn)
     let markGone = step(
       .markGone, name, reason: "its apps give up their persistent volumes",
       requires: isUrgent ? [] : [StepID(.reachable, name), StepID(.preflight, name)],
@@ -81,17 +90,24 @@ struct RemovalPlanner {
     !request.force || !inventory.replacement.nodes.contains(node.name)
   }
 
-  /// Returns the `drain` steps that must succeed before the node is removed.
+  private func isRemovedWhileOn(_ master: NodeSpec) -> Bool {
+    guard case .replace(let record) = inventory.transition(master) else { return false }
+    return record.state != .shutoff
+  }
+
+  /// Returns the steps of wiped agents that must succeed before the node is removed.
   ///
-  /// An agent waits for its own drain. A master waits for the drains of all agents, because it may
-  /// be the Mesos leader.
-  private func requiredDrains(before node: NodeSpec) -> [StepID] {
-    guard leavesGracefully(node) else { return [] }
-    // A master that is off does not wait for the agents to be drained, because draining may need
-    // that master's replacement to be running.
-    let mayLead = node.role == .master && inventory.vm(of: node.name)?.record.state != .shutoff
-    let agents = mayLead ? spec.nodes.filter(\.role.isAgent) : [node]
-    return agents.map { StepID(.drain, $0.name) }
+  /// A master that runs may be the Mesos leader. Its successor would await a removed agent for ten
+  /// minutes, and tell no framework that it is gone (MESOS-9739). A master that is off does not
+  /// wait, because a drain may need its replacement, unless no master stays: new masters destroy
+  /// the volumes of an agent that a stopped wipe has left in place.
+  private func agentSteps(before node: NodeSpec) -> [StepID] {
+    guard node.role == .master, isRemovedWhileOn(node) || remainingMasters.isEmpty else {
+      return []
+    }
+    return spec.nodes.filter { $0.role.isAgent && inventory.transition($0).createsVM }.flatMap {
+      agent in [.drain, .remove, .markGone].map { StepID($0, agent.name) }
+    }
   }
 
   private func removeReason(_ nodeState: NodeState, erases: Bool) -> String {
@@ -121,7 +137,9 @@ struct RemovalPlanner {
   ///
   /// An unreachable master counts as running.
   private var mayHaveRunningMaster: Bool {
-    guard !rebuildsMasters else { return false }
+    // A plain `wipe` starts no master.
+    guard !rebuildsMasters, request.extent.lastStage > .machines || inventory.hasRunningQuorum()
+    else { return false }
     return spec.nodes(.master).contains { master in
       switch nodes[master.name] {
       case .facts(let facts): facts.dcos == .installed(.master)
@@ -165,5 +183,32 @@ struct RemovalPlanner {
       steps[0].losses.append(Loss(.detach, .data, of: nil, "the cluster from all of its agents"))
     }
     return steps
+  }
+}
+
+extension Plan {
+  /// Creates the plan that reactivates those of `agents` that are drained, and that no wipe has
+  /// taken hold of.
+  ///
+  /// They get their VMs' addresses in `spec`, because a wipe may have been meant to change those.
+  package init(
+    reactivating agents: Set<NodeName>, among domains: [DomainRecord], of spec: inout ClusterSpec
+  ) {
+    let drained = ClusterIdentity(spec).owned(among: domains).filter { record, metadata in
+      agents.contains(metadata.node) && record.state == .running
+        && metadata.pending.contains(.reactivation) && !metadata.isPendingReplacement
+        && !metadata.isReimaging
+    }.map(\.metadata)
+    let addresses = Dictionary(drained.map { ($0.node, $0.address) }) { first, _ in first }
+    spec.nodes = spec.nodes.map { node in
+      var node = node
+      node.address = addresses[node.name] ?? node.address
+      return node
+    }
+    let limit = spec.limits.join
+    self.init(
+      steps: addresses.keys.sorted().map {
+        PlannedStep(StepID(.reactivate, $0), reason: "drained, but not wiped", limit: limit)
+      })
   }
 }

@@ -30,6 +30,10 @@ struct PowerPlanner {
     var steps = infrastructureSteps(selected)
     if action == .start {
       steps += selected.flatMap(starts.steps) + selected.flatMap(settings.steps)
+      // Without a Mesos leader, a drained agent is left to the `start` of the masters.
+      if !inventory.hasRunningQuorum(starting: names) {
+        steps.removeAll { $0.id.kind == .reactivate }
+      }
     } else {
       for index in selected.indices { selected[index].needsRollingRestart = true }
       steps += restarts.steps(selected, after: steps.map(\.id)).map {
@@ -169,7 +173,8 @@ struct PowerPlanner {
     return ForgeError(
       .refused, "has no VM that can be started", on: node.name.description, observed: why,
       next: [.run("up", to: "create it")]
-        + (nodeState.vm?.metadata.isPendingReplacement == true ? [.undoWipe("\(node.name)")] : []))
+        + (nodeState.vm?.metadata.isPendingReplacement == true
+          ? [.run("status", to: "see how to undo the wipe")] : []))
   }
 
   private var starts: StartPlanner { StartPlanner(blueprint: blueprint, step: step) }

@@ -82,8 +82,9 @@ struct StartPlanner {
       steps.append(
         step.clock(node, reason: "the clock is behind because the VM was \(state.rawValue)"))
     }
-    if pending.contains(.reactivation), node.role.isAgent, nodeState.facts?.dcos != .absent {
-      steps.append(step(.reactivate, node.name, reason: "drained for an interrupted restart"))
+    if nodeState.vm?.metadata.awaitsReactivation == true, nodeState.facts?.dcos.isFinished != false
+    {
+      steps.append(step(.reactivate, node.name, reason: "drained by an interrupted run"))
     }
     return steps
   }

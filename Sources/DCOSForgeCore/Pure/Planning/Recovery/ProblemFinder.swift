@@ -1,4 +1,5 @@
 import ForgeModel
+import ForgeNodeProtocol
 
 /// This type finds the problems of VMs, networks and pools that `repair` lists.
 struct ProblemFinder {
@@ -138,6 +139,10 @@ struct ProblemFinder {
     case .keep:
       if nodeState.facts != nil, nodeState.keepsDataDisks {
         return [Problem(.wipeUnfinished, on: node.name, seen: "reimage was interrupted", .make)]
+      }
+      if nodeState.facts?.dcos.isFinished == true, nodeState.vm?.metadata.awaitsReactivation == true
+      {
+        return [Problem(.unhealthy, on: node.name, seen: "drained by an interrupted run", .make)]
       }
       if nodeState.facts != nil, let reason = settings.keysReason(nodeState) {
         return [Problem(.machineChanged, on: node.name, seen: reason, .make)]

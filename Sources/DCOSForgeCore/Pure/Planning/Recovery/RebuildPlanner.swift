@@ -12,7 +12,7 @@ struct RebuildPlanner {
   let lostMajority: LostMajority?
   /// These persistent volumes are lost when the masters are rebuilt from the surviving master's
   /// data, because that master has no record of them.
-  let doomed: Set<PersistentVolume>
+  let doomed: AgentSurvey
   let step: StepFactory
 
   /// This describes the loss of a majority of the masters if the current command recovers from it,
@@ -99,10 +99,18 @@ struct RebuildPlanner {
     return steps
       + names.flatMap { name in
         var resume = step(.resumeServices, name, reason: "start the services")
-        if name == names.first { resume.losses = Loss.erasures(of: doomed, in: spec) }
+        if name == names.first { resume.losses = volumeLosses }
         return [
           resume, step(.finishRebuild, name, reason: "until then, repair resumes the rebuild"),
         ]
+      }
+  }
+
+  private var volumeLosses: [Loss] {
+    Loss.erasures(of: doomed.volumes, in: spec)
+      + doomed.unknown.sorted().map {
+        Loss(
+          .erase, .data, of: $0, "any persistent volumes that the surviving master does not know")
       }
   }
 

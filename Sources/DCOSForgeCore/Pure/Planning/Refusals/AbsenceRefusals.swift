@@ -84,8 +84,11 @@ struct AbsenceRefusals {
   func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let generation = blueprint.generation(nodeState.node)
+    // An undo passes over the disks of a replacement that never joined.
     guard nodeState.vm == nil,
-      let disk = inventory.keptDisks.first(where: { $0.node == name && $0.generation > generation })
+      let disk = inventory.keptDisksByNode[name]?.first(where: {
+        $0.generation > generation && !(nodeState.reusesSystemDisk && $0.hasNeverServed)
+      })
     else { return nil }
     return ForgeError(
       .refused, "has kept disks of a later generation than the state directory knows",

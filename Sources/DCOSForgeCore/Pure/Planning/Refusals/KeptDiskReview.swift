@@ -49,6 +49,8 @@ struct KeptDiskReview {
     metadata.parts[.hostKey] = former?.parts[.hostKey]
     metadata.parts[.userKey] = former?.parts[.userKey] ?? metadata.parts[.userKey]
     metadata.agentID = former?.agentID
+    metadata.replacedDisk = former?.replacedDisk
+    metadata.pending.formUnion(former?.pending.intersection([.blank, .gone]) ?? [])
     metadata.parts[.image] = former?.parts[.image] ?? metadata.parts[.image]
     if let former, former.isReimaging {
       metadata.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))

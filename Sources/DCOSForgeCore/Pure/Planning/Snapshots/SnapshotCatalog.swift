@@ -61,7 +61,7 @@ package struct SnapshotCatalog {
     return snapshot
   }
 
-  func validateCreation(_ name: String) throws(ForgeError) {
+  func validateCreation(_ name: String, _ keys: ClusterKeys) throws(ForgeError) {
     let existing = spec.existingNodes.map(\.name.description)
     guard existing.isEmpty else {
       throw ForgeError(
@@ -81,6 +81,7 @@ package struct SnapshotCatalog {
         next: [.run("up", to: "create it")])
     }
     try requireNoPendingRestore()
+    try requireNoWipedVM(keys)
     guard !snapshots.contains(where: { $0.name == name }) else {
       throw ForgeError(
         .refused, "snapshot already exists", on: name,
@@ -88,6 +89,18 @@ package struct SnapshotCatalog {
           .retry("choose another name"),
           .run("snapshot delete \(name)", to: "delete it", erasing: "snapshot \(name)"),
         ])
+    }
+  }
+
+  /// Throws if a wipe has taken hold of a VM that still exists, which must not run again.
+  private func requireNoWipedVM(_ keys: ClusterKeys) throws(ForgeError) {
+    for (_, metadata) in machines
+    where metadata.isPendingReplacement
+      && metadata.generation < keys.hosts[metadata.node]?.generation ?? 1
+    {
+      throw ForgeError(
+        .refused, "is being wiped, which deletes its part of a snapshot", on: "\(metadata.node)",
+        next: [.run("status", to: "see how to undo the wipe"), .run("up", to: "finish it")])
     }
   }
 
@@ -105,17 +118,7 @@ package struct SnapshotCatalog {
   /// or includes a node that is being wiped.
   func restorableSnapshot(_ name: String, _ keys: ClusterKeys) throws(ForgeError) -> Snapshot {
     let snapshot = try find(name)
-    for (_, metadata) in machines
-    where metadata.isPendingReplacement
-      && metadata.generation < keys.hosts[metadata.node]?.generation ?? 1
-    {
-      throw ForgeError(
-        .refused, "is being wiped, which deletes its part of the snapshot", on: "\(metadata.node)",
-        next: [
-          .undoWipe("\(metadata.node)", to: "undo the wipe, and keep the snapshot"),
-          .run("up", to: "finish the wipe"),
-        ])
-    }
+    try requireNoWipedVM(keys)
     // Restoring a snapshot removes the agents that are no longer in the cluster file. Any other
     // agent must be in the snapshot, or the restored Marathon would destroy its persistent volumes.
     let retiring = machines.map(\.metadata).filter { $0.mayRetire && spec.node($0.node) == nil }

@@ -32,7 +32,7 @@ struct SnapshotPlanner {
     do throws(ForgeError) {
       switch phase {
       case .create(let id):
-        try catalog.validateCreation(name)
+        try catalog.validateCreation(name, blueprint.wanted.keys)
         return plan(creatingSnapshot: id)
       case .restore:
         var plan = plan(

@@ -8,6 +8,8 @@ struct UpgradePlanner {
   let nodeStates: [NodeState]
   let upgrade: UpgradeDecision
   let defersUpgrade: Bool
+  /// Whether an earlier run has begun the deferred upgrade, which can then not be reverted.
+  let defersBegunUpgrade: Bool
   let drift: DriftReview
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
@@ -40,7 +42,9 @@ struct UpgradePlanner {
         ForgeError(
           .refused, "cannot be installed while an upgrade is due", on: new.node.name.description,
           observed: "the cluster file has another DC/OS version or configuration than the nodes",
-          next: [.revert("revert that change"), .run("up", to: "apply it")])
+          next: defersBegunUpgrade
+            ? [.run("up", to: "finish the upgrade")]
+            : [.revert("revert that change"), .run("up", to: "apply it")])
       ]
     }
     guard !upgrade.nodes.isEmpty else { return [] }

@@ -255,6 +255,13 @@ extension SimulatedWorld {
   ///
   /// Does nothing if there is no leader or the agent cannot register.
   mutating func register(_ disk: String) {
+    if let node = machines[disk], node.isGone, node.isUp, ensemble.mesosLeader != nil {
+      journal.append(
+        JournalLine(
+          moment: now, node: node.name, unit: "dcos-mesos-slave.service",
+          text: "Agent asked to shut down by master because 'Agent has been marked gone'"))
+      return schedule(.registers, after: .seconds(20), disk: disk)
+    }
     guard let node = machines[disk], let address = node.address, node.isUp,
       node.installedRole?.isAgent == true, let leader = ensemble.mesosLeader,
       !ensemble.registered.contains(address), !node.isGone, !node.isFenced,

@@ -55,7 +55,7 @@ struct SimulatedHealth: Hashable {
     var detected = address
     var overrides: [Override] = []
     hasLostEtcdMembership = world.hasLostEtcdMembership(node)
-    var failed: [HealthComponent] = []
+    var failed: [HealthComponent] = node.isGone ? [.mesosAgent] : []
     for fault in world.faults {
       switch fault {
       case .wrongDetectedIP(node.name, let text): detected = text
@@ -160,7 +160,9 @@ struct SimulatedHealth: Hashable {
       return block(unit.name, runs: runs && !broken.contains(unit.name))
     }
     let first = [
-      block("docker.service", runs: hasDocker),
+      hasDocker || failed.contains(.docker)
+        ? block("docker.service", runs: hasDocker)
+        : "Id=docker.service\nLoadState=not-found\nActiveState=inactive\nSubState=dead\n",
       "Id=firewalld.service\nLoadState=not-found\nActiveState=inactive\nSubState=dead\n",
     ]
     return (first + others).joined(separator: "\n")
@@ -197,6 +199,7 @@ extension SimulatedWorld {
 
   /// Returns true if all of the node's DC/OS services other than ZooKeeper and Exhibitor work.
   fileprivate func isHealthy(_ node: SimulatedNode) -> Bool {
+    if node.isGone { return node.dcosStarted != nil && ensemble.mesosLeader != nil }
     guard node.isSettled, ensemble.mesosLeader != nil, let address = node.address else {
       return false
     }

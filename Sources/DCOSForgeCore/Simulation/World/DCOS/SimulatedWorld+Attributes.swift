@@ -38,6 +38,7 @@ extension SimulatedWorld {
   mutating func dropAgentID(_ disk: String) {
     machines[disk]?.attributes.checkpoint = nil
     machines[disk]?.hasRegistered = false
+    machines[disk]?.isGone = false
     machines[disk]?.taskNumber += 1
   }
 

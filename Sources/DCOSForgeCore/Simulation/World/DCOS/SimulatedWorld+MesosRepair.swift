@@ -38,7 +38,7 @@ extension SimulatedWorld {
       }
       faults.removeAll { $0 == .componentFails(node.name, .mesosAgent) }
       machines[disk]?.mesosStarted = now
-      if node.attributes.isIncompatible {
+      if node.attributes.isIncompatible || node.isGone {
         dropAgentID(disk)
         startAgent(disk)
       }

@@ -104,6 +104,12 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
+  package func knownVolumes(uuid: String) async throws(ForgeError) -> [String] {
+    try await call("known-volumes", uuid) { world throws(ForgeError) in
+      world.poolContents(uuid: uuid, on: name)?.volumes ?? []
+    }
+  }
+
   package func scanDirectory(
     of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
   ) async throws(ForgeError) -> PoolDirectory? {

@@ -37,7 +37,10 @@ extension InvariantState {
   /// lock against concurrent runs.
   func checkLeaseHeld(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     guard !leases.isEmpty else { return nil }
-    let silent = spec.hypervisors.count { world.faults.contains(.hypervisorSilent($0.name)) }
+    let silent = spec.hypervisors.count {
+      world.faults.contains(.hypervisorSilent($0.name))
+        || world.faults.contains(.noSpaceForLease($0.name))
+    }
     guard held(in: world).symmetricDifference(leases).count > silent else { return nil }
     return "lock: \(event.kind.line), and the run does not hold the cluster's lease"
   }

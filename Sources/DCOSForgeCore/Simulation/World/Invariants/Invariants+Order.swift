@@ -81,12 +81,19 @@ extension InvariantState {
       return "once: \(object) is recreated although its VM has already booted"
     }
     if verb == "undefine-domain", let gone = world.undefined, let metadata = gone.record.metadata {
-      // An undone wipe's generation is used again by the next wipe.
-      if act == .destroy || isUndoing {
+      if act == .destroy {
         forget(gone, metadata)
       } else if !metadata.hasCompletedFirstBoot {
         defined[metadata.node]?.remove(metadata)
       }
+    }
+    // The generation of an erased disk is used again after an undo or `disks delete`.
+    if verb == "delete-volume", act == .destroy || !replacedNodes.isEmpty,
+      identity.isNodeDisk(object), let owner = node(of: object)
+    {
+      defined[owner] = nil
+      bootedDisks.remove(SimulatedWorld.key(object, on: hypervisor))
+      installing.remove(SimulatedWorld.key(object, on: hypervisor))
     }
     // VMs with data disks may be defined twice, because they are redefined in place after an
     // interrupted first boot.

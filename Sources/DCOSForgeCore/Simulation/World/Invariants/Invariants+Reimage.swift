@@ -26,7 +26,8 @@ extension InvariantState {
       installing.remove(disk)
       let attached = domain.definition?.dataVolumes.map(\.volume.name) ?? []
       let left = dataVolumes.values.map(\.name).filter {
-        node(of: $0) == metadata.node && !attached.contains($0)
+        identity.origin(of: $0, isPlain: false).map { $0 == (metadata.node, metadata.generation) }
+          == true && !attached.contains($0)
       }
       return left.min().map { "reimage: \(metadata.node) is defined without \($0)" }
     default: break

@@ -77,17 +77,25 @@ extension InvariantState {
     else {
       return nil
     }
-    for node in spec.nodes where node.name != omitted {
+    // A wipe leaves an agent alone whose own wipe is unfinished.
+    let spared = spec.nodes.filter { node in
+      guard case .wipe(let named) = act, node.role.isAgent, !named.contains(node.name) else {
+        return false
+      }
+      let pending = domain(node.name, world)?.record.metadata?.pending ?? [.installation]
+      return !pending.isDisjoint(with: [.installation, .replacement, .reimage, .recovery])
+    }
+    for node in spec.nodes where node.name != omitted && !spared.contains(node) {
       guard let machine = world.node(node.name), machine.isUp else {
         return "truth: the run succeeds although \(node.name) is off"
       }
       guard node.role == .bootstrap || machine.installedRole == node.role && machine.isSettled
       else { return "truth: the run succeeds although DC/OS is unhealthy on \(node.name)" }
-      if node.role.isAgent, !world.ensemble.registered.contains(node.address) {
+      if node.role.isAgent, machine.address.map(world.ensemble.registered.contains) != true {
         return "truth: the run succeeds although \(node.name) is not registered"
       }
     }
-    if let checkNodesUniform = checkNodesUniform(world) { return checkNodesUniform }
+    if spared.isEmpty, let violation = checkNodesUniform(world) { return violation }
     return world.ensemble.isComplete
       ? nil : "truth: the run succeeds although not every master is serving"
   }

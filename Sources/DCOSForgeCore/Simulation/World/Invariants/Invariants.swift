@@ -160,8 +160,10 @@ package struct InvariantState: Sendable {
   private(set) var wipingNodes: Set<NodeName> = []
   /// `wipe --keep-data-disks` has begun to replace the system disks of these agents.
   ///
-  /// They stay in the set until the cluster is healthy.
+  /// They stay in the set until they have rejoined.
   private(set) var reimaging: Set<NodeName> = []
+  /// The agents that any `wipe --keep-data-disks` has named.
+  private var everReimaged: Set<NodeName> = []
   /// For each agent whose system disk is being replaced, this is the number in the Mesos agent ID
   /// that it had when its VM stopped.
   var agentNumbers: [NodeName: Int] = [:]
@@ -238,12 +240,7 @@ package struct InvariantState: Sendable {
   }
 
   mutating func begin(_ act: Invariants.Act) {
-    if reportedHealthy, !self.act.isPartial {
-      reimaging = []
-      agentNumbers = [:]
-    }
-    if case .reimage(let nodes) = act { reimaging.formUnion(nodes) }
-    if case .wipe(let nodes) = act { reimaging.subtract(nodes) }
+    if case .reimage(let nodes) = act { everReimaged.formUnion(nodes) }
     self.act = act
     agreed = []
     if reportedHealthy {
@@ -253,6 +250,17 @@ package struct InvariantState: Sendable {
     wipingNodes.formUnion(replacedNodes)
   }
 
+  /// Returns whether the current run begins or continues to replace only the node's system disk.
+  private func isReimaged(_ node: NodeName, _ world: SimulatedWorld) -> Bool {
+    if case .reimage(let nodes) = act, nodes.contains(node) { return true }
+    guard act != .destroy, !replacedNodes.contains(node) else { return false }
+    let metadata = domain(node, world)?.record.metadata
+    return metadata.map {
+      $0.isReimaging && !$0.pending.contains(.newDisks) && everReimaged.contains(node)
+    }
+      ?? reimaging.contains(node)
+  }
+
   /// The nodes whose VMs and disks the current run may erase.
   var replacedNodes: Set<NodeName> {
     switch act {
@@ -260,8 +268,6 @@ package struct InvariantState: Sendable {
     case .up, .partialUp, .reimage, .power, .destroy: []
     }
   }
-
-  var isUndoing: Bool { if case .undo = act { true } else { false } }
 
   /// Returns the domain that has the node's domain name, even if the cluster does not own it.
   func domain(_ node: NodeName, _ world: SimulatedWorld) -> SimulatedWorld.Domain? {
@@ -354,6 +360,8 @@ package struct InvariantState: Sendable {
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
+      reimaging = Set(spec.nodes.lazy.map(\.name).filter { [self] in isReimaged($0, world) })
+      agentNumbers = agentNumbers.filter { reimaging.contains($0.key) }
       // Forget the manually attached devices of any domain that was undefined between two runs.
       devices = devices.filter { world.domains.named($0.key) != nil }
       running = [:]

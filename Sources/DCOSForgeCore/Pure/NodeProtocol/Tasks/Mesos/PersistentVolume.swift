@@ -1,3 +1,5 @@
+import ForgeSupport
+
 package struct PersistentVolume: Hashable, Sendable {
   /// This is the address of the volume's agent.
   package var agent: String
@@ -71,5 +73,14 @@ extension [String: [ReservedResource]] {
       }
     }
     return volumes
+  }
+}
+
+extension Set<PersistentVolume> {
+  /// The names of the volumes' apps, or the IDs of other frameworks' volumes, as a VM's metadata
+  /// records them: at most 50, without spaces.
+  package var owners: [String] {
+    let names = map { ($0.app ?? $0.id).shortened(to: 120).escaped.replacing(" ", with: "_") }
+    return Array(Set<String>(names).sorted().prefix(50))
   }
 }

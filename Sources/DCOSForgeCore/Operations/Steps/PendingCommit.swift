@@ -1,0 +1,65 @@
+import ForgeEngine
+package import ForgeModel
+package import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// A plan's ``Commit``, which the steps record as late as they can.
+package final class PendingCommit: Sendable {
+  package typealias Advance = @Sendable ([NodeName: Int]) throws(ForgeError) -> Void
+
+  private let commit: Commit?
+  private let advanceGenerations: Advance
+  private let held = Locked<Set<NodeName>>([])
+
+  /// Creates the pending form of `commit`, which calls `advanceGenerations` with the generations
+  /// that the state directory must go past.
+  package init(_ commit: Commit? = nil, advanceGenerations: @escaping Advance = { _ in }) {
+    self.commit = commit
+    self.advanceGenerations = advanceGenerations
+  }
+
+  /// The nodes that the wipe has taken hold of.
+  package var nodes: Set<NodeName> { held.withLock(\.self) }
+
+  var wipe: WipeCommit? { if case .wipe(let wipe)? = commit { wipe } else { nil } }
+
+  /// Makes the wipe binding for the node, if the node is part of it.
+  ///
+  /// All of its masters are taken at once. A part of them could be a minority that later runs
+  /// mistake for the cluster's last copy, or an empty majority that outvotes the rest.
+  func takeHold(of node: NodeName, _ context: StepContext) async throws(ForgeError) {
+    guard let commit, let wipe, wipe.generations[node] != nil, !nodes.contains(node),
+      let own = context.spec.node(node)
+    else { return }
+    let group = (own.role == .master ? context.spec.nodes(.master) : [own]).filter {
+      wipe.generations[$0.name] != nil
+    }
+    try await context.machines.updateMetadata(of: group) { $0 = commit.applied(to: $0) ?? $0 }
+    try held.withLock { (held) throws(ForgeError) in
+      guard !held.contains(node) else { return }
+      let names = group.map(\.name)
+      try advanceGenerations(wipe.generations.filter { names.contains($0.key) })
+      held.formUnion(names)
+    }
+  }
+
+  /// Records in every VM's metadata that a snapshot restore has begun, or is abandoned.
+  func recordRestore(_ context: StepContext) async throws(ForgeError) {
+    guard let commit else { return }
+    let hypervisors = context.forge.hypervisors
+    let vms = context.blueprint.identity.owned(among: try await hypervisors.domains())
+    func write(_ change: (VMMetadata) -> VMMetadata?) async throws(ForgeError) {
+      for (record, old) in vms {
+        guard let metadata = change(old) else { continue }
+        try await hypervisors.named(record.hypervisor).setMetadata(metadata, uuid: record.uuid)
+      }
+    }
+    do throws(ForgeError) { try await write(commit.applied) } catch {
+      // No disk has changed yet, so each VM gets its old metadata back, with any earlier restore
+      // that was pending in it.
+      if case .restore = commit { try? await write { $0 } }
+      throw error
+    }
+  }
+}

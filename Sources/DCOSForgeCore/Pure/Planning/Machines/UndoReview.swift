@@ -1,0 +1,123 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// Decides where `wipe --undo` returns a node to, and whether that would do harm.
+///
+/// The command and all advice to run it ask this type, so that no advised undo is refused.
+struct UndoReview {
+  enum Target {
+    /// The VM that the wipe has not removed yet.
+    case oldVM(VM)
+    /// The VM whose system disk `wipe --keep-data-disks` has not erased yet.
+    case reimagedVM(VM)
+    case disk(KeptDisk)
+
+    var metadata: VMMetadata? {
+      switch self {
+      case .oldVM(let vm), .reimagedVM(let vm): vm.metadata
+      case .disk(let disk): disk.metadata
+      }
+    }
+  }
+
+  let inventory: ClusterInventory
+  let observed: ObservedCluster
+  private(set) var targets: [NodeName: Target] = [:]
+  /// The nodes of a wipe that took every master, which return only together: old masters destroy
+  /// the volumes of new agents, and new masters those of old agents.
+  private(set) var inseparable: [NodeName] = []
+
+  private var spec: ClusterSpec { inventory.spec }
+  private var masters: [NodeName] { spec.nodes(.master).map(\.name) }
+
+  init(inventory: ClusterInventory, observed: ObservedCluster) {
+    self.inventory = inventory
+    self.observed = observed
+    for node in spec.nodes { targets[node.name] = target(of: node.name) }
+    let together = spec.nodes.map(\.name).filter { node in
+      let pending = targets[node]?.metadata?.pending ?? []
+      return pending.contains(.wiping) && !pending.contains(.mastersStay)
+    }
+    if Set(together).isSuperset(of: masters) { inseparable = together }
+  }
+
+  private func target(of node: NodeName) -> Target? {
+    if let vm = inventory.vm(of: node) {
+      let system = inventory.blueprint.identity.disks(of: vm)[0].id
+      let hasDisk = inventory.presence(of: system) != .missing
+      if vm.metadata.isPendingReplacement, hasDisk || vm.record.state.isOn { return .oldVM(vm) }
+      if vm.metadata.isReimageUndoable, hasDisk { return .reimagedVM(vm) }
+    }
+    return inventory.formerSystemDisk(of: node).map(Target.disk)
+  }
+
+  /// Returns the nodes that must return together with `node`, including itself.
+  func group(of node: NodeName) -> [NodeName] { inseparable.contains(node) ? inseparable : [node] }
+
+  /// Returns the new VM that the undo would erase, if it may have joined the cluster.
+  func joinedVM(of node: NodeName) -> VM? {
+    guard case .disk? = targets[node], let vm = inventory.vm(of: node) else { return nil }
+    return observed.hasNeverJoined(vm.metadata) ? nil : vm
+  }
+
+  /// Returns the reason why returning the node would do harm, or nil if there is none.
+  func refusal(of node: NodeName, force: Bool) -> ForgeError? {
+    guard case .disk(let disk)? = targets[node], let vm = joinedVM(of: node) else { return nil }
+    func refused(_ summary: String, _ observed: String, first: [Remedy] = [], force: String = "")
+      -> ForgeError
+    {
+      ForgeError(
+        .refused, summary, on: "\(node)", observed: observed,
+        next: first + [.run("disks", to: "list the old disks, which stay until you delete them")],
+        advice: force, disposition: .final)
+    }
+    if vm.metadata.isReimaging {
+      return refused(
+        "has not finished getting its new system disk", "its data disks are in use",
+        first: [.run("up", to: "finish that first")])
+    }
+    if vm.metadata.role == .master, masters.count > 1, !inseparable.contains(node) {
+      return refused(
+        "its new VM has joined the other masters",
+        "they have given it the old master's place, and have all of the cluster's data")
+    }
+    guard !force else { return nil }
+    if disk.isOfGoneAgent || disk.wasReplacedAsBroken {
+      return refused(
+        "would not rejoin the cluster from its old disk",
+        disk.isOfGoneAgent ? "the old agent was marked gone" : "it was replaced as half-installed",
+        force: "to boot that disk and save its files with `dcosforge cp`, add --force")
+    }
+    guard vm.metadata.role.isAgent else { return nil }
+    let volumes = erasedVolumes(of: vm, returningTo: disk)
+    guard !volumes.isEmpty else { return nil }
+    let isKnown = observed.agents[node] != nil
+    return refused(
+      "undoing its wipe \(isKnown ? "would" : "may") erase the volumes of its present VM",
+      isKnown
+        ? volumes.map(\.detail).joined(separator: "\n") : "its agent cannot be asked for them",
+      first: vm.record.state == .running ? [] : [.run("start", to: "start the VMs first")],
+      force: "to return to them anyway, save the volumes with `dcosforge cp` and add --force")
+  }
+
+  /// Returns the persistent volumes that are lost with the new VM.
+  func erasedVolumes(of vm: VM, returningTo disk: KeptDisk) -> [Loss] {
+    // An undo that was killed may have erased the new VM's disks already.
+    let storage = inventory.storage(of: vm)
+    let isErased = storage.domain == .off && storage.missing.count > storage.data.count
+    guard !isErased, !observed.hasNeverJoined(vm.metadata) else { return [] }
+    return VolumeLosses(inventory: inventory, observed: observed)
+      .losses(on: vm, systemDiskOnly: disk.generation == vm.metadata.generation)
+  }
+}
+
+extension ObservedCluster {
+  /// Returns whether the VM is known never to have been part of the cluster.
+  func hasNeverJoined(_ vm: VMMetadata) -> Bool {
+    guard !vm.hasNeverJoined else { return true }
+    guard vm.pending.contains(.installation), vm.agentID == nil, !vm.isReimaging,
+      case .facts(let facts)? = nodes[vm.node]
+    else { return false }
+    return !facts.dcos.isFinished && facts.dcos != .installing
+  }
+}

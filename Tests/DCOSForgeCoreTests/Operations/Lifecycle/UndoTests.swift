@@ -1,0 +1,232 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// Where `wipe --undo` returns to, and when it is neither done nor advised.
+@Suite(.limited(.cpu)) struct UndoTests {
+  /// A cluster of DC/OS 2.2 in which lxb001 has a data disk.
+  private static let spec: ClusterSpec = {
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(2, 2, 1)
+    spec.nodes[4].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(2))]
+    return spec
+  }()
+
+  private let bench: Bench
+
+  init() throws { bench = try .withoutLayers(Self.spec) }
+
+  private func startApp(_ name: String, on agent: String) {
+    #expect(
+      bench.cluster.change { $0.startResidentApp(name, on: Samples.name(agent), writing: name) })
+  }
+
+  private func advice() throws -> [String] {
+    let kept = try bench.keptData()
+    return (kept.wipes.map(\.error) + kept.notes).flatMap(\.next).map(\.command)
+  }
+
+  private func refusal(_ names: String..., force: Bool = false) throws -> ForgeError {
+    let error = try #require(throws: ForgeError.self) {
+      try bench.run(.undoWipe(names.map(Samples.name)), force: force)
+    }
+    #expect(error.category == .refused)
+    return error
+  }
+
+  /// Takes from all metadata what dcosforge 0.4.0 did not record.
+  private func forgetWhatReleaseFourDidNotRecord() {
+    func released(_ metadata: VMMetadata) -> VMMetadata {
+      var metadata = metadata
+      metadata.replacedDisk = nil
+      metadata.volumeOwners = nil
+      metadata.pending.subtract([.blank, .mastersStay])
+      if metadata.role.isAgent { metadata.pending.remove(.uninstalled) }
+      return metadata
+    }
+    for node in bench.spec.nodes {
+      bench.changeDomain("\(node.name)") { $0.metadata = $0.metadata.map(released) }
+    }
+    bench.cluster.change { world in
+      for (key, pool) in world.pools {
+        for (name, volume) in pool.volumes {
+          guard
+            let metadata = DomainXML.metadata(in: String(decoding: volume.content, as: UTF8.self))
+          else { continue }
+          world.pools[key]?.volumes[name]?.content = Array(
+            DomainXML.metadataXML(released(metadata)).utf8)
+        }
+      }
+    }
+  }
+
+  @Test func finishedWipeCannotBeUndone() throws {
+    try bench.wipe(["lxb001"]).check()
+    #expect(try refusal("lxb001").summary == "has no earlier system disk to return to")
+  }
+
+  @Test func undoPassesOverAReplacementThatNeverJoinedAndIsNotKept() throws {
+    let disk = try bench.node("lxb002").disk
+    for _ in 1...2 { bench.kill(.rejoin("lxb002"), after: .prerequisites) }
+    #expect(!bench.volumes.contains { $0.hasPrefix("lxb002-2-") })
+    #expect(try bench.metadata("lxb002").replacedDisk == disk.fileName)
+    try bench.undoWipe(["lxb002"]).check()
+    #expect(try bench.node("lxb002").disk == disk)
+    #expect(try advice() == [])
+  }
+
+  @Test func undoThatWasKilledRestoresTheOldDiskWhenRunAgain() throws {
+    func reinstalled() throws -> Bench {
+      let bench = try Bench.withoutLayers(Self.spec)
+      bench.kill(.rejoin("lxb001"), after: .remove)
+      try bench.up().check()
+      return bench
+    }
+    let disk = try bench.node("lxb001").disk
+    let reference = try reinstalled()
+    let start = reference.cluster.state.changes
+    try reference.undoWipe(["lxb001"]).check()
+    for point in TestSize.sample(start + 1...reference.cluster.state.changes) {
+      let bench = try reinstalled()
+      #expect(throws: Simulation.Failure.self) {
+        try bench.undoWipe(["lxb001"], killAtChanges: point)
+      }
+      if try !bench.keptData().wipes.isEmpty {
+        try bench.undoWipe(["lxb001"]).check()
+      }
+      try bench.up().check()
+      #expect(try bench.node("lxb001").disk == disk, "killed at \(point - start)")
+      #expect(bench.oldDisks(of: "lxb001").count == 2)
+    }
+  }
+
+  @Test(arguments: [true, false])
+  func undoErasesTheVolumesOfAJoinedAgentOnlyWithForce(isRunning: Bool) throws {
+    let disk = try bench.node("lxb002").disk
+    bench.kill(.rejoin("lxb002"), after: .remove)
+    try bench.up().check()
+    #expect(try advice().first == "dcosforge wipe lxb002 --undo")
+    startApp("db", on: "lxb002")
+    if !isRunning { try bench.power(.stop).check() }
+    #expect(
+      try refusal("lxb002").observed
+        == (isRunning ? "persistent volume of app /db" : "its agent cannot be asked for them"))
+    #expect(try advice() == ["dcosforge disks delete lxb002"])
+    try bench.run(.undoWipe([Samples.name("lxb002")]), force: true).check()
+    #expect(try bench.node("lxb002").disk == disk)
+  }
+
+  @Test func agentThatWasMarkedGoneReturnsOnlyWithForceOnceItsReplacementHasJoined() throws {
+    bench.kill(.rejoin("lxb002"), after: .markGone)
+    let undo = try #require(try bench.keptData().wipes.first?.undo)
+    #expect(undo.purpose.contains("Mesos will refuse"))
+    try bench.up().check()
+    #expect(try advice() == ["dcosforge disks delete lxb002"])
+    #expect(try refusal("lxb002").observed == "the old agent was marked gone")
+    let report = try bench.run(.undoWipe([Samples.name("lxb002")]), force: true)
+    #expect(report.plan.warnings.contains { $0.contains("was marked gone") })
+  }
+
+  @Test func halfInstalledAgentReturnsToItsKeptDiskWithForce() throws {
+    startApp("db", on: "lxb002")
+    let disk = try bench.node("lxb002").disk
+    bench.cluster.change { $0.machines[disk]?.dcos = .broken("leftovers") }
+    try bench.repair()
+    #expect(
+      try bench.keptData().notes.map(\.observed) == ["they hold the persistent volumes of /db"])
+    #expect(try refusal("lxb002").observed == "it was replaced as half-installed")
+    try bench.run(.undoWipe([Samples.name("lxb002")]), force: true).check()
+    #expect(try bench.node("lxb002").disk == disk)
+  }
+
+  @Test func masterWhoseReplacementHasJoinedDoesNotReturnAloneAndBlocksNoOther() throws {
+    bench.kill(.rejoin("lxzk02"), after: .remove)
+    try bench.up().check()
+    #expect(try advice() == ["dcosforge disks delete lxzk02"])
+    #expect(try refusal("lxzk02", force: true).summary == "its new VM has joined the other masters")
+    let disk = try bench.node("lxzk03").disk
+    bench.kill(.rejoin("lxzk03"), after: .prerequisites)
+    try bench.undoWipe(["lxzk03"]).check()
+    #expect(try bench.node("lxzk03").disk == disk)
+  }
+
+  @Test(arguments: [true, false])
+  func wipeOfAllMastersIsUndoneOnlyAsAWhole(isFromReleaseFour: Bool) throws {
+    let disk = try bench.node("lxzk01").disk
+    let all = bench.spec.nodes.map(\.name)
+    bench.kill(.wipe(all, .cluster(until: .health)), after: .health)
+    if isFromReleaseFour { forgetWhatReleaseFourDidNotRecord() }
+    #expect(try advice().contains("dcosforge wipe --all --undo"))
+    for name in ["lxzk01", "lxb001"] {
+      #expect(
+        try refusal(name).summary == "a wipe that took every master can be undone only as a whole")
+    }
+    try bench.undoWipe(all.map(\.description)).check()
+    try bench.up().check()
+    #expect(try bench.node("lxzk01").disk == disk)
+  }
+
+  @Test func undoOfAnAgentDoesNotWaitForMastersThatAreOff() throws {
+    bench.kill(.rejoin("lxb002"), after: .prerequisites)
+    bench.spec.nodes.map(\.name).forEach(bench.cluster.powerOff)
+    try bench.undoWipe(["lxb002"]).check()
+    try bench.power(.start).check()
+    #expect(bench.cluster.state.ensemble.drained == [])
+  }
+
+  @Test func undoOfSeveralNodesReturnsThoseThatTheWipeHasTaken() throws {
+    bench.kill(.rejoin("lxb002"), after: .prerequisites)
+    let report = try bench.undoWipe(["lxb002", "lxb003"])
+    #expect(report.status == .success)
+    #expect(report.plan.warnings == ["lxb003 stays as it is: it has no disk to return to"])
+  }
+
+  @Test(arguments: ["lxb002", "lxzk02"], [1, 2])
+  func wipeThatReleaseFourLeftUnfinishedCanBeUndone(name: String, attempts: Int) throws {
+    let disk = try bench.node(name).disk
+    for _ in 1...attempts {
+      bench.kill(.rejoin(name), after: .prerequisites)
+      forgetWhatReleaseFourDidNotRecord()
+    }
+    #expect(try advice().first == "dcosforge wipe \(name) --undo")
+    try bench.undoWipe([name]).check()
+    try bench.up().check()
+    #expect(try bench.node(name).disk == disk)
+  }
+
+  @Test func wipeThatReleaseFourRecordedOnARunningVMCanBeUndone() throws {
+    let old = try bench.node("lxb002")
+    bench.commitWipe(old.name)
+    try bench.undoWipe(["lxb002"]).check()
+    #expect(try bench.up().plan.hasChanges == false)
+    #expect(try bench.node("lxb002").boots == old.boots)
+  }
+
+  @Test(arguments: ["lxb001", "lxb002"])
+  func replacingAMissingSystemDiskCanBeUndoneOnceTheDiskReappears(_ name: String) throws {
+    let old = try bench.node(name)
+    let pool = ClusterIdentity(bench.spec).poolUUID
+    bench.cluster.powerOff(old.name)
+    let away = bench.cluster.change {
+      $0.pools[pool]?.volumes.removeValue(forKey: old.disk.fileName)
+    }
+    try bench.up(yes: true).check()
+    #expect(!bench.volumes.contains(old.disk.fileName))
+    #expect(bench.cluster.state.machines[old.disk]?.isGone == false)
+    bench.cluster.change { $0.pools[pool]?.volumes[old.disk.fileName] = away }
+    #expect(try bench.keptData().undoable.keys.map(\.name) == [old.disk.fileName])
+    try bench.undoWipe([name]).check()
+    #expect(try bench.node(name).disk == old.disk)
+    #expect(!bench.objects(of: "delete-volume").contains { $0.contains(".data-") })
+  }
+}
