@@ -7,8 +7,17 @@ from dataclasses import dataclass, field
 from .moves import AGENTS, BOOTSTRAP, MASTERS, NODES, Act, Command, Interruption, Move
 
 SIGNALS = {("INT",): 4, ("INT", "INT"): 3, ("TERM",): 1, ("HUP",): 1, ("KILL",): 3}
-WIPE_STEPS = ("drain", "remove", "machine", "reachable", "mark-gone", "install-\\w+", "erase-disks")
-REIMAGE_STEPS = ("drain", "reimage", "machine", "install-agent", "join")
+WIPE_STEPS = (
+    "quorum",
+    "drain",
+    "remove",
+    "machine",
+    "reachable",
+    "mark-gone",
+    "install-\\w+",
+    "erase-disks",
+)
+REIMAGE_STEPS = ("quorum", "reimage", "machine", "install-agent", "recover-agent")
 
 
 @dataclass
@@ -94,7 +103,9 @@ class Draw:
     def _converge(self) -> Move:
         verb = self._random.choice([("up",), ("up",), ("repair", "--auto")])
         words = (*verb, *self._maybe(0.75, "--yes"), "-v")
-        return self._command(*words, interrupted=0.3, steps=WIPE_STEPS[1:-1])
+        return self._command(
+            *words, interrupted=0.3, steps=("machine", "reachable", "install-\\w+")
+        )
 
     def _power(self) -> Move:
         is_healthy = self._now.is_healthy

@@ -74,7 +74,7 @@ def read_volumes(agent: str) -> dict[str, list[str]] | None:
     options += ["StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null"]
     ssh = ["timeout", "30", "ssh", "-F", "/dev/null", "-i", str(state_directory() / "id_ed25519")]
     ssh += [f"-o{option}" for option in options]
-    script = f"cd {VOLUMES} 2>/dev/null && grep -sH . */log; true"
+    script = f"cd {VOLUMES} 2>/dev/null && grep -saoHE '[-0-9a-f]{{36}}' */log; true"
     done = subprocess.run(
         [*ssh, f"root@{AGENTS[agent]}", script], stdin=subprocess.DEVNULL, capture_output=True
     )
