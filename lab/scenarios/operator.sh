@@ -25,15 +25,6 @@ interrupted_wipe() {
   return $status
 }
 
-# Runs the command that the last one printed for undoing the wipe.
-undo_as_printed() {
-  local words
-  printed ': dcosforge wipe .* --undo'
-  read -ra words <<<"$(grep -oE 'dcosforge wipe .* --undo( --force)?' "$work/out" | tail -n 1)"
-  expect 0 "${words[*]}" "${words[@]}" "$@"
-  cat "$work/out"
-}
-
 # Each agent gets a line that the operator can remove. The limits are lowered only afterward,
 # because all nodes at once install more slowly.
 stage_up() {
@@ -83,14 +74,17 @@ MOVES
 stage_marked-gone() {
   local words
   expect 130 "a wipe is interrupted late" interrupted_wipe 'mark-gone +done' --rejoin
-  printed 'Mesos will refuse the old agent: dcosforge wipe'
-  undo_as_printed --yes
+  not_printed 'dcosforge wipe .*--undo'
+  expect 8 "the undo is refused" dcosforge wipe $agent --undo --yes
+  printed '--force'
+  expect 0 "unless it is forced" dcosforge wipe $agent --undo --force --yes
   printed 'dcosforge cp'
   # shellcheck disable=SC2016
   read -ra words <<<"$(sed -n 's/.*`\(dcosforge cp .*\) DIRECTORY`.*/\1/p' "$work/out" | tail -n 1)"
   expect 0 "${words[*]}" "${words[@]}" "$work/saved"
   expect 0 "the volume's file is saved" grep -r --include=log . "$work/saved"
-  operate - <<<"dcosforge wipe $agent --rejoin --yes"
+  expect 0 "another wipe brings the agent back" dcosforge wipe $agent --rejoin --yes
+  operate /dev/null
 }
 
 stage_random() { operate ${LAB_MOVES:+"$LAB_MOVES"}; }
