@@ -96,15 +96,14 @@ stage_no-quorum() {
   expect 0 "the same task runs" until_true 120 is_same_task
 }
 
-# Mesos ends a drain only when the scheduler has acknowledged the end of every task. This finishes
-# the wipe that `no-quorum` began.
+# Mesos ends a drain only when the scheduler has acknowledged the end of every task.
 stage_no-scheduler() {
   expect 0 "Marathon stops" dcosforge exec --role master -- systemctl stop dcos-marathon
   expect 7 "the drain times out" wipe_briefly
   printed DRAINING
   expect 0 "Mesos reports DRAINING" drain_state_is DRAINING
   expect 0 "Marathon starts" dcosforge exec --role master -- systemctl start dcos-marathon
-  expect 0 "the wipe finishes" dcosforge wipe "$(node_name "$task_host")" --yes
+  expect 0 "another wipe finishes" dcosforge wipe "$(node_name "$task_host")" --yes
   expect 0 "Mesos no longer lists the agent" drain_state_is ''
   expect 0 "the app has moved" until_true 120 has_moved
 }
