@@ -55,6 +55,11 @@ def waits(result: Result, now: Machines, nodes: set[str]) -> Iterator[Violation]
         yield Violation("wait", f"{', '.join(steps) or 'it'} waited in vain; VMs off: {off}")
 
 
+def advises_repair_of_quorum(result: Result) -> bool:
+    is_quorum = {event.step for event in result.failures} == {"quorum"}
+    return is_quorum and any(command.verb == "repair" for command in result.advice)
+
+
 def exit_code(
     result: Result, before: Machines, now: Machines, nodes: set[str]
 ) -> Iterator[Violation]:

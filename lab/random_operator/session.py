@@ -36,6 +36,7 @@ class Session:
         self._apps = apps.listed() or []
         self._app_counts = dict.fromkeys(AGENTS, 1)
         self._last: Result | None = None
+        self._may_have_torn_zookeeper = False
         self._status = self._run_quietly("status")
 
     @property
@@ -105,6 +106,7 @@ class Session:
             match act.kind:
                 case "cut-power" if operand in self._machines.running:
                     cluster.cut_power(operand)
+                    self._may_have_torn_zookeeper |= operand in MASTERS
                 case "remove-line":
                     self._file.remove(operand)
                 case "add-line":
@@ -124,13 +126,16 @@ class Session:
         yield from self._contents.check_status(self._status, now)
         if result:
             yield from checks.signals(result)
-            yield from checks.waits(result, now, nodes)
+            # Only a started ZooKeeper shows that a power cut has damaged its data.
+            if not (self._may_have_torn_zookeeper and checks.advises_repair_of_quorum(result)):
+                yield from checks.waits(result, now, nodes)
             yield from checks.exit_code(result, before, now, nodes)
             yield from checks.advice(result)
             yield from self._wipes.check(result, before, now, nodes)
             yield from self._check_health(result, status_before)
-            self._excuse_apps(result, before)
+            self._excuse_apps(result, before, was_healthy=status_before == 0)
         if self.is_healthy:
+            self._may_have_torn_zookeeper = False
             yield from self._check_apps()
         else:
             for app in self._apps:
@@ -167,14 +172,15 @@ class Session:
 
         return is_as_good() or cluster.comes_true(has_become_as_good, seconds)
 
-    def _excuse_apps(self, result: Result, before: cluster.Machines) -> None:
+    def _excuse_apps(self, result: Result, before: cluster.Machines, was_healthy: bool) -> None:
         command = result.command
         takes_masters = command.verb in ("wipe", "undo") and command.nodes >= set(MASTERS)
         is_reverted = command.verb in ("restore", "snapshot restore", "destroy") or takes_masters
         for app in self._apps:
             is_named = app.agent in command.nodes
             has_lost_disk = any(d.node == app.agent for d in before.disks - self._machines.disks)
-            has_warned = has_lost_disk and command.verb != "wipe" and "--wipe" in result.text
+            must_release = command.verb == "wipe" and was_healthy
+            has_warned = has_lost_disk and not must_release and "--wipe" in result.text
             if (
                 (result.events and is_reverted)
                 or (is_named and command.has("--force"))
