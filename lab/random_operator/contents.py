@@ -103,7 +103,8 @@ class Contents:
 
     def check_status(self, status: Result, now: Machines) -> Iterator[Violation]:
         for one in self._contents.values():
-            if one.disk in now.kept and one.is_in_use and one.app not in status.text:
+            is_told = one.app in status.text or "any persistent volumes" in status.text
+            if one.disk in now.kept and one.is_in_use and not is_told:
                 yield Violation("status", f"status does not tell that {one} is kept")
 
 

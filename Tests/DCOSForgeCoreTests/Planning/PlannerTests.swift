@@ -442,7 +442,7 @@ import Testing
     #expect(forcedMaster.contains { $0.id == StepID(.drain, agent) })
     #expect(
       forcedMaster.first { $0.id == StepID(.remove, master) }?.requires
-        .contains(StepID(.drain, agent)) == false)
+        .contains(StepID(.drain, agent)) == true, "the master may be the leader")
     let orderly = steps(drains: true, agent)
     #expect(
       orderly.first { $0.id == StepID(.quorumGuard, master) }?.requires

@@ -15,17 +15,13 @@ import Testing
 
 /// These regression tests replay scenarios that have exposed invariant violations.
 @Suite(.limited(.cpu)) struct RehearsalSeedTests {
-  /// The wipe is canceled after it is recorded as pending but before its first step.
-  ///
-  /// The `up` that resumes it takes down every master, which the simulation must not flag as an
-  /// unsafe loss of the quorum.
-  @Test func upResumesAWipeOfAllNodesThatWasCanceledBeforeItsFirstStep() {
+  @Test func wipeOfAllNodesThatIsCanceledBeforeItsFirstStepChangesNothing() {
     let all = Samples.spec.nodes.map(\.name)
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(
         seed: 1019, .wipe(all, rejoins: false), of: .healthy, interruption: .cancelAtRecord(4)))
     #expect(simulationRun.violation == nil)
-    #expect(simulationRun.commandRuns.first?.changes == all.count, "only the records")
+    #expect(simulationRun.commandRuns.first?.changes == 0)
     #expect(simulationRun.commandRuns[1].succeeded)
   }
 

@@ -160,10 +160,19 @@ import Testing
       let request = Request(.wipe(agent, .cluster(until: .health)), usesPreparedLayer: usesLayer)
       return (Samples.spec, Planner(Samples.wanted(), observed: observed, request).plan())
     }
+    var draining = Samples.wanted()
+    draining.spec.dcos.version = DCOSVersion(2, 2, 1)
+    let markingGone = [agent, agent + [Samples.name("lxzk02")]].map { nodes in
+      let request = Request(.wipe(nodes, .cluster(until: .health)), usesPreparedLayer: false)
+      return (
+        draining.spec, Planner(draining, observed: Samples.complete(draining), request).plan()
+      )
+    }
     var reimaging = Samples.complete()
     reimaging.only.domains[4].metadata?.pending = [.reimage]
     let undoing = [(Samples.spec, Samples.plan(.undoWipe(agent), on: reimaging))]
-    return scripted + erasing + undoing + dayTwoPlans + removalPlans + layerPlans + [
+    let wipes = erasing + markingGone + undoing
+    return scripted + wipes + dayTwoPlans + removalPlans + layerPlans + [
       rebuildPlan, reimagePlan,
       (spec, Planner(recovered, observed: unknown).plan()),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),

@@ -17,9 +17,13 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       speeds up later VMs. No layer is used if the cluster file has a script that runs before the \
       prerequisites.
 
+      A wipe takes hold of a node only when it removes that node's VM. If it is stopped earlier, \
+      the node stays as it is, and a drained agent returns to service.
+
       The last step erases the old disks, data disks included. Until then, --undo returns the node \
-      to them, but an agent that the wipe has already marked gone in Mesos cannot rejoin with its \
-      old ID. If the pool has no room for both the old and the new disks, the old ones are erased \
+      to them, unless that would do harm: a master cannot return once its replacement has joined \
+      the others, and an agent that the wipe has marked gone in Mesos cannot rejoin with its old \
+      ID. If the pool has no room for both the old and the new disks, the old ones are erased \
       first, and the wipe cannot be undone. With --keep-data-disks, only the system disk is \
       erased, before the new one is created, and the node keeps its host key.
 
@@ -61,14 +65,15 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       Do not drain agents or mark them gone, and wipe even if the quorum would be lost, a node \
       could not rejoin, SSH keys are missing, a VM may hold the last copy of a disk, or a \
       recovered installer is not verified yet. With --keep-data-disks, give up reservations that \
-      cannot be read. With --undo, erase the new VM even if it has persistent volumes.
+      cannot be read. With --undo, erase an agent's new VM even if it may have persistent volumes, \
+      or if the old one cannot rejoin.
       """)
   var force = false
 
   @Flag(
     help: """
-      Return nodes to the disks that an unfinished wipe or a replacement has kept; a new VM in \
-      their place is erased.
+      Return nodes to the disks that their new VMs have replaced, if those are still kept; the new \
+      VMs are erased.
       """)
   var undo = false
 

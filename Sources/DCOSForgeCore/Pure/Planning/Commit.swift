@@ -19,9 +19,10 @@ package enum Commit: Hashable, Sendable {
     switch self {
     case .wipe(let wipe):
       guard let states = wipe.states[metadata.node] else { return nil }
+      let owners = wipe.volumeOwners[metadata.node] ?? metadata.volumeOwners
       metadata.cancelReplacement()
       metadata.pending.formUnion(states)
-      metadata.volumeOwners = wipe.volumeOwners[metadata.node]
+      metadata.volumeOwners = owners
     case .restore(let snapshot): metadata.pendingSnapshotRestore = snapshot
     case .abandonRestore(let snapshot):
       guard metadata.pendingSnapshotRestore == snapshot else { return nil }

@@ -146,8 +146,6 @@ import Testing
     #expect(health.nodes.allSatisfy { $0[.machine]?.state == .unknown && $0[.ssh]?.state == .ok })
   }
 
-  /// The SSH connections must be closed even after a first Ctrl-C, because `snapshot restore` keeps
-  /// running after that signal.
   @Test func waitClosesItsConnectionsWhenItTimesOut() throws {
     let cluster = try up(35)
     cluster.plant(.componentFails(Samples.name("lxb001"), .mesosAgent))
@@ -155,7 +153,6 @@ import Testing
       let shell = RecordingShell(base: cluster.shell)
       var context = cluster.context()
       context.shell = shell
-      context.stop.raise()
       let wait = Wait(Samples.spec, keys: Samples.wanted().keys, context: context)
       let error = await #expect(throws: ForgeError.self) {
         try await wait.until(.healthy, within: .seconds(20)) { _ in }

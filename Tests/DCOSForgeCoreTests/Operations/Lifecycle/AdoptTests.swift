@@ -220,6 +220,7 @@ struct AdoptionBench {
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     try bench.wipe("lxb001", stateDirectory)
+    _ = try stateDirectory.keys(for: bench.spec)  // As the end of the command does.
     // The wipe gave the node a new host key, so its first one is unused.
     try FileManager.default.removeItem(atPath: stateDirectory.path + "/hosts/lxb001-1")
     let before = try stateDirectory.contents()

@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", StepKind.drain), ("lxzk01", .quorumGuard)])
-  func wipeThatFailsAtTheDrainOrTheQuorumCheckCanBeUndoneWithoutLoss(
+  func wipeThatFailsAtTheDrainOrTheQuorumCheckLeavesNoClaimOnTheNode(
     _ name: String, _ gate: StepKind
   ) throws {
     let bench = try healthy()
@@ -66,7 +66,7 @@ import Testing
       .wipe([node], .machines(of: [node])), on: bench,
       then: masters.map { .componentFails($0, .mesosMaster) })
     #expect(report.records.first { $0.step.id.kind == gate }?.failure != nil)
-    #expect(try bench.undoWipe([name]).plan.losses.isEmpty)
+    #expect(try bench.keptData().wipes.isEmpty)
     #expect(try !bench.metadata(name).isPendingReplacement)
   }
 

@@ -126,6 +126,16 @@ import Testing
     #expect(try bench.node("lxzk01").data.content == "initial")
   }
 
+  @Test func repairOfZooKeeperDoesNotWaitForAnAgentThatItHasYetToInstall() throws {
+    let bench = try Bench.installed()
+    try bench.wipe(["lxb001"]).check()
+    bench.cluster.plant(.zooKeeperCorrupt(Samples.name("lxzk01")))
+    bench.cluster.reboot(Samples.name("lxzk01"))
+    _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
+    #expect(try repair(bench).status == .success)
+    #expect(try bench.node("lxb001").installedRole == .agent)
+  }
+
   @Test func repairKeepsTheDataOfAZooKeeperThatRecoveredAfterPlanning() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted

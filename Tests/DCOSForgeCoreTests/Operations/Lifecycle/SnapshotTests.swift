@@ -120,13 +120,14 @@ import Testing
     #expect(bench.cluster.state.changes == changes)
   }
 
-  @Test func restoreDuringAnUnfinishedWipeAdvisesTheUndoThatKeepsTheSnapshot() throws {
+  @Test func restoreIsRefusedUntilAnUnfinishedWipeIsUndone() throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
     bench.commitWipe(Samples.name("lxb001"))
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
-    #expect(error?.next.first?.command == "dcosforge wipe lxb001 --undo")
+    #expect(error?.next.first?.command == "dcosforge status")
+    #expect(try bench.keptData().wipes.first?.undo?.command == "dcosforge wipe lxb001 --undo")
     try bench.undoWipe(["lxb001"]).check()
     try on(bench) { try await $0.restore("old") }
     #expect(try isHealthy(bench))

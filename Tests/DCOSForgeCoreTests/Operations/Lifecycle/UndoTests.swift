@@ -122,8 +122,21 @@ import Testing
       try refusal("lxb002").observed
         == (isRunning ? "persistent volume of app /db" : "its agent cannot be asked for them"))
     #expect(try advice() == ["dcosforge disks delete lxb002"])
-    try bench.run(.undoWipe([Samples.name("lxb002")]), force: true).check()
+    let events = EventLog()
+    try bench.run(.undoWipe([Samples.name("lxb002")]), force: true, events: events).check()
     #expect(try bench.node("lxb002").disk == disk)
+    let log = events.all.map { "\($0.kind)" }.joined()
+    #expect(log.contains("markGone") == isRunning, "Marathon releases the volume")
+    #expect(log.contains("task stop --wipe") == !isRunning)
+  }
+
+  @Test func agentThatWasMarkedGoneDoesNotReturnInASmallerVM() throws {
+    var bench = bench
+    bench.kill(.rejoin("lxb002"), after: .markGone)
+    bench.spec.nodes[5].size.memory = .gibibytes(3)
+    let error = #expect(throws: ForgeError.self) { try bench.undoWipe(["lxb002"]) }
+    #expect(error?.summary == "would lose its old persistent volumes in a VM of another size")
+    #expect(try bench.keptData().wipes.first?.undo == nil)
   }
 
   @Test func agentThatWasMarkedGoneReturnsOnlyWithForceOnceItsReplacementHasJoined() throws {

@@ -193,7 +193,7 @@ import Testing
     #expect(Set(next.plan.steps.filter(\.changes).compactMap(\.id.node)) == [new.name])
   }
 
-  /// The agent's ID must be marked gone through the newly elected leader.
+  /// A new leader would await the removed agent for ten minutes, so the old one marks it gone.
   @Test func agentIsMarkedGoneEvenIfTheMesosLeaderIsWipedInTheSameRun() throws {
     let bench = try Bench.installed()
     let order = record(bench)
@@ -203,7 +203,7 @@ import Testing
     try report.check()
     let removal = try #require(report.plan.steps.first { $0.id == StepID(.remove, leader.name) })
     #expect(removal.requires.contains(StepID(.drain, Samples.name("lxb002"))))
-    #expect(order.withLock(\.self) == ["destroyed", "destroyed", "gone", "erased", "erased"])
+    #expect(order.withLock(\.self) == ["destroyed", "gone", "destroyed", "erased", "erased"])
   }
 
   private func record(_ bench: Bench) -> Locked<[String]> {

@@ -17,6 +17,8 @@ struct AgentTransition {
   /// This advice is appended to the error if the agent cannot be drained, reactivated or marked
   /// gone.
   var alternative = ""
+  /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
+  var recordsDrain = false
 
   /// The next action in draining, reactivating or removing an agent, chosen from the agent's entry
   /// in the Mesos leader's list.
@@ -128,7 +130,7 @@ struct AgentTransition {
         case .wait(let awaited): blocker = awaited
         case .send(let call):
           defer { lastCall = context.now }
-          if case .drain = call { try await recordDrain(context) }
+          if case .drain = call, recordsDrain { try await recordDrain(context) }
           try await context.gate.incur(losses(of: call)) { () async throws(ForgeError) in
             _ = try await context.mesos.send(call, via: master)
           }
@@ -145,7 +147,6 @@ struct AgentTransition {
     }
   }
 
-  /// Records in the VM's metadata that the agent must be reactivated if it stays in the cluster.
   private func recordDrain(_ context: StepContext) async throws(ForgeError) {
     let node = NodeSpec(name: agent, role: .agent, address: address)
     try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }

@@ -16,8 +16,10 @@ struct DrainStep: Step {
     var outcome = StepOutcome.unchanged("not registered with Mesos")
     if let vm = try await context.machines.findVM(of: agent), vm.record.state == .running {
       let node = NodeSpec(name: agent, role: vm.metadata.role, address: vm.metadata.address)
+      var owners: [String] = []
       try await runTransition(node.address, context) { listed in
         guard let listed else { return .finish }
+        owners = listed.volumes.owners
         guard listed.canDrain else {
           outcome = .unchanged("draining requires DC/OS 2.0 or later")
           return .finish
@@ -36,6 +38,11 @@ struct DrainStep: Step {
         outcome = isDrained ? .changed("drained") : .unchanged("disconnected")
         return isDue ? .send(.drain(agent: listed.id)) : .finish
       }
+      // The plan lacks these names if the masters were still starting.
+      if !owners.isEmpty {
+        try await context.machines.updateMetadata(of: [node]) { [owners] in $0.volumeOwners = owners
+        }
+      }
       if vm.metadata.agentID == nil, !vm.metadata.pending.contains(.installation) {
         try await context.recordAgentIDs(of: [node])
       }
@@ -52,12 +59,14 @@ struct DrainStep: Step {
     _ address: IPv4Address, _ context: StepContext, skippedBy options: String = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
+    let options = context.blueprint.request.undoing.contains(agent) ? "--undo --force" : options
     let alternative =
       context.spec.node(agent) != nil
       ? "`dcosforge wipe \(agent) \(options)` skips the drain"
       : "Mesos drops an agent within minutes once its VM is powered off"
     let transition = AgentTransition(
-      agent: agent, address: address, failure: "drain did not complete", alternative: alternative)
+      agent: agent, address: address, failure: "drain did not complete", alternative: alternative,
+      recordsDrain: true)
     try await transition.run(
       context,
       list: { (master, since) async throws(ForgeError) in

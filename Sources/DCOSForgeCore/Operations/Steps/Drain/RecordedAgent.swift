@@ -23,6 +23,9 @@ struct RecordedAgent {
   private enum Answer {
     /// The agent is marked gone. The value is its entry, if Mesos still listed it.
     case gone(AgentsReport.Agent?)
+    /// A new leader waits for the agent to register again. If it were marked gone now, that wait
+    /// would never end (`Master::markGone`).
+    case awaited
     case unknown, inUse
   }
 
@@ -43,6 +46,7 @@ struct RecordedAgent {
         return try await volumes.release(
           listedAs: entry, warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : [], context)
       case .inUse: return .notMarkedGone(node, "a live agent has its ID \(id)")
+      case .awaited: outcome = .notMarkedGone(node, "the new Mesos leader still waits for \(id)")
       case .unknown: outcome = .notMarkedGone(node, "Mesos does not know \(id)")
       }
     } else if metadata.pending.contains(.installation) {
@@ -66,6 +70,7 @@ struct RecordedAgent {
         let isInUse =
           listed.contains(where: \.isActive) || hosts.contains { $0 != "\(metadata.address)" }
         if isInUse { return .done(.inUse) }
+        if !list.awaited.isEmpty { return .done(.awaited) }
         let isKnown = try await context.gate.incur([Loss.Key(.markGone, .agent, of: metadata.node)])
         {
           () async throws(ForgeError) in

@@ -31,7 +31,7 @@ struct RemoveStep: Step {
     if !formerAgents.isEmpty {
       warnings = try await MarkGoneStep(node: node.name, agents: formerAgents).run(context).warnings
     }
-    if !disks.isEmpty, formerAgents.isEmpty, context.blueprint.request.erasesDisks(of: node.name) {
+    if !disks.isEmpty, formerAgents.isEmpty {
       warnings = try await LostVolumes.advice(afterErasing: disks, context)
     }
     let erased = "erased \(disks.count.of("disk"))"

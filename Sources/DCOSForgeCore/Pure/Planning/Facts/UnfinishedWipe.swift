@@ -20,7 +20,8 @@ package struct UnfinishedWipe: Hashable, Sendable {
   var undo: Remedy?
   /// The names that make `disks delete` erase only this wipe's disks.
   var disks = ""
-  var volumeOwners: [String] = []
+  /// The persistent volumes on the old disks in words, or nil if there are none.
+  var volumes: String?
 
   /// The node's state, with one command to finish the wipe and, if possible, one to undo it.
   package var error: ForgeError {
@@ -40,14 +41,10 @@ package struct UnfinishedWipe: Hashable, Sendable {
           .reimage("\(node)", to: "finish it")
         )
       }
-    let volumes = volumeOwners.isEmpty ? "" : "\nthey hold \(Self.volumes(of: volumeOwners))"
+    let volumes = volumes.map { "\nthey hold \($0)" } ?? ""
     return ForgeError(
       .unreachable, "a wipe is unfinished", on: "\(node)", observed: observed + volumes,
       next: [undo, finish].compactMap(\.self), disposition: .final)
-  }
-
-  fileprivate static func volumes(of owners: [String]) -> String {
-    "the persistent volumes of " + owners.joined(separator: ", ")
   }
 }
 
@@ -97,18 +94,21 @@ package struct KeptData: Sendable {
     func names(_ disks: [KeptDisk]) -> String {
       disks.count == all.count ? "\(node)" : disks.map(\.id.name).joined(separator: " ")
     }
+    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced.
+    let isUnknown = former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } ?? false
+    let volumes =
+      !owners.isEmpty
+      ? "the persistent volumes of " + owners.joined(separator: ", ")
+      : isUnknown ? "any persistent volumes" : nil
     let left = older.filter { $0.isLeftByWipe && $0.generation < generation }
     if !left.isEmpty, !isRetired {
       let isInstalled = vm?.pending.contains(.installation) == false
       return wipes.append(
         UnfinishedWipe(
           node: node, progress: isInstalled ? .reinstalled : .reinstalling,
-          undo: former == nil ? nil : undo, disks: names(left), volumeOwners: owners))
+          undo: former == nil ? nil : undo, disks: names(left), volumes: volumes))
     }
-    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced.
-    let isUnknown = former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } ?? false
-    guard !owners.isEmpty || isUnknown else { return }
-    let volumes = owners.isEmpty ? "any persistent volumes" : UnfinishedWipe.volumes(of: owners)
+    guard let volumes else { return }
     let back: Remedy? = isRetired ? .edit("put the agent back into the cluster file") : undo
     notes.append(
       ForgeError(

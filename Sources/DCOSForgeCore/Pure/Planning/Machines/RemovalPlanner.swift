@@ -99,8 +99,8 @@ struct RemovalPlanner {
   ///
   /// A master that runs may be the Mesos leader. Its successor would await a removed agent for ten
   /// minutes, and tell no framework that it is gone (MESOS-9739). A master that is off does not
-  /// wait, because a drain may need its replacement, unless no master stays: new masters destroy
-  /// the volumes of an agent that a stopped wipe has left in place.
+  /// wait, because a drain may need its replacement, unless no master stays: new masters have no
+  /// app for the volumes of an agent that a stopped wipe has left in place.
   private func agentSteps(before node: NodeSpec) -> [StepID] {
     guard node.role == .master, isRemovedWhileOn(node) || remainingMasters.isEmpty else {
       return []

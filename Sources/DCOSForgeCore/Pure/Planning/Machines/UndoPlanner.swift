@@ -61,15 +61,15 @@ struct UndoPlanner {
     }
     // Until the new agent has registered, Mesos may list the old one at the same address.
     guard !keepsData, let id = review.observed.agents[name]?.id, !id.isEmpty,
-      id != disk.metadata?.agentID, !request.force, inventory.hasRunningQuorum(),
+      id != disk.metadata?.agentID, inventory.hasRunningQuorum(),
       !request.undoing.contains(where: { spec.node($0)?.role == .master })
     else { return [labelingLossesAsNewVM(remove)] }
-    let drain = step(.drain, name, reason: "the new agent leaves Mesos")
+    let drains = request.force ? [] : [step(.drain, name, reason: "the new agent leaves Mesos")]
     remove.arguments = .remove(markingGone: [FormerAgent(vm, id: id)])
     remove.losses.append(.markGone(name))
-    remove.requires.append(drain.id)
+    remove.requires += drains.map(\.id)
     remove.limit += spec.limits.join
-    return [drain, labelingLossesAsNewVM(remove)]
+    return drains + [labelingLossesAsNewVM(remove)]
   }
 
   /// Rewords the step's losses, which would otherwise read like those of the wipe itself.

@@ -23,8 +23,8 @@ struct UndoReview {
   let inventory: ClusterInventory
   let observed: ObservedCluster
   private(set) var targets: [NodeName: Target] = [:]
-  /// The nodes of a wipe that took every master, which return only together: old masters destroy
-  /// the volumes of new agents, and new masters those of old agents.
+  /// The nodes of a wipe that took every master, which return only together: the old masters have
+  /// no app for the volumes of new agents, nor the new masters for those of old agents.
   private(set) var inseparable: [NodeName] = []
 
   private var spec: ClusterSpec { inventory.spec }
@@ -62,7 +62,9 @@ struct UndoReview {
 
   /// Returns the reason why returning the node would do harm, or nil if there is none.
   func refusal(of node: NodeName, force: Bool) -> ForgeError? {
-    guard case .disk(let disk)? = targets[node], let vm = joinedVM(of: node) else { return nil }
+    guard case .disk(let disk)? = targets[node] else { return nil }
+    if let refusal = resizeRefusal(of: disk) { return refusal }
+    guard let vm = joinedVM(of: node) else { return nil }
     func refused(_ summary: String, _ observed: String, first: [Remedy] = [], force: String = "")
       -> ForgeError
     {
@@ -98,6 +100,23 @@ struct UndoReview {
         ? volumes.map(\.detail).joined(separator: "\n") : "its agent cannot be asked for them",
       first: vm.record.state == .running ? [] : [.run("start", to: "start the VMs first")],
       force: "to return to them anyway, save the volumes with `dcosforge cp` and add --force")
+  }
+
+  /// Returns a refusal if an agent that was marked gone would return in a VM of another size.
+  ///
+  /// It might then take a new ID (`Slave::recover`), and Marathon would destroy the volumes that it
+  /// has released.
+  private func resizeRefusal(of disk: KeptDisk) -> ForgeError? {
+    guard disk.isOfGoneAgent, let former = disk.metadata, let node = spec.node(disk.node) else {
+      return nil
+    }
+    let changes = MachineChange.changes(from: former, to: inventory.blueprint.metadata(node))
+      .filter { [.memory, .vcpus].contains($0.part) }
+    guard !changes.isEmpty else { return nil }
+    return ForgeError(
+      .refused, "would lose its old persistent volumes in a VM of another size", on: "\(node.name)",
+      observed: changes.map(\.description).joined(separator: "\n"), next: [.revert()],
+      disposition: .final)
   }
 
   /// Returns the persistent volumes that are lost with the new VM.

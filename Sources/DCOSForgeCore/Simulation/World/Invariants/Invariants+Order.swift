@@ -92,7 +92,7 @@ extension InvariantState {
       identity.isNodeDisk(object), let owner = node(of: object)
     {
       defined[owner] = nil
-      bootedDisks.remove(SimulatedWorld.key(object, on: hypervisor))
+      erasedDisks.insert(SimulatedWorld.key(object, on: hypervisor))
       installing.remove(SimulatedWorld.key(object, on: hypervisor))
     }
     // VMs with data disks may be defined twice, because they are redefined in place after an

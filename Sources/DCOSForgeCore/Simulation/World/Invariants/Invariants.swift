@@ -162,6 +162,8 @@ package struct InvariantState: Sendable {
   ///
   /// They stay in the set until they have rejoined.
   private(set) var reimaging: Set<NodeName> = []
+  /// The disks that the current command has erased, whose names a later command may use again.
+  var erasedDisks: Set<String> = []
   /// The agents that any `wipe --keep-data-disks` has named.
   private var everReimaged: Set<NodeName> = []
   /// For each agent whose system disk is being replaced, this is the number in the Mesos agent ID
@@ -243,6 +245,8 @@ package struct InvariantState: Sendable {
     if case .reimage(let nodes) = act { everReimaged.formUnion(nodes) }
     self.act = act
     agreed = []
+    bootedDisks.subtract(erasedDisks)
+    erasedDisks = []
     if reportedHealthy {
       wipingNodes = []
       reportedHealthy = false
