@@ -29,6 +29,8 @@ extension HypervisorContractTests {
       metadata.generation = 7
       metadata.pendingSnapshotRestore = "b-one"
       metadata.agentID = "a-S1"
+      metadata.replacedDisk = "a1-1-0123abcd.qcow2"
+      metadata.volumeOwners = ["/prod/db", "/web"]
       try await hypervisor.setMetadata(metadata, uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.metadata == metadata)
       try await hypervisor.revertDomain(uuid: domain.uuid, to: "b-one")

@@ -133,6 +133,18 @@ import Testing
     #expect(try isHealthy(bench))
   }
 
+  @Test func restoreThatIsStoppedBeforeItsFirstRevertLeavesNothingPending() throws {
+    let bench = try Bench.installed()
+    try on(bench) { try await $0.create("old") }
+    #expect(try isHealthy(bench))
+    let stop = StopSignal()
+    let events = EventLog { if case .stepStarted = $0.kind { stop.raise() } }
+    let report = try bench.run(.snapshot(.restore, name: "old"), stop: stop, events: events)
+    #expect(report.status == .interrupted)
+    #expect(try bench.metadata("lxzk01").pendingSnapshotRestore == nil)
+    try bench.up().check()
+  }
+
   /// Wherever the restore is killed, `up` must never start a mixture of restored and unrestored
   /// VMs.
   @Test(arguments: TestSize.every(2, of: [1, 5, 9, 14, 17, 20, 23]))

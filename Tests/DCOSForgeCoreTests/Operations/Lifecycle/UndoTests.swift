@@ -1,3 +1,4 @@
+import ForgeEvents
 import Testing
 
 @testable import DCOSForgeCore
@@ -126,7 +127,8 @@ import Testing
     try bench.run(.undoWipe([Samples.name("lxb002")]), force: true, events: events).check()
     #expect(try bench.node("lxb002").disk == disk)
     let log = events.all.map { "\($0.kind)" }.joined()
-    #expect(log.contains("markGone") == isRunning, "Marathon releases the volume")
+    let volume = bench.cluster.state.marathon.residents["db"]?.volume
+    #expect((volume != "db#data#1") == isRunning, "Marathon has released the volume")
     #expect(log.contains("task stop --wipe") == !isRunning)
   }
 
