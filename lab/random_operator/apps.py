@@ -16,9 +16,11 @@ class App:
     volume: str = ""  # the one from which it last read
     # A forced wipe or a restore can leave Marathon waiting for a volume, as the manual says.
     may_wait: bool = False
+    is_unreachable: bool = False
 
     def locate(self) -> None:
         listed = cluster.ask_masters(8080, f"/v2/apps{self.name}/tasks") or {}
+        self.is_unreachable = any(t["state"] == "TASK_UNREACHABLE" for t in listed.get("tasks", []))
         for task in listed.get("tasks", []):
             if task["state"] == "TASK_RUNNING":
                 self.port = task["ports"][0]

@@ -18,6 +18,8 @@ HEALTH_RANKS = {0: 0, 10: 1, 11: 2, 12: 2}
 RECOVERY_COMMANDS = 5
 # For an app that may be waiting for a lost volume, before the operator replaces it.
 GRACE_SECONDS = 15
+# Only its reconciliation, every ten minutes, tells Marathon that a returned agent lacks a task.
+RECONCILIATION_SECONDS = 660
 
 
 class Stopped(Exception):
@@ -209,6 +211,9 @@ class Session:
             yield from self._await(app, 0)
         elif not (yield from self._await(app, GRACE_SECONDS if app.may_wait else self._limit)):
             if not app.may_wait:
+                is_due = disk and app.is_unreachable
+                if is_due and (yield from self._await(app, RECONCILIATION_SECONDS)):
+                    return
                 where = f"its volume is on {disk.name}" if disk else "its volume was erased"
                 yield Violation("app", f"{app.name} does not run on {app.agent}; {where}")
             self._delete_app(app)

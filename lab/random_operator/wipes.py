@@ -27,8 +27,9 @@ class Wipes:
         for node in sorted(nodes - selected):
             old, new = before.attached.get(node), now.attached.get(node)
             if command.verb == "wipe":
-                is_new = new and new not in before.disks and node in self.held
-                if old != new and (old or is_new):
+                # --rejoin creates a VM that is missing, unless an undo could still return the node.
+                is_held = node in self.held and any(disk.node == node for disk in before.kept)
+                if old != new and (old or (is_held and new not in before.disks)):
                     yield Violation("claim", f"the wipe has changed {node}, which it does not name")
             elif old and old != new and node not in self.held and old in self._installed:
                 yield Violation("claim", f"{node} has lost its VM, although no wipe held it")
