@@ -45,7 +45,9 @@ enum Interrupts {
   static let stop = StopSignal()
 
   /// The time that canceled work has to release its lease and end its remote commands, which get
-  /// SIGKILL after 5 s. A call into libvirt cannot be canceled.
+  /// SIGKILL after 5 s.
+  ///
+  /// A call into libvirt cannot be canceled.
   private static let cancellationLimit = DispatchTimeInterval.seconds(8)
 
   private static let state = Locked<(listeners: [Listener], isCanceled: Bool)>(([], false))

@@ -5,7 +5,9 @@
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
 
-/// A broken rule. A sequence is shrunk only to one that breaks the same rule.
+/// A broken rule.
+///
+/// A sequence is shrunk only to one that breaks the same rule.
 struct Violation: Error, CustomStringConvertible {
   let rule: String
   let detail: String

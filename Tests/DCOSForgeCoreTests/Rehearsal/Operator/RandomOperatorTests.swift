@@ -7,7 +7,9 @@ import Testing
 @testable import ForgeTestSamples
 
 /// Long random sequences of commands, interruptions, edits and accidents, with every command
-/// judged. Each ends by following dcosforge's advice until the cluster is healthy.
+/// judged.
+///
+/// Each ends by following dcosforge's advice until the cluster is healthy.
 @Suite(.limited(.cpu)) struct RandomOperatorTests {
   private static let topologies = [
     (masters: 3, hosts: 1, version: DCOSVersion(2, 2, 1)), (3, 3, DCOSVersion(1, 11, 2)),
@@ -89,7 +91,7 @@ import Testing
 
   private static let environment = ProcessInfo.processInfo.environment
 
-  /// The seeds to run. `DCOSFORGE_OPERATOR` lists others, as in `7,100-199`.
+  /// The seeds to run, unless `DCOSFORGE_OPERATOR` lists others, as in `7,100-199`.
   private static let seeds: [Int] =
     environment["DCOSFORGE_OPERATOR"]?.split(separator: ",").flatMap { part in
       let ends = part.split(separator: "-").compactMap { Int($0) }
