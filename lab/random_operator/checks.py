@@ -50,7 +50,10 @@ def signals(result: Result) -> Iterator[Violation]:
 def waits(result: Result, now: Machines, nodes: set[str]) -> Iterator[Violation]:
     """Nothing disturbs the cluster while a command runs, so no wait has a reason to fail."""
     steps = [f"{e.step} {e.node}".strip() for e in result.failures if e.category == "timeout"]
-    if result.has_hung or result.code == TIMEOUT or steps:
+    # A wait that ends early with its cause is not in vain.
+    if result.has_hung or (
+        (result.code == TIMEOUT or steps) and "stopped waiting" not in result.text
+    ):
         off = ", ".join(sorted(nodes - now.running)) or "none"
         yield Violation("wait", f"{', '.join(steps) or 'it'} waited in vain; VMs off: {off}")
 

@@ -16,6 +16,7 @@ from .wipes import Wipes
 # The exit codes of `status`, from best to worst.
 HEALTH_RANKS = {0: 0, 10: 1, 11: 2, 12: 2}
 RECOVERY_COMMANDS = 5
+GONE_AGENT = r"(lxb\d+): stopped waiting: the agent's ID is marked gone"
 # For an app that may be waiting for a lost volume, before the operator replaces it.
 GRACE_SECONDS = 15
 # Only its reconciliation, every ten minutes, tells Marathon that a returned agent lacks a task.
@@ -89,7 +90,10 @@ class Session:
         up = Command(("up", "--yes", "-v"))
         while not self.is_healthy and len(tried) < RECOVERY_COMMANDS:
             untried = (one for one in self._advice() if one not in tried and one.verb != "undo")
-            tried.append(next(untried, up))
+            # The undo that has returned an agent that was marked gone says to wipe it again.
+            gone = re.search(GONE_AGENT, self._last.text if self._last else "")
+            wipe = Command(("wipe", gone[1], "--rejoin", "--yes", "-v")) if gone else None
+            tried.append(wipe or next(untried, up))
             self.make(tried[-1])
         if not self.is_healthy:
             self._report([Violation("advice", "neither up nor the advice makes it healthy")])

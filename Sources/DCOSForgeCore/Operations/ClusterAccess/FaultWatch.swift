@@ -44,6 +44,9 @@ package struct FaultWatch {
     lastCheck = clock.now
   }
 
+  /// Whether the next call of `pending` looks at the nodes.
+  package var isDue: Bool { clock.now.since(lastCheck) >= Self.interval }
+
   /// Returns the poll result for a condition that is not met yet, which is a failure if a node
   /// shows a fault that waiting cannot fix.
   ///
@@ -51,12 +54,13 @@ package struct FaultWatch {
   /// run out. A run that installs no further node passes its `health`, and then does not wait for a
   /// node that lacks DC/OS.
   package mutating func pending<Value>(
-    _ status: String, _ timeout: ForgeError, failing: [HealthCause], in health: ClusterHealth? = nil
+    _ status: String, _ timeout: ForgeError, failing: [HealthCause],
+    in health: ClusterHealth? = nil
   ) async -> PollResult<Value> {
     if timeout.code != lastCode { lastCode = nil }
     let since = lastCheck
     let earlierCode = lastCode
-    guard clock.now.since(since) >= Self.interval else { return .pending(status, timeout) }
+    guard isDue else { return .pending(status, timeout) }
     lastCheck = clock.now
     lastCode = timeout.code
     if let code = earlierCode, Self.persistentFaults.contains(code),
@@ -114,6 +118,8 @@ package struct FaultWatch {
   {
     ForgeError(
       .timeout, "stopped waiting: \(fault.title)", on: subject, observed: observed,
-      next: [.repair], disposition: .final, code: fault.code)
+      // `repair --auto` refuses a gone agent that has persistent volumes.
+      next: [fault.id == "agent-gone" ? .dropGoneAgentID : .repair], disposition: .final,
+      code: fault.code)
   }
 }

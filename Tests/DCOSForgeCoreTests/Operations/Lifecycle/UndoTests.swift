@@ -184,7 +184,7 @@ import Testing
     #expect(try advice().contains("dcosforge wipe --all --undo"))
     for name in ["lxzk01", "lxb001"] {
       #expect(
-        try refusal(name).summary == "a wipe that took every master can be undone only as a whole")
+        try refusal(name).summary == "a wipe that took most masters can be undone only as a whole")
     }
     try bench.undoWipe(all.map(\.description)).check()
     try bench.up().check()

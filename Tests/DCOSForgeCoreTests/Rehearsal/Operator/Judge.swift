@@ -137,7 +137,9 @@ struct Judge {
     }
     guard run.succeeded else { return }
     for node in command.nodes.compactMap(after.node) {
-      if node.dcos == .absent, keptContent(of: node.name),
+      // A second undo reaches the disk that this one had replaced.
+      let earlier = after.domains.on(disk: node.disk)?.record.metadata?.replacedDisk
+      if node.dcos == .absent, keptContent(of: node.name), earlier == nil,
         before.node(node.name)?.disk != node.disk
       {
         throw Violation("an undo returns to a blank disk", "\(node.name)")

@@ -17,6 +17,7 @@ struct RandomOperator {
   private var edits: [Move.Edit] = []
   private var incidentCount = 0
   private var isHurrying = false
+  private var hasBrokenAnInstallation = false
   /// The remedies that the last command printed, unless something has happened since.
   private var printed: [Remedy] = []
   /// The volumes that some command has listed by their app's name.
@@ -66,6 +67,7 @@ struct RandomOperator {
         open.removeLast()
       }
       incidentCount += 1
+      hasBrokenAnInstallation = hasBrokenAnInstallation || incident.kind == .halfInstalled
       open.append((incident, incident.inject(driver)))
       note("\(incident)")
     case .mend:
@@ -101,7 +103,9 @@ struct RandomOperator {
   ) throws -> [Remedy]? {
     // The invariants let `start` change the libvirt network and pool only after an accident.
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
-    driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: cluster)
+    driver.invariants.note(
+      omitted.map(Accident.missingLine) ?? .unmountedPool, isForced: line.contains("--force"),
+      on: cluster)
     try wait()
     if line == "diagnose" {
       let diagnosis = try driver.diagnose(wanted)
@@ -109,6 +113,8 @@ struct RandomOperator {
       printed = diagnosis.health.isHealthy ? [] : diagnosis.next
       return diagnosis.health.isHealthy ? nil : printed
     }
+    // The simulation has no keys and no invariants for masters that the cluster did not begin with.
+    if line.hasPrefix("wipe --all") { open.removeAll { $0.incident.kind == .addedMasters } }
     let command = parse(line)
     // An undo must not harm a healthy cluster, whether it was advised or not.
     let mustStayHealthy =
@@ -126,12 +132,15 @@ struct RandomOperator {
       throw Violation("invariant " + violation.rule, violation)
     }
     let listed = driver.invariants.knowledge.agreed
+    // Only the command that takes a volume's VM away can record its app.
+    namedVolumes.subtract(before.nodes.flatMap(\.residentVolumes))
     for case .volume(let id) in listed.map(\.object) { namedVolumes.insert(id) }
     if last.changes > 0, listed.contains(where: { $0.kind == .erase }) { acceptsErasures = true }
     try Judge(
       command: command, run: last, listed: listed, spec: wanted.spec, before: before,
       after: cluster.state
     ).check()
+    if command.name == "destroy", last.succeeded { forgetDestroyedCluster() }
     try checkMastersWentTogether(command, from: generations)
     try checkWaits(last)
     try checkStatus()
@@ -146,6 +155,15 @@ struct RandomOperator {
     }
     printed = remedies ?? []
     return remedies
+  }
+
+  /// Ends the incidents that concern only the destroyed VMs and their data.
+  private mutating func forgetDestroyedCluster() {
+    for (incident, _) in open where incident.kind.losesReplica {
+      cluster.remove(.zooKeeperCorrupt(incident.node.name))
+      cluster.remove(.replicaLost(incident.node.name))
+    }
+    open.removeAll { $0.incident.isEdit || $0.incident.kind.losesReplica }
   }
 
   // MARK: checks
@@ -211,7 +229,10 @@ struct RandomOperator {
     let text = StatusText(wanted.spec, try status()).closingLines.dropLast().joined(separator: "\n")
     for app in waiting.sorted(by: { $0.name < $1.name }) {
       guard text.contains("kept") || text.contains("wipe") else {
-        throw Violation("status hides a kept disk", "/\(app.name) on \(app.agent)\n\(text)")
+        let disks = world.pools.values.flatMap(\.volumes.keys).filter {
+          $0.hasPrefix("\(app.agent)-")
+        }
+        throw Violation("status hides a kept disk", "/\(app.name) among \(disks.sorted())\n\(text)")
       }
       if namedVolumes.contains(app.volume), !text.contains("/\(app.name)") {
         throw Violation("status does not name the app on a kept disk", "/\(app.name)\n\(text)")
@@ -230,16 +251,20 @@ struct RandomOperator {
     if open.contains(where: \.incident.kind.hidesDisks) {
       remedies.removeAll { $0.action == Remedy.replaceMissingDisks.action }
     }
-    let lines = remedies.compactMap { remedy -> String? in
-      if case .run(let line) = remedy.action, parse(line).isSimulated { line } else { nil }
+    let lines = remedies.compactMap { remedy -> (String, erases: Bool)? in
+      guard case .run(let line) = remedy.action, parse(line).isSimulated else { return nil }
+      return (line, !remedy.erases.isEmpty)
     }
     guard !lines.isEmpty else { return }
-    let line = lines[index % lines.count]
+    let (line, erases) = lines[index % lines.count]
     log.append("# as advised:")
     // Advice that is printed without reading `genconf/` cannot know of an upgrade that is due.
     let wasTroubled = needsOperator || isUpgradeDue
-    try run(line, interruptedBy: interruption, isAdvised: true)
+    // A wipe that is advised says what it erases, and leaves the installation to `up`.
+    try run(line, interruptedBy: interruption, isAdvised: !(erases && parse(line).isWipe))
     guard line != "diagnose", interruption == nil else { return }
+    // `repair` also ends with a refusal once it has done all that it can.
+    if line.hasPrefix("repair"), driver.simulationRun.commandRuns.last?.changes != 0 { return }
     if case .threw(let error)? = driver.simulationRun.commandRuns.last?.ending, !wasTroubled,
       [.refused, .configuration].contains(error.category)
     {
@@ -253,7 +278,7 @@ struct RandomOperator {
     for entry in open where !entry.incident.kind.isAdvisedOn { entry.undo() }
     open.removeAll { !$0.incident.kind.isAdvisedOn }
     let content = PlantedContent.inUse(in: cluster.state)
-    let mustKeep = !acceptsErasures && !open.contains { $0.incident.kind == .halfInstalled }
+    let mustKeep = !acceptsErasures && !hasBrokenAnInstallation
     try follow(goal)
     open.removeAll(where: \.incident.isEdit)
     try follow("up")

@@ -30,7 +30,7 @@ extension Glossary {
     set-resolvers: a VM's network configuration has `network.resolvers`
     record-migration: the disks that a migration left are marked, so that no VM boots from them
     step-clock: a clock that has fallen behind or jumped is stepped
-    reactivate: an agent that was drained for an interrupted restart gets tasks again
+    reactivate: an agent that was drained for an interrupted restart or wipe gets tasks again
     pre-scripts: the operator's scripts before the prerequisites
     time: the clock is configured and synchronized
     prerequisites: the prerequisites of DC/OS

@@ -5,6 +5,8 @@ import ForgeNodeProtocol
 /// Drains and reactivates a Mesos agent, which stays registered throughout.
 struct AgentMaintenance {
   let agent: NodeSpec
+  /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
+  var recordsDrain = false
 
   /// Stops the agent's tasks.
   ///
@@ -38,7 +40,9 @@ struct AgentMaintenance {
     decide: (AgentsReport.Agent) async -> AgentTransition.Action
   ) async throws(ForgeError) {
     let id = try? await context.mesos.state(of: agent).id
-    try await AgentTransition(agent: agent.name, address: agent.address, failure: failure).run(
+    let transition = AgentTransition(
+      agent: agent.name, address: agent.address, failure: failure, recordsDrain: recordsDrain)
+    try await transition.run(
       context.limited(to: context.limits.join),
       list: { (master, _) async throws(ForgeError) in
         try await context.mesos.agents(via: master, id: id)

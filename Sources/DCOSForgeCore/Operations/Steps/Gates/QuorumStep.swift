@@ -57,9 +57,13 @@ extension StepContext {
             + (good < gate.needed ? "" : "; waiting for the leader to prove stable")
           : reasons.map(\.description).joined(separator: "; ")
         let failing = Set(reasons.compactMap(\.master)).sorted()
+        // `start` installs nothing, so it need not wait for a master that lacks DC/OS.
+        let isChecked = watch.isDue && blueprint.request.command == .start
+        let health = isChecked ? await healthReader(for: masters).read() : nil
         return await watch.pending(
           status, await addingVMFault(of: masters, to: quorumTimeout(reasons)),
-          failing: failing.map { HealthCause(node: $0, component: .exhibitor) })
+          failing: failing.map { HealthCause(node: $0, component: .exhibitor) },
+          in: health)
       }
     }
   }

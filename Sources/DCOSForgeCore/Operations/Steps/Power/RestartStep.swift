@@ -31,7 +31,7 @@ struct RestartStep: Step {
       context.blueprint.request.drains
     {
       context.progress("draining")
-      try await AgentMaintenance(agent: node).drain(context)
+      try await AgentMaintenance(agent: node, recordsDrain: true).drain(context)
       outcomes.append(.changed("drained"))
     }
 

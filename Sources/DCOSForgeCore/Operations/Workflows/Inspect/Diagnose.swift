@@ -37,7 +37,11 @@ package struct Diagnosis: Sendable {
   package var next: [Remedy] {
     guard !health.isHealthy else { return [] }
     if let obstacle = health.obstacle { return obstacle.next }
-    if let fault { return fault.next }
+    if let fault {
+      let wipe = health.unfinishedWipes.first { $0.subject == health.firstCause?.node.description }
+      let actions = fault.next.map(\.action)
+      return fault.next + (wipe?.next.filter { !actions.contains($0.action) } ?? [])
+    }
     if let wait { return [wait] }
     if let cause = health.firstCause { return [.external(.fixNode, "fix \(cause)")] }
     let slow = health.nodes.flatMap(\.components).first {

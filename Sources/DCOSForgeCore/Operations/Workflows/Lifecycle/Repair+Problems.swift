@@ -264,10 +264,7 @@ extension Repair {
     }
     if kind == .agentGone, findings.contains("reservations") {
       return byHand(
-        "if it returns, schedulers may destroy its persistent volumes",
-        .external(
-          .fixNode,
-          "copy their data, then remove /var/lib/mesos/slave/meta/slaves/latest on the node"))
+        "if it returns, schedulers may destroy its persistent volumes", .dropGoneAgentID)
     }
     return Problem(kind, on: agent.name, seen: fault.title, .reregister)
   }

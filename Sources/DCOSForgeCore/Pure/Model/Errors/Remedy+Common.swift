@@ -1,6 +1,11 @@
 extension Remedy {
   package static let repair = Remedy.run("repair --auto")
 
+  package static let dropGoneAgentID = Remedy.external(
+    .fixNode,
+    "copy the data of its persistent volumes, then remove /var/lib/mesos/slave/meta/slaves/latest "
+      + "on the node")
+
   package static let restoreVolume = Remedy.external(
     .restoreVolume, "mount the pool's file system, or put the volume back")
 

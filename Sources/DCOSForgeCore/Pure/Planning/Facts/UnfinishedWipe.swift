@@ -90,7 +90,7 @@ package struct KeptData: Sendable {
     default: break
     }
     let older = unused.filter { isRetired || $0.generation != vm?.generation }
-    let owners = Set(older.flatMap { $0.metadata?.volumeOwners ?? [] }).sorted()
+    let owners = Set((vm == nil ? all : older).flatMap { $0.metadata?.volumeOwners ?? [] }).sorted()
     func names(_ disks: [KeptDisk]) -> String {
       disks.count == all.count ? "\(node)" : disks.map(\.id.name).joined(separator: " ")
     }
@@ -109,7 +109,10 @@ package struct KeptData: Sendable {
           undo: former == nil ? nil : undo, disks: names(left), volumes: volumes))
     }
     guard let volumes else { return }
-    let back: Remedy? = isRetired ? .edit("put the agent back into the cluster file") : undo
+    let back: Remedy? =
+      isRetired
+      ? .edit("put the agent back into the cluster file")
+      : unused.isEmpty ? .run("up", to: "start a VM on them") : undo
     notes.append(
       ForgeError(
         .unreachable, isRetired ? "is retired, and its disks are kept" : "its old disks are kept",

@@ -92,7 +92,7 @@ struct UndoPlanner {
     let names = (request.undoing + others).map(\.description).joined(separator: " ")
     let obstacle = others.lazy.compactMap { review.refusal(of: $0, force: false) }.first
     return ForgeError(
-      .refused, "a wipe that took every master can be undone only as a whole", on: spec.name,
+      .refused, "a wipe that took most masters can be undone only as a whole", on: spec.name,
       observed: "it also took \(others.nodeSet)"
         + (obstacle.map { "\n\($0.subject): \($0.summary)" } ?? ""),
       next: obstacle?.next ?? [.undoWipe(names, to: "undo their wipes together")],

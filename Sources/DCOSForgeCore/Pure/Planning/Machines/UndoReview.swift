@@ -23,8 +23,10 @@ struct UndoReview {
   let inventory: ClusterInventory
   let observed: ObservedCluster
   private(set) var targets: [NodeName: Target] = [:]
-  /// The nodes of a wipe that took every master, which return only together: the old masters have
-  /// no app for the volumes of new agents, nor the new masters for those of old agents.
+  /// The nodes of wipes that have taken the masters' majority, which return only together.
+  ///
+  /// A single old master has no quorum. The old masters have no app for the volumes of new agents,
+  /// nor the new masters for those of old agents.
   private(set) var inseparable: [NodeName] = []
 
   private var spec: ClusterSpec { inventory.spec }
@@ -38,7 +40,14 @@ struct UndoReview {
       let pending = targets[node]?.metadata?.pending ?? []
       return pending.contains(.wiping) && !pending.contains(.mastersStay)
     }
-    if Set(together).isSuperset(of: masters) { inseparable = together }
+    let blank = masters.filter {
+      targets[$0]?.metadata?.pending.contains(.wiping) == true && joinedVM(of: $0) == nil
+    }
+    if Set(together).isSuperset(of: masters) {
+      inseparable = together
+    } else if blank.count * 2 > masters.count {
+      inseparable = blank + together.filter { !masters.contains($0) }
+    }
   }
 
   private func target(of node: NodeName) -> Target? {

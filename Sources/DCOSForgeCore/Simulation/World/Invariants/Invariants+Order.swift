@@ -83,8 +83,14 @@ extension InvariantState {
     if verb == "undefine-domain", let gone = world.undefined, let metadata = gone.record.metadata {
       if act == .destroy {
         forget(gone, metadata)
+        if spec.nodes.allSatisfy({ domain($0.name, world) == nil }) {
+          for volume in lostVolumes { dataVolumes[volume] = nil }
+          lostVolumes = []
+        }
       } else if !metadata.hasCompletedFirstBoot {
-        defined[metadata.node]?.remove(metadata)
+        defined[metadata.node] = defined[metadata.node]?.filter {
+          $0.generation != metadata.generation
+        }
       }
     }
     // The generation of an erased disk is used again after an undo or `disks delete`.
@@ -127,7 +133,7 @@ extension InvariantState {
     let name = object.split(separator: "/").last.map(String.init) ?? object
     switch verb {
     case "destroy-domain", "undefine-domain":
-      guard let node = nodesByDomain[name], node.role == .master else { return nil }
+      guard let node = nodesByDomain[name], node.role == .master, !isForced else { return nil }
       return loss(of: node, world)
     case "shut-down-domain": return shutdown(of: name, world)
     case "delete-volume":
@@ -147,7 +153,8 @@ extension InvariantState {
   ///
   /// Stopping all masters is allowed once the agents have stopped.
   private func shutdown(of domain: String, _ world: SimulatedWorld) -> String? {
-    guard let node = nodesByDomain[domain], node.role == .master, !running.isEmpty,
+    guard let node = nodesByDomain[domain], node.role == .master, !running.isEmpty, !isForced,
+      world.node(node.name)?.installedRole != nil,
       !shuttingDown.contains(domain), world.ensemble.members.count > 1,
       world.now.since(lastFault) > .seconds(60)
     else { return nil }

@@ -9,7 +9,9 @@ extension InvariantState {
     case .powerOff(let name) where reimaging.contains(name):
       if let node = world.node(name), node.hasRegistered { agentNumbers[name] = node.agentNumber }
     case .registered(let name) where reimaging.contains(name):
-      if let number = agentNumbers[name], number != world.node(name)?.agentNumber {
+      if let number = agentNumbers[name], let node = world.node(name), number != node.agentNumber,
+        !node.attributes.hasCausedNewID
+      {
         return "reimage: \(name) returns without its checkpoint"
       }
     case .deregistered(let name) where reimaging.contains(name):

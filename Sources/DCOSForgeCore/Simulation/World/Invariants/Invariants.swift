@@ -94,10 +94,11 @@ package final class Invariants: Sendable {
   /// Records a simulated operator or host mistake that has just been applied to the world.
   ///
   /// Pass nil once the mistake is corrected.
-  package func note(_ accident: Accident?, on cluster: SimulatedCluster) {
+  package func note(_ accident: Accident?, isForced: Bool = false, on cluster: SimulatedCluster) {
     cluster.read { world in
       state.withLock { state in
         state.accident = accident
+        state.isForced = isForced
         state.forgetOutdatedVolumes(in: world)
         for domain in world.domains.values { state.recordDisksAndDevices(of: domain) }
       }
@@ -164,6 +165,8 @@ package struct InvariantState: Sendable {
   private(set) var reimaging: Set<NodeName> = []
   /// The disks that the current command has erased, whose names a later command may use again.
   var erasedDisks: Set<String> = []
+  /// Whether the current command has `--force`, and may therefore break the quorum.
+  var isForced = false
   /// The agents that any `wipe --keep-data-disks` has named.
   private var everReimaged: Set<NodeName> = []
   /// For each agent whose system disk is being replaced, this is the number in the Mesos agent ID
