@@ -3,6 +3,7 @@ import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
+import ForgeSupport
 
 struct WipeCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
@@ -17,7 +18,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       speeds up later VMs. No layer is used if the cluster file has a script that runs before the \
       prerequisites.
 
-      A wipe takes hold of a node only when it removes that node's VM. If it is stopped earlier, \
+      A wipe takes hold of a node only when it powers that node's VM off. If it is stopped earlier, \
       the node stays as it is, and a drained agent returns to service.
 
       The last step erases the old disks, data disks included. Until then, --undo returns the node \
@@ -96,15 +97,24 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
         try await Workflow(request, session.wanted(), context: session.context()).plan()
       }
     }
+    let goneAgents = Locked<[String]>([])
     try await change(session, as: "wipe", confirmation) { session, delegate in
       let workflow = try await Workflow(request, session.wanted(), context: delegate.view.context)
-      if undo { return try await workflow.undoWipe(delegate: delegate).status }
+      if undo {
+        let report = try await workflow.undoWipe(delegate: delegate)
+        goneAgents.withLock { $0 = report.plan.goneAgentWarnings }
+        return report.status
+      }
       guard keepDataDisks else { return try await workflow.run(delegate: delegate).status }
       return try await workflow.runAgentByAgent(delegate: delegate) {
         Console.standard.printNote("Stopped. To \($0.purpose): \($0.command)")
       }?.status ?? .success
     }
-    if undo {
+    if case let refused = goneAgents.withLock(\.self), !refused.isEmpty {
+      for warning in refused {
+        Console.standard.printNote("The old disks are back, but \(warning).")
+      }
+    } else if undo {
       // A node whose VM was started again needs some time to rejoin.
       Console.standard.printNote("The wipe is undone. Next: dcosforge status --watch")
     } else if !rejoin, !keepDataDisks {

@@ -15,7 +15,7 @@ struct StepContext: Sendable {
   /// The step is canceled if it is still running at this moment.
   private(set) var deadline: Moment
   let blueprint: Blueprint
-  let forge: ForgeContext
+  private(set) var forge: ForgeContext
   let connections: NodeConnections
   let mesos: MesosClient
   let machines: Provisioner
@@ -40,6 +40,13 @@ struct StepContext: Sendable {
   func limited(to timeout: Duration) -> StepContext {
     var context = self
     context.deadline = min(deadline, now.advanced(by: timeout))
+    return context
+  }
+
+  /// A copy of the context whose waits go on after a first Ctrl-C.
+  var ignoringStop: StepContext {
+    var context = self
+    context.forge = forge.ignoringStop
     return context
   }
 

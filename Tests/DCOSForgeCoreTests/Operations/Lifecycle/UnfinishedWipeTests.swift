@@ -83,6 +83,17 @@ import Testing
     #expect(try bench.node("lxb001").boots == old.boots)
   }
 
+  @Test func ctrlCLetsMarkGoneFinishOnceMesosHasGotTheCall() throws {
+    let bench = try installed(draining: true)
+    let stop = StopSignal()
+    let events = EventLog { event in
+      if case .stepProgress(let step, _, _) = event.kind, step.kind == .markGone { stop.raise() }
+    }
+    let report = try bench.run(.rejoin("lxb002"), stop: stop, events: events)
+    #expect(report.status == .interrupted)
+    #expect(report.records.first { $0.step.id.kind == .markGone }?.outcome.isGood == true)
+  }
+
   @Test func wipeOfOneAgentLeavesTheUnfinishedWipeOfAnotherAlone() throws {
     let bench = try installed(draining: true)
     bench.kill(.rejoin("lxb001"), after: .reachable)

@@ -26,6 +26,8 @@ struct RandomOperator {
   /// Whether the way back to health may erase something, because a command has agreed to that.
   var acceptsErasures = false
 
+  private static let repeatRestore = Remedy.Action.fix("restore-interrupted")
+
   var cluster: SimulatedCluster { driver.cluster }
 
   init(_ rehearsal: Rehearsal, seed: UInt64) {
@@ -135,6 +137,8 @@ struct RandomOperator {
     // Only the command that takes a volume's VM away can record its app.
     namedVolumes.subtract(before.nodes.flatMap(\.residentVolumes))
     for case .volume(let id) in listed.map(\.object) { namedVolumes.insert(id) }
+    // A kill may fall between the deletion and the creation of the metadata's copy.
+    if case .killed = last.ending { namedVolumes = [] }
     if last.changes > 0, listed.contains(where: { $0.kind == .erase }) { acceptsErasures = true }
     try Judge(
       command: command, run: last, listed: listed, spec: wanted.spec, before: before,
@@ -184,6 +188,11 @@ struct RandomOperator {
     let world = cluster.state
     return open.contains { !$0.incident.kind.isTransient } || !world.faults.isEmpty
       || world.nodes.contains(where: \.isGone)
+  }
+
+  private var hasForcedAwayTheMajority: Bool {
+    log.contains { $0.hasPrefix("dcosforge wipe") && $0.contains("--force") }
+      && cluster.state.nodes.count(where: \.hasMesosLog) * 2 <= wanted.spec.nodes(.master).count
   }
 
   private var isUpgradeDue: Bool {
@@ -259,7 +268,7 @@ struct RandomOperator {
     let (line, erases) = lines[index % lines.count]
     log.append("# as advised:")
     // Advice that is printed without reading `genconf/` cannot know of an upgrade that is due.
-    let wasTroubled = needsOperator || isUpgradeDue
+    let wasTroubled = needsOperator || isUpgradeDue || hasForcedAwayTheMajority
     // A wipe that is advised says what it erases, and leaves the installation to `up`.
     try run(line, interruptedBy: interruption, isAdvised: !(erases && parse(line).isWipe))
     guard line != "diagnose", interruption == nil else { return }
@@ -319,6 +328,8 @@ struct RandomOperator {
           world.dropAgentID(agent.disk)
           world.startAgent(agent.disk)
         }
+      } else if remedy.action == Self.repeatRestore {
+        command = "restore BACKUP"
       } else if case .run(let line) = remedy.action {
         command = line
       }
@@ -332,6 +343,7 @@ struct RandomOperator {
     case .run(let line): parse(line).isSimulated
     case .retry(let options): options.isEmpty
     case .revert: !edits.isEmpty
+    case Self.repeatRestore: true
     default: goneAgent(savedBy: remedy) != nil
     }
   }

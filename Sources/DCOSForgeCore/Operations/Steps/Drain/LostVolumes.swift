@@ -118,7 +118,8 @@ struct LostVolumes {
     guard Self.keepsMarathon(context) else { return [] }
     let timeout = ForgeError(.timeout, "Marathon does not respond", on: node.description)
     // Half of the step's time is left over, so that Marathon cannot make the step fail.
-    let context = context.limited(to: min(limit, context.deadline.since(context.now) / 2))
+    let context = context.ignoringStop.limited(
+      to: min(limit, context.deadline.since(context.now) / 2))
     do throws(ForgeError) {
       return try await withDeadline(context.deadline, on: context.forge.clock, expired: { timeout })
       { () async throws(ForgeError) in

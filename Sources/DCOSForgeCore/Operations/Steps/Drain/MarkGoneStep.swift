@@ -49,10 +49,18 @@ struct MarkGoneStep: Step {
     _ metadata: VMMetadata, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
     var entry: AgentsReport.Agent?
-    try await DrainStep(agent: node).runTransition(metadata.address, context) { listed in
-      guard let listed else { return .finish }
-      entry = listed
-      return .send(.markGone(agent: listed.id))
+    func run(_ context: StepContext) async throws(ForgeError) {
+      try await DrainStep(agent: node).runTransition(metadata.address, context) { listed in
+        guard let listed else { return .finish }
+        entry = listed
+        return .send(.markGone(agent: listed.id))
+      }
+    }
+    do throws(ForgeError) {
+      try await run(context)
+    } catch  where error.category == .interrupted && entry != nil {
+      // The call cannot be taken back, so the step must not count as stopped.
+      try await run(context.ignoringStop)
     }
     guard let entry else { return try await RecordedAgent(metadata: metadata).markGone(context) }
     return try await LostVolumes(node: node, address: metadata.address, agentID: entry.id)

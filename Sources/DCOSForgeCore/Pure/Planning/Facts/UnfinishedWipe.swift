@@ -25,11 +25,12 @@ package struct UnfinishedWipe: Hashable, Sendable {
 
   /// The node's state, with one command to finish the wipe and, if possible, one to undo it.
   package var error: ForgeError {
-    let reinstall = Remedy.run("up", to: "finish it, and keep the old disks")
+    let reinstall = Remedy.run("up", to: "finish the reinstallation, and keep the old disks")
     let (observed, finish): (String, Remedy) =
       switch progress {
       case .oldVMExists: ("its old VM still exists", reinstall)
-      case .reinstalling: ("its old disks are kept, and it is not reinstalled yet", reinstall)
+      case .reinstalling:
+        ("its old disks are kept, and its reinstallation is not finished", reinstall)
       case .reinstalled:
         (
           "it is reinstalled, and its old disks are kept",
@@ -94,12 +95,15 @@ package struct KeptData: Sendable {
     func names(_ disks: [KeptDisk]) -> String {
       disks.count == all.count ? "\(node)" : disks.map(\.id.name).joined(separator: " ")
     }
-    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced.
-    let isUnknown = former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } ?? false
+    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. It is
+    // missing if the pool was full, or a run was killed while it rewrote it.
+    let isUnknown =
+      former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
+      ?? (former != nil && inventory.spec.node(node)?.role.isAgent == true)
     let volumes =
       !owners.isEmpty
       ? "the persistent volumes of " + owners.joined(separator: ", ")
-      : isUnknown ? "any persistent volumes" : nil
+      : isUnknown ? "any persistent volumes that it had; their apps are not recorded" : nil
     let left = older.filter { $0.isLeftByWipe && $0.generation < generation }
     if !left.isEmpty, !isRetired {
       let isInstalled = vm?.pending.contains(.installation) == false

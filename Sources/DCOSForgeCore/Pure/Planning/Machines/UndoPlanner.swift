@@ -113,8 +113,15 @@ struct UndoPlanner {
   }
 
   private func goneWarning(_ node: NodeName) -> String {
-    "\(node) was marked gone, so Mesos will refuse it; save the files of its volumes with "
+    "\(node) \(Plan.refusedByMesos); save the files of its volumes with "
       + "`dcosforge cp -r \(node):/var/lib/mesos/slave/volumes DIRECTORY`, and those of any "
       + "/dcos/volumeN, before you wipe it again"
   }
+}
+
+extension Plan {
+  fileprivate static let refusedByMesos = "was marked gone, so Mesos will refuse it"
+
+  /// The warnings about agents that an undo returns to their disks, but that cannot rejoin.
+  package var goneAgentWarnings: [String] { warnings.filter { $0.contains(Self.refusedByMesos) } }
 }

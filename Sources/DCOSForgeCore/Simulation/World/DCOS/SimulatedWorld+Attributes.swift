@@ -10,8 +10,6 @@ struct SimulatedAttributes: Sendable {
   /// which it did so.
   var checkpoint: (info: AttributeRecord, boot: Int)?
 
-  var hasCausedNewID = false
-
   /// This is true if the agent exits at every start, because its attributes changed in a way that
   /// the `additive` policy forbids (`src/slave/compatibility.cpp` in Mesos).
   var isIncompatible: Bool {
@@ -33,20 +31,18 @@ extension SimulatedWorld {
     machines[disk]?.mesosStarted = now
     // If its attributes changed incompatibly, a Mesos agent takes a new ID only after a reboot
     // (`Slave::recover`).
-    if attributes.isIncompatible, attributes.checkpoint?.boot != node.boots {
-      // The agent keeps its checkpointed volumes, and creates their directories again.
-      let id = node.address.map(agentID)
-      for app in marathon.residents.values
-      where app.agentID == id && !node.residentVolumes.contains(app.volume) {
-        machines[disk]?.files[SimulatedNode.volumesPath + app.volume] = .bytes([])
-      }
-      dropAgentID(disk)
-      machines[disk]?.attributes.hasCausedNewID = true
-    }
+    if attributes.isIncompatible, attributes.checkpoint?.boot != node.boots { dropAgentID(disk) }
     schedule(.registers, within: timings.registration, disk: disk)
   }
 
   mutating func dropAgentID(_ disk: String) {
+    guard let node = machines[disk] else { return }
+    // The agent keeps its checkpointed volumes, and creates their directories again.
+    for app in marathon.residents.values
+    where app.agentID == node.address.map(agentID) && !node.residentVolumes.contains(app.volume) {
+      machines[disk]?.files[SimulatedNode.volumesPath + app.volume] = .bytes([])
+    }
+    machines[disk]?.hasDroppedAgentID = true
     machines[disk]?.attributes.checkpoint = nil
     machines[disk]?.hasRegistered = false
     machines[disk]?.isGone = false

@@ -17,6 +17,8 @@ package struct SimulatedData: Hashable, Sendable {
 
 /// This extension simulates the backup, restore and repair of ZooKeeper's data.
 extension SimulatedWorld {
+  private static let restoreFence = "dcosforge: a restore is in progress"
+
   private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
 
   func backedUp(_ request: BackupRequest, _ node: SimulatedNode) -> CommandResult {
@@ -138,7 +140,13 @@ extension SimulatedWorld {
         node.data = staged
         faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
       }
-    case .resume: node.isFenced = false
+    case .resume:
+      node.isFenced = false
+      // A real unit repeats this line at each start, so it is recent only while the fence stands.
+      for index in journal.indices
+      where journal[index].node == node.name && journal[index].text == Self.restoreFence {
+        journal[index].text = "Starting"
+      }
     case .clients: node.files[RestoreRequest.archivePath] = nil
     case .keys, .users: break
     }
@@ -146,6 +154,11 @@ extension SimulatedWorld {
     if stops {
       node.isFenced = true
       node.stopDCOS()
+      if !request.rebuilds {
+        journal.append(
+          .init(
+            moment: now, node: node.name, unit: "dcos-exhibitor.service", text: Self.restoreFence))
+      }
     }
     machines[disk] = node
     change(.changed(node.name, "restore \(part.rawValue)"))

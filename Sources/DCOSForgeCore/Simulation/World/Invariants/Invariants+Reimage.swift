@@ -10,7 +10,7 @@ extension InvariantState {
       if let node = world.node(name), node.hasRegistered { agentNumbers[name] = node.agentNumber }
     case .registered(let name) where reimaging.contains(name):
       if let number = agentNumbers[name], let node = world.node(name), number != node.agentNumber,
-        !node.attributes.hasCausedNewID
+        !node.hasDroppedAgentID
       {
         return "reimage: \(name) returns without its checkpoint"
       }

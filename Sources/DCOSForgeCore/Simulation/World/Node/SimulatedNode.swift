@@ -120,6 +120,8 @@ package struct SimulatedNode: Sendable {
   var agentNumber = 0
   var taskNumber = 0
   var isGone = false
+  /// Whether the agent has given up an ID that it had checkpointed on this system disk.
+  var hasDroppedAgentID = false
   var attributes = SimulatedAttributes()
   /// This is true once every DC/OS component of the node's role is healthy.
   package internal(set) var isSettled = false
