@@ -12,7 +12,10 @@ INTERRUPTED, TIMEOUT, REFUSED, INVALID, INTERNAL_ERROR = 130, 7, 8, 3, 1
 # A busy host delays a signal, and a step can start while the handler runs.
 DELIVERY_SECONDS, HANDLER_SECONDS = 3, 0.5
 SECONDS_TO_END = 10
-CLEAN_UP_STEPS = {"wipe": {"reactivate"}, "snapshot create": {"start", "reachable"}}
+CLEAN_UP_STEPS = {
+    "wipe": {"reactivate"},
+    "snapshot create": {"delete-snapshot", "start", "reachable"},
+}
 
 
 class Violation(NamedTuple):
