@@ -125,8 +125,10 @@ struct Judge {
   private func checkUndo() throws(Violation) {
     func keptContent(of node: NodeName) -> Bool {
       let volumes = Set(after.pools.values.flatMap(\.volumes.keys))
+      let attached = Set(after.domains.values.flatMap(\.record.disks).map(\.path.fileName))
       return after.machines.values.contains {
-        volumes.contains($0.disk.fileName) && $0.name == node && $0.disk != after.node(node)?.disk
+        volumes.contains($0.disk.fileName) && $0.name == node
+          && !attached.contains($0.disk.fileName)
           && !PlantedContent.on($0).isEmpty
       }
     }
