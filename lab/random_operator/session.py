@@ -93,7 +93,7 @@ class Session:
             # The undo that has returned an agent that was marked gone says to wipe it again.
             gone = re.search(GONE_AGENT, self._last.text if self._last else "")
             wipe = Command(("wipe", gone[1], "--rejoin", "--yes", "-v")) if gone else None
-            tried.append(wipe or next(untried, up))
+            tried.append(wipe or self._interrupted_restore() or next(untried, up))
             self.make(tried[-1])
         if not self.is_healthy:
             self._report([Violation("advice", "neither up nor the advice makes it healthy")])
@@ -101,6 +101,13 @@ class Session:
             self.make(up)
             if not self.is_healthy:
                 raise Stopped
+
+    def _interrupted_restore(self) -> Command | None:
+        """The command that dcosforge has just asked the operator to repeat, if it has."""
+        if not self._last or "repeat the restore" not in self._last.text:
+            return None
+        words = [m.words for m in self.moves if isinstance(m, Command) and m.verb == "restore"]
+        return Command((*words[-1][:2], "--destroy-volumes", "--yes", "-v"))
 
     def settle(self) -> None:
         """Leaves a healthy cluster whose apps have read their data."""

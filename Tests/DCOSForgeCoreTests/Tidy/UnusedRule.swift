@@ -20,6 +20,7 @@ enum UnusedRule {
   static let usedByTests = [
     "loseDisks": "tests take a simulated node's disks away",
     "reinstallHypervisor": "tests take libvirt's definitions away",
+    "applyAccident": "the random operator makes the mistakes of a real one",
     "plantLease": "tests put the lease of another run into the simulated world",
     "suspend": "LibvirtHypervisorTests pause a domain that is to be resumed",
   ]

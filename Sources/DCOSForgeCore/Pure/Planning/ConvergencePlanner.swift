@@ -1,4 +1,5 @@
 import ForgeModel
+import ForgeNodeProtocol
 
 /// This planner brings the nodes in line with the cluster file, for `up`, `wipe` and `repair`.
 struct ConvergencePlanner {
@@ -234,12 +235,29 @@ struct ConvergencePlanner {
       return Refusal(error, brokenVM: nodeState.node.existing == nil ? nodeState.node.name : nil)
     }
     let others: [[ForgeError]] = [
-      vms.removedNodeRefusals, images(nodeStates).refusals, existing.inspectionRefusals,
+      restoreRefusals, vms.removedNodeRefusals, images(nodeStates).refusals,
+      existing.inspectionRefusals,
       upgrades.refusals, nodeStates.compactMap(restarts.reservationRefusal),
       restarts.drainRefusals(restarting: nodeStates.filter(\.needsRollingRestart).map(\.node)),
     ]
     return vms.machineRefusals(nodeStates).map { Refusal($0) } + broken
       + others.joined().map { Refusal($0) }
+  }
+
+  /// Contains a refusal if an interrupted `restore` keeps ZooKeeper stopped on a master that stays.
+  private var restoreRefusals: [ForgeError] {
+    let fenced = nodeStates.masters.filter {
+      $0.facts?.isFenced == true && $0.facts?.rebuild == nil && !$0.transition.createsVM
+    }
+    guard !fenced.isEmpty, recovery.rebuild == nil else { return [] }
+    return [
+      ForgeError(
+        .refused, "a restore was interrupted", on: spec.name,
+        observed: "it keeps ZooKeeper stopped on \(fenced.map(\.node.name).nodeSet)",
+        next: [
+          .fix("restore-interrupted", "repeat the restore; `dcosforge history` shows its command")
+        ], disposition: .final)
+    ]
   }
 
   private func warnings(_ nodes: [NodeState]) -> [String] {

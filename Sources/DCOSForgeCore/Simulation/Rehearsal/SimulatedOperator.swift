@@ -20,7 +20,10 @@ struct SimulatedOperator: RunDelegate {
   func show(_ losses: [Loss]) { invariants.agree(to: losses) }
 
   func confirm(_ plan: Plan) throws(ForgeError) -> Approval {
-    guard isPreapproved else { throw ForgeError(.refused, "not confirmed, nothing was changed") }
+    guard isPreapproved else {
+      throw ForgeError(
+        .refused, "not confirmed, nothing was changed", next: [.retry("confirm", with: "--yes")])
+    }
     return .preapproved
   }
 

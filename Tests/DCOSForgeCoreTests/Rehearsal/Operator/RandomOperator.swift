@@ -187,7 +187,7 @@ struct RandomOperator {
   private var needsOperator: Bool {
     let world = cluster.state
     return open.contains { !$0.incident.kind.isTransient } || !world.faults.isEmpty
-      || world.nodes.contains(where: \.isGone)
+      || world.nodes.contains { $0.isGone || $0.isFenced && $0.installedRole == .master }
   }
 
   private var hasForcedAwayTheMajority: Bool {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeRehearsal
+@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
@@ -139,6 +140,11 @@ import Testing
   @Test func startStopsWaitingAndNamesTheCauseWhenZooKeeperDataIsCorrupt() {
     let log = Trial(moves: incidents([.tornZooKeeper]), goal: "start").expectNoViolation()
     #expect(log[1].contains("code 7: m1: stopped waiting: ZooKeeper cannot load its data"))
+  }
+
+  @Test func upIsRefusedUntilAnInterruptedRestoreIsRepeated() {
+    let log = Trial(moves: [.run("restore BACKUP", .killAtChange(10))]).expectNoViolation()
+    #expect(log[1].hasPrefix("dcosforge up failed: dcos_gsi: a restore was interrupted"))
   }
 
   /// Each of these once led to advice that did not recover the cluster, on the topology and with

@@ -163,6 +163,7 @@ extension SimulatedWorld {
     if node.installedRole?.isAgent == true { facts.attributes = node.attributes.files }
     if !node.hasRecord { facts.attributes?.applied = nil }
     facts.rebuild = node.rebuild
+    facts.isFenced = node.isFenced && node.installedRole == .master
     facts.scripts = node.scripts
     return facts
   }

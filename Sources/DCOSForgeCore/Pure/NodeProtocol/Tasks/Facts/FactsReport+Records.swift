@@ -27,6 +27,12 @@ extension FactsReport {
     var state: RebuildState
   }
 
+  struct FenceRecord: Codable {
+    static let kind = "fence"
+
+    var unit = "dcos-exhibitor.service"
+  }
+
   private struct BootstrapRecord: Codable, Hashable {
     static let kind = "bootstrap"
 
@@ -115,6 +121,7 @@ extension FactsReport {
     active = ActiveConfiguration(report)
     attributes = report.records(AttributeRecord.kind, as: AttributeRecord.self).last
     rebuild = report.records(RebuildRecord.kind, as: RebuildRecord.self).last?.state
+    isFenced = !report.records(FenceRecord.kind, as: FenceRecord.self).isEmpty
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
@@ -142,6 +149,7 @@ extension FactsReport {
     if let state = facts.rebuild {
       own += NodeReport.line(RebuildRecord.kind, RebuildRecord(state: state))
     }
+    if facts.isFenced { own += NodeReport.line(FenceRecord.kind, FenceRecord()) }
     own += facts.active?.text ?? ""
     if let record = facts.attributes { own += NodeReport.line(AttributeRecord.kind, record) }
     return own

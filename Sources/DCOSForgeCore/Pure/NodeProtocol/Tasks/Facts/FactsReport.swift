@@ -36,6 +36,8 @@ package struct FactsReport: Hashable, Sendable {
   /// This is the master's role in an unfinished `repair` that restores a lost majority of masters
   /// from a survivor's data, or nil if there is no such repair.
   package var rebuild: RebuildState?
+  /// Whether an unfinished restore or rebuild keeps the master's ZooKeeper from starting.
+  package var isFenced = false
   /// On the bootstrap node, this lists the inputs of the last successful run of
   /// `dcos_generate_config.sh`, as one `NAME VALUE` line each.
   package var generated: String?

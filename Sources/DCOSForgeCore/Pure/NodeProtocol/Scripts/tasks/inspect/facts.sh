@@ -84,6 +84,8 @@ main() {
   json dcos state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" release "$release"
   print_drift
   [[ ! -s $state_folder/rebuild ]] || json rebuild state "$(<"$state_folder/rebuild")"
+  [[ ! -e /etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf ]] ||
+    json fence unit dcos-exhibitor.service
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
   [[ "$dcos_state $dcos_roles" != 'installed slave'* ]] ||
     print_attributes "dcos-mesos-${dcos_roles/_/-}.service"
