@@ -25,6 +25,8 @@ struct RandomOperator {
   private(set) var log: [String] = []
   /// Whether the way back to health may erase something, because a command has agreed to that.
   var acceptsErasures = false
+  /// Whether an incident also strikes a node that is off.
+  var meetsEveryIncident = false
 
   private static let repeatRestore = Remedy.Action.fix("restore-interrupted")
 
@@ -58,9 +60,10 @@ struct RandomOperator {
     case .takeAdvice(let index, let interruption): try takeAdvice(index, interruption)
     case .hurry: isHurrying = true
     case .incident(let incident):
-      guard incident.canHappen(in: cluster.state, beside: open.map(\.incident), wanted.spec) else {
-        return
-      }
+      guard
+        meetsEveryIncident
+          || incident.canHappen(in: cluster.state, beside: open.map(\.incident), wanted.spec)
+      else { return }
       if incident.kind == .failedRevert {
         try run("snapshot create old")
         cluster.plant(.revertFails(incident.node.name))

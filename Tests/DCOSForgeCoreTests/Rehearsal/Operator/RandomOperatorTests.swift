@@ -34,9 +34,11 @@ import Testing
     var topology = 0
     var seed = 1
     var goal = "up"
+    var meetsEveryIncident = false
 
     func play() -> (violation: Violation?, log: [String]) {
       var user = RandomOperator(topologies[topology], seed: UInt64(seed))
+      user.meetsEveryIncident = meetsEveryIncident
       do {
         for move in moves { try user.make(move) }
         try user.recover(with: goal)
@@ -178,7 +180,7 @@ import Testing
     let moves = (all.filter { $0.kind == .failedRevert } + all.filter { $0.kind != .failedRevert })
     let log = Trial(
       moves: moves.map(Move.incident), topology: seed % 4, seed: seed,
-      goal: Self.goals[seed / 4 % 4]
+      goal: Self.goals[seed / 4 % 4], meetsEveryIncident: true
     ).expectNoViolation()
     #expect(log.count { $0.hasPrefix("# ") } == all.count)
   }
