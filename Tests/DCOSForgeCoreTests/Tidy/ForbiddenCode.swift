@@ -109,9 +109,6 @@ extension ForbiddenCode {
       Exception(
         core + "Adapters/SSH/EventLoop.swift", "ContinuousClock", because: "sockets have real time"),
       Exception(
-        "Sources/DCOSForge/Terminal/Interrupts.swift", "DispatchSource",
-        because: "signals of the process"),
-      Exception(
         "Sources/DCOSForge/Terminal/Interrupts.swift", "DispatchQueue",
         because: "signals come on a thread that nothing else occupies"),
       Exception(

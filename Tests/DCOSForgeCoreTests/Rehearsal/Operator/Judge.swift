@@ -128,7 +128,7 @@ struct Judge {
       let attached = Set(after.domains.values.flatMap(\.record.disks).map(\.path.fileName))
       return after.machines.values.contains {
         volumes.contains($0.disk.fileName) && $0.name == node
-          && !attached.contains($0.disk.fileName)
+          && $0.disk != after.node(node)?.disk && !attached.contains($0.disk.fileName)
           && !PlantedContent.on($0).isEmpty
       }
     }
