@@ -64,6 +64,10 @@ struct MoveGenerator {
   private var favorites: [NodeName] = []
   private var interruptedPercent = 0
   private var forcedPercent = 0
+  /// How often a command finds the cluster switched off.
+  private var offPercent = 0
+  /// How often someone starts an app as soon as a command has ended.
+  private var busyPercent = 0
 
   static func moves(seed: UInt64, for spec: ClusterSpec) -> [Move] {
     var generator = MoveGenerator(spec: spec, draw: SeededGenerator(seed: seed, stream: "moves"))
@@ -85,6 +89,8 @@ struct MoveGenerator {
     favorites = (0..<pick([1, 1, 2])).map { _ in pick(members) }
     interruptedPercent = pick([30, 70, 90, 100])
     forcedPercent = pick([0, 0, 0, 25])
+    offPercent = pick([0, 0, 15, 35])
+    busyPercent = pick([0, 20, 60])
     let apps = agents.filter { _ in draw.chance(percent: 70) }.map(Move.startApp)
     return apps + (0..<pick([4, 8, 12, 20])).flatMap { _ in next() }
   }
@@ -128,8 +134,15 @@ struct MoveGenerator {
 
   private mutating func run(_ line: String) -> [Move] {
     let percent = line.hasPrefix("wipe") && !line.contains("--undo") ? interruptedPercent : 15
-    let move = Move.run(line, interruption(percent: percent))
-    return draw.chance(percent: 15) ? [.hurry, move] : [move]
+    var moves = draw.chance(percent: offPercent) ? [switchOff()] : []
+    if draw.chance(percent: 15) { moves.append(.hurry) }
+    moves.append(.run(line, interruption(percent: percent)))
+    if draw.chance(percent: busyPercent) { moves.append(.startApp(agent())) }
+    return moves
+  }
+
+  private mutating func switchOff() -> Move {
+    pick([.run("stop --all"), .incident(Incident(kind: .powerCut, node: spec.nodes[0]))])
   }
 
   private mutating func next() -> [Move] {
