@@ -73,13 +73,9 @@ import Testing
       error.detailLines == ["→ revert the change", "  or \(Remedy.wipe("a1").text)", "  a note"])
   }
 
-  @Test func knownFaultRemedyDependsOnTheNodesRoleAndWhetherItIsAnExistingMachine() throws {
+  @Test func knownFaultRemedyDependsOnWhetherTheNodeIsAnExistingMachine() throws {
     var node = Self.node
-    node.role = .publicAgent
     node.existing = ExistingMachine(hostKey: [])
-    let down = try #require(KnownFaults.named("agent-down"))
-    #expect(down.addressed(to: node, domain: "", uri: "").next.text.hasSuffix("slave-public`"))
-    #expect(down.inCrashLoop(of: "u", .mesosAgent).next.map(\.action) == [.fix("agent-down")])
     let leftovers = KnownFaults.named("leftovers")?.addressed(to: node, domain: "", uri: "")
     #expect(leftovers?.next == [.reimageMachine])
   }

@@ -40,15 +40,6 @@ import Testing
     }
   }
 
-  @Test(arguments: [NodeRole.agent, .publicAgent])
-  func agentRestartAdviceNamesTheUnitOfTheNodesRole(_ role: NodeRole) throws {
-    var node = try #require(Samples.spec.nodes.last)
-    node.role = role
-    let fault = try #require(KnownFaults.named("agent-down"))
-    let unit = fault.addressed(to: node, domain: "", uri: "").command.split(separator: " ").last
-    #expect(HealthComponent.mesosAgent.units(for: role) == ["\(unit ?? "").service"])
-  }
-
   @Test(arguments: [
     (
       "docker: Error response from daemon: OCI runtime create failed",

@@ -144,10 +144,8 @@ import Testing
     #expect(node[.agentRouter]?.evidence == "DC/OS 1.11.13, expected 1.11.2")
   }
 
-  @Test func rootCauseIsTheEarliestFailureInTroubleshootingOrder() {
+  @Test func mesosDNSOfOneMasterBlocksNothingWhileAnotherAnswers() {
     var sample = HealthSample()
-    // The scenario has Mesos-DNS and the services that are checked after it fail on one master.
-    // Another master and an agent also have one failure each.
     for kind in [HealthProbe.Kind.marathon, .jobs, .adminRouter, .leaderName] {
       sample.answer("lxzk03", kind) { $0.http = 502 }
     }
@@ -160,11 +158,7 @@ import Testing
       node.components.filter { $0.state == .fail && $0.waitsOn == cause }
         .map { "\($0.component.rawValue) \(node.node)" }
     }
-    #expect(
-      waiting == [
-        "jobs lxzk01", "marathon lxzk03", "jobs lxzk03", "admin-router lxzk03",
-        "mesos-agent lxb001",
-      ])
+    #expect(waiting == [])
     #expect(health.nodes.first { $0.node == cause.node }?[.mesosDNS]?.waitsOn == nil)
   }
 
@@ -174,7 +168,7 @@ import Testing
     sample.answer("lxzk01", kind) { $0.http = 502 }
     sample.answer("lxb001", .mesosAgent) { $0.http = 500 }
     let health = sample.health
-    #expect(health.firstCause?.node == Samples.name("lxzk01"))
+    #expect(health.firstCause?.node == Samples.name(kind == .cosmos ? "lxb001" : "lxzk01"))
     let agent = try #require(health.nodes.first { $0.node == Samples.name("lxb001") }?[.mesosAgent])
     #expect(agent.state == .fail && agent.waitsOn == nil)
   }
@@ -189,7 +183,7 @@ import Testing
     func waits(_ name: String) throws -> HealthCause? {
       try #require(health.nodes.first { $0.node == Samples.name(name) }?[.agentRouter]).waitsOn
     }
-    #expect(try waits("lxb001") == health.firstCause)
+    #expect(try waits("lxb001") == nil)
     #expect(try waits("lxb002") == nil)
   }
 
@@ -274,15 +268,18 @@ import Testing
   }
 
   @Test func inactiveSystemdUnitIsAFailureForADaemonButNotForAnOnDemandUnit() {
-    let daemon = DCOSUnit("dcos-net.service")
-    let triggered = DCOSUnit("dcos-signal.service", .onDemand)
+    let daemon = "dcos-net.service"
+    let triggered = "dcos-signal.service"
     func state(
-      _ unit: DCOSUnit, _ active: String, _ sub: String = "x", status: Int? = 0,
-      load: String = "loaded"
-    ) -> HealthState {
-      HealthEvaluator.observation(
-        of: unit, UnitState(load: load, active: active, sub: sub, mainStatus: status)
-      ).state
+      _ unit: String, _ active: String, _ sub: String = "x", status: Int? = 0,
+      load: String = "loaded", restartsAlways: Bool = false
+    ) -> HealthState? {
+      var sample = HealthSample()
+      sample.change("lxzk01") {
+        $0.units[unit] = UnitState(load: load, active: active, sub: sub, mainStatus: status)
+        $0.units[unit]?.restartsAlways = restartsAlways
+      }
+      return sample.health.nodes.first?.units.observation(of: unit).state
     }
     #expect(state(daemon, "active") == .ok)
     for active in ["inactive", "activating", "deactivating", "failed"] {
@@ -293,12 +290,11 @@ import Testing
     #expect(state(triggered, "inactive") == .ok)
     #expect(state(triggered, "inactive", status: nil) == .ok)
     #expect(state(triggered, "activating") == .ok)
-    #expect(state(triggered, "inactive", status: 1) == .warn)
     #expect(state(triggered, "activating", "auto-restart") == .warn)
     #expect(state(triggered, "failed") == .warn)
     #expect(state(daemon, "of no known kind") == .unknown)
-    let optional = DCOSUnit("dcos-calico-felix.service", .conditional)
-    #expect(state(optional, "inactive") == .ok && state(optional, "failed") == .fail)
+    #expect(state("dcos-enterprise.service", "inactive") == .ok)
+    #expect(state("dcos-enterprise.service", "inactive", restartsAlways: true) == .fail)
   }
 
   @Test func failedSystemdUnitFailsItsComponent() throws {

@@ -323,14 +323,7 @@ import Testing
     #expect(chains.health.verdict == .healthy)
   }
 
-  /// For example, a full disk does not explain a firewall failure, and a failure on one agent does
-  /// not explain one on another.
-  @Test func failedCheckIsBlamedOnlyForFailuresOfTheChecksThatDependOnIt() {
-    #expect(HealthComponent.disk.explains(.docker) && !HealthComponent.disk.explains(.firewall))
-    #expect(HealthComponent.clock.explains(.exhibitor) && !HealthComponent.clock.explains(.disk))
-    #expect(HealthComponent.docker.explains(.mesosAgent))
-    #expect(!HealthComponent.docker.explains(.exhibitor))
-    #expect(HealthComponent.machine.explains(.clock) && !HealthComponent.ssh.explains(.address))
+  @Test func aFailureOnOneAgentExplainsNoneOnAnother() {
     var sample = HealthSample()
     sample.kill("lxb001")
     sample.change("lxb002") { $0.docker = .init(status: 7) }

@@ -147,23 +147,17 @@ extension KnownFaultTests {
     #expect(KnownFaults.of(ForgeError(.step, "failed", observed: observed))?.id == nil)
   }
 
-  /// The first master of every installation logs an error that looks like a known fault while it
-  /// waits for the other masters.
-  @Test(arguments: [
-    ("dcos-net", 90, false), ("dcos-net", 5, true), ("dcos-net-watchdog", 90, true),
-  ])
-  func journalErrorIsIgnoredOnceItsUnitHasStartedAndStayedUp(
-    _ unit: String, _ age: Int, _ counts: Bool
-  ) throws {
+  /// Every master logs this while it waits for the others, and for one more pause once they serve.
+  @Test(arguments: [(0, "dns-forwarder-down"), (600, "master-waits-for-all")])
+  func aWaitForOtherMastersIsNoFaultWhileTheyHaveJustStarted(seconds: Int, fault: String) throws {
     let found = try diagnose { cluster in
+      cluster.restartUnits(on: Self.master)
+      try await cluster.clock.sleep(for: .seconds(seconds))
       cluster.log(
         Self.master, unit: "dcos-net.service",
         "Expected 3 servers and 1 leader, got 1 servers and 1 leaders")
-      try await cluster.clock.sleep(for: .seconds(1))
-      cluster.log(Self.master, unit: "\(unit).service", "Started DC/OS Net.")
-      try await cluster.clock.sleep(for: .seconds(age))
       cluster.plant(.componentFails(Self.master, .dnsForwarder))
     }
-    #expect((found?.id == "master-waits-for-all") == counts)
+    #expect(found?.id == fault)
   }
 }

@@ -63,14 +63,14 @@ extension KnownFaultTests {
       .faults(
         [
           .reports(
-            Samples.name("lxzk02"), record: "installation",
-            json: #"{"record":"installation","state":"installed","roles":"master","#
-              + #""detail":"","release":"1.12.5"}"#),
-          .reports(
             Samples.name("lxzk02"), record: "units",
-            json: #"{"record":"units","status":0,"error":"","text":"Id=dcos-telegraf.socket\n"#
-              + #"LoadState=loaded\nActiveState=failed\nSubState=failed\n"}"#),
-        ], journal: nil)
+            json: #"{"record":"units","status":0,"error":"","text":"Id=dcos-telegraf.service\n"#
+              + #"LoadState=loaded\nActiveState=failed\nSubState=auto-restart\nRestart=always\n"}"#)
+        ],
+        journal: (
+          "dcos-telegraf.service",
+          "rm: cannot remove '/run/dcos/telegraf/dcos_statsd.sock': Permission denied"
+        ))
     ),
     ("activation-torn", setUp("Unable to swap active packages. Needed file /opt/x doesn't exist.")),
     ("installation-not-served", setUp("Unable to fetch package mesos--1: HTTP Error 404")),

@@ -381,11 +381,13 @@ enum FaultInjection: Sendable {
       "hostname-unresolvable",
       logs(.marathon, "dcos-marathon.service", "java.net.UnknownHostException: lxzk02")
     ),
+    ("dnsmasq-down", .faults([.dnsmasqDies])),
+    ("unit-down", unit(master, "dcos-cosmos.service", "inactive")),
     (
       "name-server-silent",
       .faults([
         reports(
-          master, "name-server", HealthReport.NameServerRecord(server: "10.1.1.1", status: 142))
+          master, "name-server", HealthReport.NameServerRecord(server: "192.0.2.53", status: 142))
       ])
     ),
     ("dns-forwarder-down", .faults([.componentFails(agent, .dnsForwarder)])),

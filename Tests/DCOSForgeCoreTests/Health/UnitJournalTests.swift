@@ -31,10 +31,37 @@ import Testing
     #expect(excerpt.map(\.message) == ["java.io.IOException: x"])
   }
 
-  @Test func loggedErrorBecomesOutdatedAfterAManualStartButNotAfterAnAutomaticRestart() {
-    let manual = journal(["error", ">Starting Exhibitor..."])
-    let loop = journal(["error", ">Scheduled restart job", ">Starting Exhibitor..."])
-    #expect(manual.predatesStart(manual.entries[0]) && !loop.predatesStart(loop.entries[0]))
+  private static let failedStart = [">Starting A...", ">Started A.", "error", ">" + exit]
+
+  @Test(arguments: [">Starting A...", ">Started A."])
+  func aStartByHandOrAtBootOutdatesEarlierErrors(start: String) {
+    let journal = journal(Self.failedStart + [start, "well"])
+    #expect(!journal.hasFailed && !journal.entries.contains { $0.message == "error" })
+  }
+
+  @Test(arguments: ["Scheduled restart job", "holdoff time over, scheduling restart."], [1, 20])
+  func aFailureCountsUntilTheRestartHasOutlivedIt(restart: String, seconds: Int) {
+    let well = Array(repeating: "well", count: seconds)
+    let journal = journal(Self.failedStart + [">" + restart, ">Stopped A.", ">Started A."] + well)
+    #expect(journal.hasFailed == (seconds == 1) && journal.isFirstFailure == (seconds == 1))
+    #expect(journal.entries.contains { $0.message == "error" } == (seconds == 1))
+  }
+
+  @Test func aSilentFailureIsNotExplainedByTheProcessBeforeIt() {
+    let stop = [">Stopping A...", ">" + Self.exit, ">Failed with result 'signal'.", ">Stopped A."]
+    let start = [
+      ">Starting A...", "1 received, 0% packet loss", "rtt min/avg", ">Control process exited",
+      ">Failed with result 'exit-code'.",
+    ]
+    let journal = journal([">Started A.", "ZooKeeper error"] + stop + start)
+    #expect(journal.hasFailed && !journal.excerpt(limit: 8).contains { $0.message.contains("Zoo") })
+    #expect(journal.wasWaiting(silently: true) && !journal.wasWaiting(silently: false))
+    #expect(!self.journal([">Started A."] + stop).hasFailed)
+  }
+
+  @Test func whatAUnitSaidWhileItWaitedIsOutdatedOnceItHasStarted() {
+    let journal = journal([">Starting A...", "ZooKeeper not running", ">Started A.", "well"])
+    #expect(journal.entries.map(\.message) == ["Started A.", "well"])
   }
 
   @Test(arguments: [
@@ -49,13 +76,13 @@ import Testing
     let restart = [">Scheduled restart job, restart counter is at 7.", ">Started A.", "I0101 up"]
     let journal = journal(lines + [">" + Self.exit] + leftovers + restart)
     #expect(journal.excerpt(limit: 8).map(\.message) == lines + [Self.exit])
-    #expect(journal.restarted == ["a.service"])
+    #expect(journal.hasFailed)
   }
 
   @Test func oldRestartIsNotReportedAsACrashLoop() {
     let old = ["error", ">Scheduled restart job", ">Started A."]
     let journal = journal(old + Array(repeating: "well", count: 200))
-    #expect(journal.restarted.isEmpty)
+    #expect(!journal.hasFailed)
     #expect(journal.excerpt(limit: 3).map(\.message) == ["well", "well", "Started A."])
   }
 }

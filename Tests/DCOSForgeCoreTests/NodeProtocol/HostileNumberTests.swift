@@ -134,6 +134,7 @@ import Testing
       .backUp(BackupRequest(of: "x", master: master.address)),
       .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
       .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .repairZooKeeper(.reset),
+      .rerunUnits([]),
       .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
     ]
 
@@ -268,7 +269,7 @@ import Testing
     case .stagePackages: return clean([try StageReport(result, on: name).detail])
     case .seal: try SealReport.check(result, on: name)
     case .restore: return clean([try RestoreReport(result, on: name).kept])
-    case .setUpDisks, .stepClock, .repairZooKeeper, .repairMesos, .setAttributes:
+    case .setUpDisks, .stepClock, .rerunUnits, .repairZooKeeper, .repairMesos, .setAttributes:
       return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")

@@ -80,5 +80,9 @@ extension LibvirtHypervisor {
     for entry in names where !live.dns.contains(entry) {
       try network.add(entry.element.rendered, to: .dnsHost)
     }
+    // After any update, libvirt starts a dnsmasq that has died (`networkRefreshDhcpDaemon`).
+    if let host = definition.hosts.first {
+      try network.modify(NetworkXML.dhcpHost(host), in: .dhcpHost)
+    }
   }
 }

@@ -28,7 +28,8 @@ package protocol Hypervisor: LeaseStore {
   ///
   /// An existing network with the same UUID is redefined.
   ///
-  /// On a running network, host entries are added and removed without a restart. Changing its
+  /// On a running network, host entries are added and removed without a restart, and a dnsmasq
+  /// that has died is started again. Changing its
   /// subnet, gateway or mode throws, because the guests would be disconnected.
   func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError)
   /// Stops and undefines the network.

@@ -153,6 +153,9 @@ package struct HealthReader: Sendable {
         exchange: try? outcome.get().1)
       observation.hypervisor = vms[name]?.record?.hypervisor ?? ""
       observation.isLinkDown = vms[name]?.record?.isLinkDown ?? false
+      if vms[name]?.record != nil, spec.network.mode != .bridge {
+        observation.network = spec.network
+      }
       observation.hostFault = vms[name]?.record.flatMap {
         reviews[$0.hypervisor]?.fault(of: $0, isSilent: observation.isSilent)
       }

@@ -1,26 +1,38 @@
 package import ForgeModel
 
-/// Describes a systemd unit that DC/OS installs on a node.
+/// A systemd unit of DC/OS, and what it needs.
 ///
-/// The node's `dcos.target.wants` decides which units must run, and the table in this type only
-/// classifies them. The sources are the `build` and unit files under `packages/` in each DC/OS
-/// release.
+/// The node's `dcos.target.wants` decides which units it has. The table here comes from the unit
+/// files under `packages/` in each DC/OS release, and from the commands that they run before they
+/// start.
 package struct DCOSUnit: Hashable, Sendable {
-  /// Specifies when a unit is expected to be running.
+  /// When a unit is expected to run.
   package enum Duty: Hashable, Sendable {
-    /// The unit must always be active, like a service with `Restart=always`, a timer or a socket.
     case always
-    /// The unit must always be active, unless a DC/OS setting disables it.
-    case conditional
-    /// The unit runs once or when its timer fires.
-    ///
-    /// A failed run is only a warning.
-    case onDemand
+    /// Whenever a client connects to the socket of the same name, which is its only entrance.
+    case onConnection
+    /// Once, or when its timer fires.
+    case onSchedule
   }
 
-  /// The name includes the suffix, such as `.service`.
+  package enum Need: Hashable, Sendable {
+    /// A unit of the same node.
+    case unit(String)
+    /// The clock or Docker of the same node.
+    case host(HealthComponent)
+    /// A service that the masters provide together.
+    case masters(HealthComponent)
+  }
+
+  /// The name with its suffix, such as `.service`.
   package var name: String
   package var duty: Duty
+  /// What the unit needs in order to start. Without it, the unit fails and systemd tries again.
+  package var needs: [Need] = []
+  /// What the running unit needs in order to pass its health check.
+  package var uses: [Need] = []
+  /// Whether the unit waits with `test`, which fails without a message.
+  package var waitsSilently = false
 
   package init(_ name: String, _ duty: Duty = .always) {
     self.name = name
@@ -28,95 +40,158 @@ package struct DCOSUnit: Hashable, Sendable {
   }
 
   /// Returns the units under `dcos.target` for a role, sorted by name.
-  ///
-  /// The bootstrap node has none.
   package static func list(for role: NodeRole, _ version: DCOSVersion) -> [DCOSUnit] {
-    let units =
-      switch role {
-      case .bootstrap: [DCOSUnit]()
-      case .master: everyNode(version) + master(version)
-      case .agent, .publicAgent: everyNode(version) + agent(role, version)
-      }
-    return units.sorted { $0.name < $1.name }
+    Table(role: role, version: version).units.sorted { $0.name < $1.name }
   }
 
-  /// Maps each role and unit name to the unit's ``Duty``, across all supported DC/OS versions.
-  private static let duties = Dictionary(
-    uniqueKeysWithValues: NodeRole.allCases.map { role in
-      let units = DCOSVersion.newest.flatMap { list(for: role, $0) }
-      return (role, Dictionary(units.map { ($0.name, $0.duty) }) { first, _ in first })
-    })
+  /// Returns the name of the service that a timer or socket starts, or `unit` for any other unit.
+  package static func service(of unit: String) -> String {
+    for ending in [".timer", ".socket"] where unit.hasSuffix(ending) {
+      return unit.dropLast(ending.count) + ".service"
+    }
+    return unit
+  }
+}
 
-  /// Returns the unit with this name for a role.
-  ///
-  /// An unknown unit is classified as on demand, so it need not be running.
-  package static func named(_ name: String, on role: NodeRole) -> DCOSUnit {
-    DCOSUnit(name, duties[role]?[name] ?? .onDemand)
-  }
+/// The units of one role in one version of DC/OS.
+private struct Table {
+  typealias Need = DCOSUnit.Need
 
-  private static func daemon(_ name: String) -> [DCOSUnit] { [DCOSUnit("\(name).service")] }
-  /// Returns an always-running service and the socket of the same name.
-  private static func listening(_ name: String) -> [DCOSUnit] {
-    daemon(name) + [DCOSUnit("\(name).socket")]
-  }
-  /// Returns an on-demand service and the timer that starts it.
-  private static func timed(_ name: String) -> [DCOSUnit] {
-    [DCOSUnit("\(name).service", .onDemand), DCOSUnit("\(name).timer")]
-  }
-  /// Returns a service that a DC/OS setting can disable.
-  private static func optional(_ name: String) -> [DCOSUnit] {
-    [DCOSUnit("\(name).service", .conditional)]
+  let role: NodeRole
+  let version: DCOSVersion
+
+  var units: [DCOSUnit] {
+    switch role {
+    case .bootstrap: []
+    case .master: everyNode + master + identity
+    case .agent, .publicAgent: everyNode + agent
+    }
   }
 
-  private static func everyNode(_ version: DCOSVersion) -> [DCOSUnit] {
-    var units =
-      daemon("dcos-net") + daemon("dcos-net-watchdog") + daemon("dcos-pkgpanda-api")
-      + timed("dcos-gen-resolvconf")
-      + timed("dcos-checks-poststart")
-      + listening("dcos-diagnostics")
+  // MARK: commands that run before a start
+
+  /// `check-time`.
+  private let clock = [Need.host(.clock)]
+  /// `ping ready.spartan`, a name that only dcos-net resolves.
+  private let names = [Need.unit("dcos-net.service")]
+  private let quorum = [Need.masters(.exhibitor)]
+  private let leader = [Need.masters(.mesosMaster)]
+  /// `ping leader.mesos`.
+  private var leaderName: [Need] { names + leader + [.masters(.mesosDNS)] }
+  /// `bootstrap`, which connects to ZooKeeper: on a master its own, on an agent by name.
+  private var bootstrap: [Need] {
+    (role == .master ? [.unit("dcos-exhibitor.service")] : names) + quorum
+  }
+
+  // MARK: kinds of unit
+
+  private func service(
+    _ name: String, _ duty: DCOSUnit.Duty = .always, needs: [Need] = [], uses: [Need] = [],
+    silently: Bool = false
+  ) -> DCOSUnit {
+    var unit = DCOSUnit("dcos-\(name).service", duty)
+    unit.needs = needs
+    unit.uses = uses
+    unit.waitsSilently = silently
+    return unit
+  }
+
+  private func socket(_ name: String) -> DCOSUnit { DCOSUnit("dcos-\(name).socket") }
+
+  private func listening(_ name: String, needs: [Need] = []) -> [DCOSUnit] {
+    [service(name, .onConnection, needs: needs), socket(name)]
+  }
+
+  private func timed(_ name: String, needs: [Need] = []) -> [DCOSUnit] {
+    [service(name, .onSchedule, needs: needs), DCOSUnit("dcos-\(name).timer")]
+  }
+
+  // MARK: units
+
+  private var everyNode: [DCOSUnit] {
+    let side = role == .master ? "master" : "agent"
+    let resolvConf = ["service", "timer"].map { Need.unit("dcos-gen-resolvconf.\($0)") }
+    var units = [
+      // An agent's dcos-net reaches ZooKeeper by the addresses in `master_list`.
+      service("net", needs: clock + (role == .master ? bootstrap : quorum), uses: resolvConf),
+      service("net-watchdog"), service("pkgpanda-api"),
+    ]
+    units += timed("gen-resolvconf") + timed("checks-poststart") + timed("logrotate-\(side)")
+    units += listening("diagnostics", needs: bootstrap) + listening("log-\(side)")
     if version.hasTelegraf {
-      units += listening("dcos-checks-api") + listening("dcos-telegraf")
-    }
-    if version.hasFluentBit { units += daemon("dcos-fluent-bit") }
-    if version.hasCalico {
-      for part in ["bird", "confd", "felix"] { units += optional("dcos-calico-\(part)") }
-    }
-    return units
-  }
-
-  private static func master(_ version: DCOSVersion) -> [DCOSUnit] {
-    var units =
-      ["exhibitor", "mesos-master", "mesos-dns", "marathon", "metronome", "cosmos", "adminrouter"]
-      .flatMap { daemon("dcos-\($0)") }
-    units +=
-      listening("dcos-log-master") + timed("dcos-logrotate-master")
-    if version.hasSignal { units += timed("dcos-signal") }
-    if version.savesMesosState { units += timed("dcos-diagnostics-mesos-state") }
-    if !version.hasTelegraf { units += listening("dcos-metrics-master") }
-    if version.hasBouncer {
-      units +=
-        daemon("dcos-bouncer") + daemon("dcos-cockroach")
-        + [DCOSUnit("dcos-bouncer-migrate-users.service", .onDemand)]
-        + timed("dcos-cockroachdb-config-change")
-        + listening("dcos-ui-update-service")
+      units += listening("checks-api", needs: names + (version.hasBouncer ? bootstrap : []))
+      let needs = (version.telegrafAwaitsLeader ? leaderName : []) + bootstrap
+      units += [service("telegraf", needs: needs), socket("telegraf")]
     } else {
-      units += daemon("dcos-oauth")
+      units += [service("metrics-\(side)", needs: bootstrap), socket("metrics-\(side)")]
     }
-    if version.hasHistory { units += daemon("dcos-history") }
-    if version.hasCalico { units += daemon("dcos-etcd") }
+    if version.hasFluentBit { units.append(service("fluent-bit", needs: bootstrap)) }
+    if version.hasCalico {
+      units += [
+        service("calico-bird"), service("calico-confd"), service("calico-felix", needs: bootstrap),
+      ]
+    }
     return units
   }
 
-  private static func agent(_ role: NodeRole, _ version: DCOSVersion) -> [DCOSUnit] {
-    let mesos = role == .publicAgent ? "dcos-mesos-slave-public" : "dcos-mesos-slave"
-    var units =
-      daemon(mesos) + daemon("dcos-adminrouter-agent") + daemon("dcos-rexray")
-      + timed("dcos-docker-gc") + listening("dcos-log-agent")
-      + timed("dcos-logrotate-agent")
-    if !version.hasTelegraf { units += listening("dcos-metrics-agent") }
+  private var master: [DCOSUnit] {
+    let login = Need.unit(version.hasBouncer ? "dcos-bouncer.service" : "dcos-oauth.service")
+    let scheduling = names + quorum + leader
+    var units = [
+      service("exhibitor", needs: version.exhibitorChecksTime ? clock : []),
+      service("mesos-master", needs: bootstrap + names, uses: quorum + names),
+      // Mesos-DNS starts without a leader, but exits after 30 s.
+      service("mesos-dns", needs: bootstrap + names + leader, uses: scheduling),
+      service("marathon", needs: bootstrap + leaderName, uses: scheduling),
+      service("metronome", needs: clock + bootstrap + leaderName, uses: scheduling),
+      service("cosmos", needs: bootstrap + leaderName, uses: quorum),
+      service(
+        "adminrouter",
+        needs: (version.hasBouncer ? bootstrap : []) + leaderName + [.masters(.marathon), login],
+        silently: !version.hasBouncer),
+    ]
+    if version.hasSignal { units += timed("signal", needs: bootstrap + leaderName) }
+    if version.savesMesosState { units += timed("diagnostics-mesos-state") }
+    if version.hasHistory { units.append(service("history", needs: bootstrap + leaderName)) }
+    if version.hasCalico { units.append(service("etcd", needs: bootstrap, uses: quorum)) }
+    return units
+  }
+
+  /// The units that manage logins, and those that arrived with them in 1.13.
+  private var identity: [DCOSUnit] {
+    guard version.hasBouncer else { return [service("oauth", needs: bootstrap)] }
+    let database = bootstrap + [.unit("dcos-cockroach.service")]
+    return [
+      service("cockroach", needs: bootstrap), service("bouncer", needs: database),
+      service("bouncer-migrate-users", .onSchedule, needs: [.unit("dcos-bouncer.service")]),
+    ] + timed("cockroachdb-config-change", needs: database)
+      + listening("ui-update-service", needs: bootstrap)
+  }
+
+  private var agent: [DCOSUnit] {
+    let mesos = role == .publicAgent ? "mesos-slave-public" : "mesos-slave"
+    let telegraf = version.agentAwaitsTelegraf ? [Need.unit("dcos-telegraf.service")] : []
+    var units = [
+      service(
+        mesos, needs: bootstrap + telegraf + [.host(.docker)],
+        uses: names + quorum + leader + [.host(.docker)],
+        silently: version.agentAwaitsTelegraf),
+      service("adminrouter-agent", needs: leaderName), service("rexray"),
+    ]
+    units += timed("docker-gc", needs: [.host(.docker)])
     if version.hasCalico {
-      units += optional("dcos-calico-libnetwork-plugin") + [DCOSUnit("\(mesos).socket")]
+      units += [
+        service("calico-libnetwork-plugin", needs: bootstrap + [.host(.docker)]), socket(mesos),
+      ]
     }
     return units
+  }
+}
+
+extension DCOSVersion {
+  fileprivate var exhibitorChecksTime: Bool { self >= DCOSVersion(1, 12, 0) }
+  fileprivate var agentAwaitsTelegraf: Bool { self >= DCOSVersion(2, 1, 1) }
+  fileprivate var telegrafAwaitsLeader: Bool {
+    agentAwaitsTelegraf || (major, minor) == (2, 0) && patch >= 6
   }
 }

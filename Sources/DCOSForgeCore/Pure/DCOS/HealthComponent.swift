@@ -2,9 +2,8 @@ package import ForgeModel
 
 /// Identifies a part of a node, or of DC/OS on that node, whose health is reported separately.
 ///
-/// The cases are in the order in which an operator looks for a cause. The VM and its operating
-/// system come first, then a master's services in troubleshooting order starting with Exhibitor,
-/// then an agent's services in startup order.
+/// The cases are in the order of `status`'s rows, which is that of DC/OS's troubleshooting guide.
+/// It does not say what causes what; ``DCOSUnit`` does.
 package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// This check covers the libvirt domain that carries dcosforge's metadata for the node.
   case machine
@@ -46,7 +45,6 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// This check covers the web server that serves the installation files from the bootstrap node.
   case installer
 
-  /// Orders components by declaration, which is the order in which to look for a cause.
   package static func < (one: HealthComponent, other: HealthComponent) -> Bool {
     one.ordinal < other.ordinal
   }
@@ -76,17 +74,6 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// This is true for the services of DC/OS that run on the node, as opposed to the VM and its
   /// operating system.
   package var isDCOSService: Bool { self >= .exhibitor && self <= .nodeChecks }
-
-  /// Returns true if a failure of this component can cause a failure of `other` on the same node.
-  package func explains(_ other: HealthComponent) -> Bool {
-    switch self {
-    case .machine, .address, .ssh: other > self
-    case .disk: other == .docker || other.isDCOSService
-    case .clock: other.isDCOSService
-    case .docker: [.mesosAgent, .agentRouter, .otherUnits, .nodeChecks].contains(other)
-    default: other > self
-    }
-  }
 
   /// Returns the systemd units of this component for a role.
   ///

@@ -157,15 +157,7 @@ package struct LogSource: Hashable, Sendable {
       (Self.all(for: other, version) + Self.installUnits).contains(name)
     }
     guard isKnown else { return [name] }
-    return known.filter { $0 == name || Self.service(of: $0) == name }
-  }
-
-  /// Returns the service that a timer or socket starts, or the unit itself for any other unit.
-  private static func service(of unit: String) -> String {
-    for ending in [".timer", ".socket"] where unit.hasSuffix(ending) {
-      return unit.dropLast(ending.count) + ".service"
-    }
-    return unit
+    return known.filter { $0 == name || DCOSUnit.service(of: $0) == name }
   }
 
   private static func units(
@@ -182,7 +174,8 @@ package struct LogSource: Hashable, Sendable {
       return all.filter { !named.contains($0) }
     default:
       let units = component.units(for: role)
-      return (units + units.map(service(of:)).filter { all.contains($0) && !units.contains($0) })
+      return
+        (units + units.map(DCOSUnit.service).filter { all.contains($0) && !units.contains($0) })
         .sorted()
     }
   }

@@ -69,6 +69,8 @@ package enum NodeTask: Hashable, Sendable {
   ///
   /// A clock without a source is set to the given time, in seconds since 1970.
   case stepClock(to: Int64?)
+  /// Starts those of the given services that systemd lists as failed.
+  case rerunUnits([String])
   /// Inspects or repairs a master's ZooKeeper files.
   case repairZooKeeper(ZooKeeperRepair)
   /// Repairs the state that Mesos stores on the node's disk.
@@ -159,7 +161,7 @@ extension NodeTask {
       .ask, .describe, .trial, .releaseInstances:
       Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
-    case .setKeys, .setResolvers, .stagePackages, .lease: Self.smallOutputLimit
+    case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.smallOutputLimit
     }
   }
@@ -199,6 +201,7 @@ extension NodeTask {
     case .restore(let request): NodeScript.restore(request)
     case .setUpDisks(let setup): NodeScript.setUpDisks(setup)
     case .stepClock(let time): NodeScript.stepClock(to: time)
+    case .rerunUnits(let units): NodeScript.rerunUnits(units)
     case .repairZooKeeper(let repair): NodeScript.repairZooKeeper(repair)
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .setAttributes(let request): NodeScript.setAttributes(request)

@@ -151,6 +151,7 @@ extension SimulatedWorld {
     node.isUp = false
     node.isListening = false
     node.stopDCOS()
+    node.outages = node.outages.filter { $0.value.kind == .broken }
     node.generation = nil
     node.upgrade = nil
     machines[disk] = node

@@ -146,6 +146,7 @@ extension Glossary {
     rebuild: replaces lost masters, with the data of a survivor if there is one
     copy-log: copies a surviving replica of Mesos's log to other masters
     reregister: lets an agent that runs no task register with a new ID
+    restart-dns: has libvirt start the dnsmasq of the cluster's network again
     make: creates what is missing, and installs it
     restart: stops the machine and starts it again, so that it takes its planned address
     reimage: gives the node a new VM and keeps the old disks, unless that would cost the quorum

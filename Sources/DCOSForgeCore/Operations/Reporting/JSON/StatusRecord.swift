@@ -44,6 +44,8 @@ package struct StatusRecord: Codable, Sendable {
   package struct Cause: Codable, Sendable {
     package var node: String
     package var component: String
+    /// The systemd unit behind the failure, if there is one.
+    package var unit: String?
     package var evidence: String
   }
 
@@ -106,6 +108,7 @@ package struct StatusRecord: Codable, Sendable {
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,
+        unit: health[cause]?.unit,
         evidence: health.obstacle?.summary ?? health[cause]?.evidence ?? "")
     }
     nodes = health.nodes.map { node in

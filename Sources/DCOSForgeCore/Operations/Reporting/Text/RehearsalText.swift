@@ -303,6 +303,7 @@ extension Fault {
     case .componentFails(let node, let component): "\(component.rawValue) fails on \(node)"
     case .reports(let node, let record, _): "\(node) reports an altered \(record) record"
     case .answersSlowly(let node, let count): "\(node) times out after \(count.of("record"))"
+    case .dnsmasqDies: "the network's dnsmasq dies"
     case .callRefused: "Mesos rejects an API call"
     case .schedulerDisconnected: "Marathon is disconnected from Mesos"
     case .twoLeaders(let time): "two masters are leader for \(time.brief)"

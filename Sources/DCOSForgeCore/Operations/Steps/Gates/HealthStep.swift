@@ -1,7 +1,9 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
@@ -19,6 +21,8 @@ struct HealthStep: Step {
   /// The polling interval is kept short, so that the run finishes soon after the last component
   /// becomes healthy.
   private static let maxInterval = Duration.seconds(10)
+  /// How often the failed services of one node are run again.
+  private static let maxReruns = 3
   /// The step's outcome lists at most this many failures of ignored checks.
   private static let maximumShownFindings = 5
 
@@ -32,6 +36,7 @@ struct HealthStep: Step {
     var watch = context.faultWatch
     var awaited: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
+    var reruns: [NodeName: Int] = [:]
     // Agent IDs are stored in the VMs' metadata here instead of in the `join` step, so that one
     // query serves all agents. They are stored before the wait for health, because the cluster may
     // never become healthy.
@@ -74,6 +79,7 @@ struct HealthStep: Step {
         health = await reader.read(reusing: &healthy)
       }
       guard health.isHealthy else {
+        await rerunFailedServices(health, &reruns, context)
         return await watch.pending(
           health.summary, timeout(health, context), failing: health.causes, in: health)
       }
@@ -90,6 +96,24 @@ struct HealthStep: Step {
       if excluded.isEmpty { context.verdict.withLock { [health] in $0 = health } }
       let lines = [health.summary] + health.ignoredFindings.prefix(Self.maximumShownFindings)
       return .done(.unchanged(lines.joined(separator: "; ")))
+    }
+  }
+
+  /// Runs again the timers' services that failed, once nothing else is wrong.
+  ///
+  /// They fail while a run has ZooKeeper or a master down, and would keep DC/OS's own checks
+  /// failing until their timer next fires, which may be ten minutes or a day away.
+  private func rerunFailedServices(
+    _ health: ClusterHealth, _ reruns: inout [NodeName: Int], _ context: StepContext
+  ) async {
+    guard health.firstCause?.component == .otherUnits else { return }
+    for node in health.nodes where reruns[node.node, default: 0] < Self.maxReruns {
+      let failed = node.units.failedRuns.filter { node.units.conditions[$0] == .failed }
+      guard let check = node[.otherUnits], check.waitsOn == nil,
+        check.unit.map(failed.contains) == true, let spec = context.spec.node(node.node)
+      else { continue }
+      reruns[node.node, default: 0] += 1
+      _ = try? await context.run(.rerunUnits(failed), on: spec, timeout: context.limits.answer)
     }
   }
 

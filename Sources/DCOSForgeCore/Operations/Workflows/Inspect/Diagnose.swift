@@ -65,6 +65,7 @@ package struct Diagnose: Sendable {
   /// This many of a journal's most recent lines are searched for known faults.
   private static let journalLines = 300
   private static let zooKeeperDataFaultID = Problem.Kind.zooKeeperData.rawValue
+  private static let timeServices = HealthComponent.clock.units(for: .master)
   /// A diagnosis shows at most this many lines of the journal or the console.
   static let shownLines = 8
 
@@ -124,8 +125,8 @@ package struct Diagnose: Sendable {
     if let code = health.obstacle?.code {
       diagnosis.fault = KnownFaults.named(code.rawValue)
     } else if let cause = health.firstCause, let node = spec.node(cause.node) {
-      let isLooping = await explain(cause, on: node, &diagnosis)
-      diagnosis.wait = wait(for: cause, isLooping: isLooping, diagnosis)
+      let hasOwnError = await explain(cause, on: node, &diagnosis)
+      diagnosis.wait = wait(for: cause, hasOwnError: hasOwnError, diagnosis)
       if let wait = diagnosis.wait, diagnosis.fault?.next.first != wait {
         diagnosis.fault = diagnosis.fault?.advising(wait)
       } else if diagnosis.fault?.id == Self.zooKeeperDataFaultID, spec.nodes(.master).count == 1 {
@@ -136,20 +137,18 @@ package struct Diagnose: Sendable {
     return diagnosis
   }
 
-  /// Returns a remedy that advises waiting if the failure is likely to resolve itself, or nil
-  /// otherwise.
+  /// Returns a remedy that advises waiting if the failure is likely to resolve itself.
   ///
   /// Restarting a component that is still starting would only repeat its startup, and on a master
   /// it could break the quorum.
-  private func wait(for cause: HealthCause, isLooping: Bool, _ diagnosis: Diagnosis) -> Remedy? {
+  private func wait(for cause: HealthCause, hasOwnError: Bool, _ diagnosis: Diagnosis) -> Remedy? {
     let code = diagnosis.fault?.code
     let isTransient = diagnosis.fault == nil || code.map(Startup.faults.contains) == true
     if diagnosis.health.run != nil, isTransient || code == .machineOff || code == .dockerStopped {
       return .run("events --follow", to: "let the running command finish")
     }
-    let startup = isTransient ? diagnosis.health.startup(of: cause.component, on: cause.node) : nil
-    let isStartingNormally = startup == .own && !isLooping
-    return startup == .dependency || isStartingNormally ? .awaitStartup : nil
+    let isStarting = diagnosis.health.startup(of: cause.component, on: cause.node) != nil
+    return isTransient && isStarting && !hasOwnError ? .awaitStartup : nil
   }
 
   private func addressed(_ fault: KnownFault, to node: NodeSpec) async -> KnownFault {
@@ -169,7 +168,7 @@ package struct Diagnose: Sendable {
 
   /// Adds to `diagnosis` the known fault that matches `cause`, and the log lines that show it.
   ///
-  /// Returns true if systemd keeps restarting the failing unit.
+  /// Returns whether the failing unit fails by an error of its own, which waiting does not cure.
   private func explain(
     _ cause: HealthCause, on node: NodeSpec, _ diagnosis: inout Diagnosis
   ) async -> Bool {
@@ -192,54 +191,36 @@ package struct Diagnose: Sendable {
       diagnosis.console = redaction.text(text).split(whereSeparator: \.isNewline).map(String.init)
       return false
     }
-    guard let check = diagnosis.health[cause] else { return false }
-    let own = cause.component.units(for: node.role)
-    let units = own.isEmpty ? check.units : own
-    guard !units.isEmpty else { return false }
-    let state = diagnosis.health.nodes.first { $0.node == node.name }
+    guard let check = diagnosis.health[cause],
+      let state = diagnosis.health.nodes.first(where: { $0.node == node.name })
+    else { return false }
+    if let mount = check.mount.flatMap({ try? ShellCommand.quoted($0) }) {
+      let measure = diagnosis.fault?.code == .inodesGone ? "--inodes" : "-h"
+      let path = mount.wholeMatch(of: #/'([\w/.-]+)'/#).map { String($0.1) } ?? mount
+      diagnosis.fault?.command =
+        "dcosforge exec --node \(node.name) -- du -x \(measure) --max-depth=2 \(path)"
+    }
     // A ZooKeeper server that is serving has recovered, whatever it logged earlier.
-    if check.isStarting, state?.zooKeeper != nil { return false }
-    let states = state?.inactiveUnits ?? [:]
-    var looping = units.first { states[$0]?.sub == "auto-restart" }
+    if check.isStarting, state.zooKeeper != nil { return false }
+    var journal: UnitJournal?
+    let units = check.unit.map { [$0] } ?? (cause.component == .clock ? Self.timeServices : [])
     do throws(ForgeError) {
-      let journal = try await journal(of: units, on: node)
-      let matchingEntries = journal.entries.filter { line in
-        guard let fault = KnownFaults.of(cause.component, journal: line.message) else {
-          return false
-        }
-        let isRunning = cause.component == .exhibitor && state?.runsZooKeeper == true
-        if fault.id == Self.zooKeeperDataFaultID {
-          return !isRunning && !journal.predatesStart(line)
-        }
-        let isRegistering = check.codes.contains(.agentNotRegistered)
-        let ignoresOldLines = isRunning || isRegistering || check.isStarting
-        return !ignoresOldLines || !journal.predatesStart(line)
-      }
-      // A service's own log identifies a fault more precisely than an external check does. The
-      // exception is a lost replicated log, which can be detected only by comparing several
-      // masters.
-      if let last = matchingEntries.last, diagnosis.fault?.code != .replicatedLogLost {
-        diagnosis.fault = KnownFaults.of(cause.component, journal: last.message)
-      }
-      diagnosis.journal =
-        matchingEntries.isEmpty
-        ? journal.excerpt(limit: Self.shownLines) : matchingEntries.suffix(Self.shownLines)
-      // A unit in a crash loop may be observed during the few seconds in which it runs, so restarts
-      // in the journal count too.
-      looping =
-        looping
-        ?? journal.restarted.sorted().first { (states[$0]?.active ?? "activating") == "activating" }
+      if !units.isEmpty { journal = try await self.journal(of: units, on: node) }
     } catch {
       diagnosis.journalError = error
     }
-    if let looping { diagnosis.fault = diagnosis.fault?.inCrashLoop(of: looping, cause.component) }
-    return looping != nil
+    let finding = UnitFinding(check, of: state, in: diagnosis.health, journal: journal)
+    diagnosis.fault = finding.fault(refining: diagnosis.fault)
+    diagnosis.journal = finding.evidence(limit: Self.shownLines)
+    return finding.hasOwnError
   }
 
   private func journal(
     of units: [String], on node: NodeSpec
   ) async throws(ForgeError) -> UnitJournal {
     var request = LogRequest(units: units, lines: Self.journalLines)
+    // A reset loses the journal's last minutes, and with them the start that outlived an error.
+    request.isThisBootOnly = true
     var (entries, now) = try await read(request, on: node)
     // On an agent with many tasks, systemd's messages about those tasks crowd out all other
     // entries.

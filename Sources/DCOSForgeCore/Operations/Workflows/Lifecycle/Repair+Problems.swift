@@ -85,7 +85,11 @@ extension Repair {
     }
     guard problems.isEmpty else { return problems }
     let node = health.firstCause?.node
-    if plan.hasChanges, plan.refusals.isEmpty {
+    // The plan would start a Docker that someone has stopped.
+    let isStopped = health.nodes.contains {
+      $0.units.conditions[NodeUnits.docker] == .stopped && $0[.docker]?.unit != nil
+    }
+    if plan.hasChanges, plan.refusals.isEmpty, !isStopped {
       return [Problem(.unhealthy, on: node, seen: health.summary, .make)]
     }
     let remedies = plan.refusals.first?.next ?? Self.manualRemedies(diagnoses) ?? [.run("diagnose")]
@@ -106,6 +110,11 @@ extension Repair {
   private func nodeProblems(_ diagnoses: [Diagnosis]) async -> [Problem] {
     let health = diagnoses[0].health
     var problems = clockProblems(health)
+    if let dns = health.nodes.lazy.compactMap({ $0[.dnsForwarder] }).first(where: {
+      $0.state != .ignored && $0.codes.contains(.dnsmasqDown)
+    }) {
+      problems.append(Problem(.network, seen: dns.evidence, .restartDNS))
+    }
     let masters = wanted.spec.nodes(.master).map(\.name)
     let onMasters = Self.manualRemedies(
       diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true }

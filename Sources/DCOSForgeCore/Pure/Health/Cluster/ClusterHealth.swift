@@ -104,12 +104,15 @@ extension ClusterHealth {
     // During an outage no check is ignored, because any of them may reveal the cause.
     let outage = plane.outage
     if outage == nil, !ignored.isEmpty { Self.ignore(ignored, in: &health) }
+    for index in health.indices { health[index].blameFailedRuns() }
     let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
       verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health)
     isBehindWorkstation = (clocks.offsetFromWorkstation ?? 0) < 0
-    firstCause = isHealthy ? nil : rootCause(hasZooKeeperQuorum: plane.hasZooKeeperQuorum)
-    if let firstCause { Self.annotate(&self.nodes, waitingOn: firstCause) }
+    guard !isHealthy else { return }
+    let finder = CauseFinder(health, version: version, hasZooKeeperQuorum: plane.hasZooKeeperQuorum)
+    firstCause = finder.firstCause(isDown: verdict == .down)
+    if let firstCause { finder.annotate(&self.nodes, firstCause: firstCause) }
   }
 
   private static func ignore(_ checks: [String], in nodes: inout [NodeHealth]) {
@@ -162,11 +165,11 @@ extension ClusterHealth {
 
   package var isHealthy: Bool { verdict == .healthy }
 
-  /// Returns the first failed check of each node, omitting nodes where that check is only waiting
-  /// for a quorum.
+  /// The first failed check of each node that nothing on that node blocks, unless that check is
+  /// only waiting for a quorum.
   package var causes: [HealthCause] {
     nodes.compactMap { node in
-      node.components.first { $0.state == .fail }.flatMap {
+      node.components.first { $0.state == .fail && $0.waitsOn?.node != node.node }.flatMap {
         node.waitsForQuorum.contains($0.component)
           ? nil : HealthCause(node: node.node, component: $0.component)
       }

@@ -142,11 +142,10 @@ package struct KnownFault: Sendable {
       "NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain,
     ]
     func fill(_ text: String) -> String {
-      let isPublic = node.role == .publicAgent && text.hasSuffix(" dcos-mesos-slave")
       // Replace in a single pass, so that a substituted value is never mistaken for a placeholder.
-      return text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
+      text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
         values[String($0.0)] ?? "-c \(uri)"
-      } + (isPublic ? "-public" : "")
+      }
     }
     var fault = node.existing == nil ? self : withoutVM
     fault.fix = fill(fault.fix)
@@ -177,22 +176,6 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// Adapts the fault for a unit that systemd keeps restarting, replacing any advice to restart it.
-  package func inCrashLoop(of unit: String, _ component: HealthComponent) -> KnownFault {
-    var fault = self
-    if fix.hasPrefix("start the unit") || fix.hasPrefix("restart ") {
-      fault.fix =
-        "systemd restarts \(unit) already, and it keeps failing: fix the error in its journal"
-    }
-    if command.contains("systemctl restart") {
-      fault.command = "dcosforge logs NODE --component \(component.rawValue)"
-    }
-    if next.contains(where: { $0.command.contains("systemctl restart") }) {
-      fault.next = [.fix(id, fault.fix)]
-    }
-    return fault
-  }
-
   /// Returns the fault with its remedies replaced by the given one.
   package func advising(_ remedy: Remedy) -> KnownFault {
     var fault = self
@@ -216,7 +199,7 @@ package enum KnownFaults {
   package static let all: [KnownFault] =
     [
       hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,
-      building, workstation,
+      units, building, workstation,
     ].flatMap(\.self)
 
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }

@@ -73,14 +73,6 @@ extension KnownFaults {
       next: [.awaitStartup, .fix("exhibitor-starting", "fix the error in Exhibitor's journal")],
       source: "dcos/exhibitor MonitorRunningInstance.java; dcos/dcos start_exhibitor.py"),
     KnownFault(
-      "exhibitor-down", "Exhibitor or ZooKeeper is not running on a master",
-      cause:
-        "the unit was stopped or is failing; a three-master ensemble tolerates one master down, "
-        + "but not two",
-      fix: "start the unit, and check its journal if it does not stay up",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-exhibitor",
-      source: "DC/OS troubleshooting: Exhibitor first"),
-    KnownFault(
       "mesos-dns-no-leader", "Mesos-DNS cannot find the leading master",
       signs: [
         .init(.journal(.mesosDNS), "master detection timed out after"),
@@ -98,15 +90,6 @@ extension KnownFaults {
       fix: "wait: the request times out after five minutes",
       command: "dcosforge logs NODE --component mesos-dns",
       source: "mesosphere/mesos-dns main.go, records/config.go"),
-    KnownFault(
-      "mesos-dns-down", "Mesos-DNS is not running",
-      cause:
-        "the unit was stopped, is failing, or has not read the leading master's state yet; "
-        + ".mesos names do not resolve through this master",
-      fix: "start the unit, and check its journal if it does not stay up",
-      command: "dcosforge logs NODE --component mesos-dns",
-      next: [.run("exec --node NODE -- systemctl restart dcos-mesos-dns")],
-      source: "mesosphere/mesos-dns main.go"),
     KnownFault(
       "port-53-taken", "port 53 is in use by another process",
       signs: [
@@ -174,6 +157,14 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- hostname -f",
       source: "mesosphere/marathon MarathonConf.scala, issue 2482"),
     KnownFault(
+      "dnsmasq-down", "the DNS server of the cluster's libvirt network is not responding",
+      cause:
+        "the dnsmasq that libvirt runs for the network has died, and libvirt does not notice; "
+        + "external names do not resolve, and no DHCP lease is renewed",
+      fix: "`dcosforge repair --auto` has libvirt start it again, and the VMs keep running",
+      command: "dcosforge repair",
+      source: "libvirt src/network/bridge_driver.c: networkRefreshDhcpDaemon"),
+    KnownFault(
       "name-server-silent", "a DNS server is not responding",
       cause:
         "the server is down or unreachable from the node; external names do not resolve, so "
@@ -184,25 +175,6 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- cat /etc/resolv.conf",
       source: "DC/OS: resolvers must be reachable from all nodes"),
     KnownFault(
-      "dns-forwarder-down", "dcos-net is not responding to DNS queries",
-      cause:
-        "dcos-net fails to start without a synchronized clock, its kernel modules, IPv6 or port 53",
-      fix: "check its journal for the reason; dcos-net retries every 5 s",
-      command: "dcosforge logs NODE --component dns-forwarder", source: "dcos-net's ExecStartPre"),
-    KnownFault(
-      "marathon-no-leader", "Marathon has no leader",
-      cause:
-        "Marathon starts after Mesos-DNS resolves leader.mesos, and elects a leader through "
-        + "ZooKeeper",
-      fix: "fix any earlier failing checks, then check Marathon's journal",
-      command: "dcosforge logs NODE --component marathon",
-      source: "mesosphere/marathon api/LeaderProxyFilter.scala"),
-    KnownFault(
-      "jobs-down", "Metronome is not responding",
-      cause: "Metronome starts once leader.mesos resolves, and returns 503 until it has a leader",
-      fix: "wait a minute, then check its journal", command: "dcosforge logs NODE --component jobs",
-      source: "dcos/metronome api/v1/LeaderProxyFilter.scala"),
-    KnownFault(
       "router-other-release", "the running DC/OS version does not match the cluster file",
       cause:
         "dcos.version in the cluster file was changed after installation, or an upgrade is "
@@ -211,13 +183,6 @@ extension KnownFaults {
         "`dcosforge up` starts or resumes the upgrade; see the upgrading guide (`man dcosforge`)",
       command: "dcosforge plan", next: [.run("up")],
       source: "DC/OS: /dcos-metadata/dcos-version.json"),
-    KnownFault(
-      "router-down", "Admin Router is not responding",
-      cause:
-        "Admin Router waits for marathon.mesos and leader.mesos, and in 1.11 for the cluster ID",
-      fix: "fix any earlier failing checks, then check Admin Router's journal",
-      command: "dcosforge logs NODE --component admin-router",
-      source: "dcos/dcos packages/adminrouter"),
     KnownFault(
       "not-installed", "DC/OS is not installed on the node",
       cause: "the node was wiped or never installed",

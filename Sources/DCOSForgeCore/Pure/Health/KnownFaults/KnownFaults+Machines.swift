@@ -305,10 +305,9 @@ extension KnownFaults {
         "logs, images or sandboxes filled the disk; ZooKeeper and the replicated log stop when "
         + "a write fails",
       fix:
-        "free up space (`docker system prune`, `journalctl --vacuum-size=200M`), then restart "
-        + "the failed units",
-      command: "dcosforge exec --node NODE -- du -xh --max-depth=2 /var", source: "write(2): ENOSPC"
-    ),
+        "free up space on that file system, as with `docker system prune` or `journalctl "
+        + "--vacuum-size=200M` if it holds their files; failed units then restart by themselves",
+      command: "dcosforge exec --node NODE -- df -h", source: "write(2): ENOSPC"),
     KnownFault(
       "io-error", "a file system that DC/OS writes to returns I/O errors",
       cause: "XFS shuts down after a disk error or corruption, until it is mounted again",
@@ -343,23 +342,6 @@ extension KnownFaults {
         "a network file system lost its server; any process that accesses it blocks indefinitely",
       fix: "restore the file server, or unmount the file system with umount -l",
       command: "dcosforge exec --node NODE -- cat /proc/mounts", source: "nfs(5): hard mounts"),
-    KnownFault(
-      "docker-stopped", "Docker is not running",
-      signs: [
-        .init(.error, "Docker is not running")
-      ],
-      cause:
-        "Docker was stopped manually or is not installed; tasks that use the Docker "
-        + "containerizer cannot start",
-      fix: "start and enable it: `dcosforge up` does both",
-      command: "dcosforge exec --node NODE -- systemctl enable --now docker",
-      source: "DC/OS requires Docker on every node"),
-    KnownFault(
-      "docker-fails", "Docker fails to start",
-      cause: "Docker's configuration, its storage or containerd is broken",
-      fix: "check the journal for the reason; overlay2 on XFS needs ftype=1",
-      command: "dcosforge logs NODE --component docker",
-      source: "dcos/dcos pull requests 2768, 2822"),
     KnownFault(
       "docker-stuck", "Docker is running but not responding",
       cause: "the daemon is deadlocked or starved of resources, or containerd has exited",

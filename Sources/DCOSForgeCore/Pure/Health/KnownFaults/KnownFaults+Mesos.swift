@@ -3,6 +3,17 @@ import ForgeModel
 
 /// These known faults concern Mesos masters and agents.
 extension KnownFaults {
+  private static let changedAgent: [Remedy] = [
+    .fix(
+      "agent-incompatible",
+      "undo the change that the journal shows, usually an edit of /var/lib/dcos/mesos-slave-common "
+        + "or mesos-resources; the agent then returns with its tasks"),
+    .fix(
+      "agent-incompatible",
+      "to keep the change, remove /var/lib/mesos/slave/meta/slaves/latest on the node, which "
+        + "loses the agent's tasks"),
+  ]
+
   static let mesos: [KnownFault] = [
     KnownFault(
       "replicated-log-lost", "most masters have lost Mesos's replicated log",
@@ -56,12 +67,6 @@ extension KnownFaults {
         .run("repair --auto", to: "recover masters that are down or missing"),
       ],
       source: "Mesos: leader election"),
-    KnownFault(
-      "mesos-master-down", "the Mesos master is not running or not responding",
-      cause: "the unit was stopped, is failing or is hung; another master takes over as leader",
-      fix: "start the unit, and check its journal if it does not stay up",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-master",
-      source: "DC/OS troubleshooting: Mesos master second"),
     KnownFault(
       "agent-reservations", "the agent's reservations no longer fit its resources",
       signs: [
@@ -124,10 +129,11 @@ extension KnownFaults {
       cause:
         "a resource shrank, or an attribute, the address or the host name changed, since the "
         + "agent registered",
-      fix:
-        "remove /var/lib/mesos/slave/meta/slaves/latest on the node; the agent's tasks will be "
-        + "lost",
-      command: "dcosforge logs NODE --component mesos-agent",
+      fix: changedAgent.text,
+      command:
+        "dcosforge exec --node NODE -- grep -s MESOS_ /var/lib/dcos/mesos-slave-common "
+        + "/var/lib/dcos/mesos-resources",
+      next: changedAgent,
       source: "apache/mesos src/slave/compatibility.cpp"),
     KnownFault(
       "agent-machine-down", "the agent's machine is down for maintenance",
@@ -221,14 +227,6 @@ extension KnownFaults {
       fix: "check the masters first, then DNS and port connectivity from the agent",
       command: "dcosforge logs NODE --component mesos-agent",
       source: "dcos-checks: mesos_agent_registered_with_masters"),
-    KnownFault(
-      "agent-down", "the Mesos agent is not running or not responding",
-      cause:
-        "the unit was stopped or is failing, or its process is hung; after five minutes without "
-        + "a response, the masters give up on its tasks",
-      fix: "start the unit, and check its journal if it does not stay up",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-slave",
-      source: "DC/OS: MESOS_MAX_SLAVE_PING_TIMEOUTS=20; Mesos: agent_ping_timeout, 15 s"),
     KnownFault(
       "framework-not-subscribed", "Marathon or Metronome is not subscribed to Mesos",
       cause:

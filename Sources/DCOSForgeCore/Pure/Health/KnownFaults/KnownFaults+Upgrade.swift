@@ -76,11 +76,12 @@ extension KnownFaults {
         "dcos/dcos packages/calico/extra/create-calico-docker-network.py; moby/moby 23.0 "
         + "cmd/dockerd/daemon.go"),
     KnownFault(
-      "telegraf-ownership", "Telegraf is not running",
+      "telegraf-ownership", "Telegraf cannot write to its directory",
+      signs: [.init(.journal(.otherUnits), "/run/dcos/telegraf…ermission denied")],
       cause:
         "an upgrade to a version before 1.13.10, 2.0.6 or 2.1.1 may leave Telegraf's directory "
         + "owned by root; existing tasks keep running, but new ones do not start on this node",
-      fix: "if root owns the directory, chown it to dcos_telegraf, then restart dcos-telegraf",
+      fix: "if root owns /run/dcos/telegraf, chown it to dcos_telegraf",
       command: "dcosforge exec --node NODE -- ls -lR /run/dcos/telegraf",
       source: "dcos/dcos pull requests 3570, 3571, 4943, 7368"),
     KnownFault(

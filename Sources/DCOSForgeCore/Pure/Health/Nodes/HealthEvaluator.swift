@@ -9,6 +9,9 @@ struct HealthEvaluator {
   let node: NodeSpec
   /// This is the DC/OS version that the cluster file specifies.
   let version: DCOSVersion
+  let units: NodeUnits
+  /// The libvirt network whose dnsmasq serves the node, if any.
+  let network: NetworkSpec?
 
   /// Evaluates a component's systemd units and probe responses, and returns the worst result.
   func health(_ component: HealthComponent) -> ComponentHealth {
@@ -18,7 +21,7 @@ struct HealthEvaluator {
     if component == .exhibitor, let seen = exhibitorStart {
       return ComponentHealth(component, .fail("starting: \(seen)", .exhibitorStarting))
     }
-    let worst = Observation.worst(of: units(component) + answers(component))
+    let worst = Observation.worst(of: unitStates(component) + answers(component))
     guard worst.state != .fail || reading.installation.state != "broken" else {
       return ComponentHealth(component, .fail("DC/OS is only partly installed", .leftovers))
     }
@@ -33,7 +36,7 @@ struct HealthEvaluator {
     .adminRouter: .routerDown, .agentRouter: .routerDown, .mesosAgent: .agentDown,
   ]
 
-  private func units(_ component: HealthComponent) -> [Observation] {
+  private func unitStates(_ component: HealthComponent) -> [Observation] {
     guard component != .nodeChecks else { return [] }
     if let unknown = reading.unknownUnits { return [unknown] }
     let wanted = reading.units.filter { !HealthProbe.hostUnits.contains($0.key) }
@@ -43,28 +46,10 @@ struct HealthEvaluator {
       let others = HealthComponent.allCases.flatMap { $0.units(for: node.role) }
       names = Set(wanted.keys).subtracting(others + [NodeChecks.unit]).sorted()
     }
-    return names.compactMap { name in
-      let code = name.hasPrefix("dcos-telegraf.") ? .telegrafOwnership : Self.outageCodes[component]
-      return wanted[name].map {
-        Self.observation(of: .named(name, on: node.role), $0).coded(code).about([name])
-      }
+    let main = component.units(for: node.role).first
+    return names.filter { wanted[$0] != nil }.map { name in
+      units.observation(of: name).coded(name == main ? Self.outageCodes[component] : .unitDown)
     }
-  }
-
-  /// Evaluates a unit's systemd state against when the unit is expected to run.
-  static func observation(of unit: DCOSUnit, _ state: UnitState) -> Observation {
-    if state.load == "loaded", state.active == "active" { return .ok() }
-    let status = state.mainStatus.map { $0 == 0 ? "" : ", last exit status \($0)" } ?? ""
-    let seen = "\(unit.name) is \(state.active) (\(state.sub)\(status))"
-    guard state.load == "loaded" else { return .fail("\(unit.name) is \(state.load)") }
-    guard ["inactive", "activating", "deactivating", "failed"].contains(state.active) else {
-      return .unknown(seen)
-    }
-    let restarts = state.sub == "auto-restart"
-    let hasFailed = restarts || state.active == "failed" || !status.isEmpty
-    if unit.duty != .always, !hasFailed { return .ok() }
-    if unit.duty == .onDemand { return .warn(seen) }
-    return .fail(restarts ? "\(unit.name) keeps failing\(status)" : seen)
   }
 
   private func answers(_ component: HealthComponent) -> [Observation] {
@@ -73,7 +58,7 @@ struct HealthEvaluator {
       if let unknown = reading.inconclusive(kind) { return unknown }
       guard !answer.isGood else { return evaluate(answer) }
       let seen = "\(kind.target.path) on port \(kind.target.port): \(answer.observation)"
-      return .fail(seen).coded(Self.outageCodes[component])
+      return .fail(seen, Self.outageCodes[component] ?? .unitDown)
     }
     return switch component {
     case .exhibitor: [zooKeeper, slowExhibitor ?? probe(.exhibitor, exhibitor)]
@@ -185,9 +170,15 @@ extension HealthEvaluator {
     let silent = reading.nameServers.filter { $0.status != 0 }.map(\.server).sorted()
     let own = silent.filter(Self.isDCOSNetAddress)
     let others = silent.filter { !Self.isDCOSNetAddress($0) }
-    let groups = [("dcos-net on", own), ("DNS server", others)].filter { !$0.1.isEmpty }
+    let dnsmasq = network.flatMap { others.contains("\($0.gateway)") ? $0 : nil }
+    let gateway = others.filter { $0 == dnsmasq?.gateway.description }
+    let groups = [
+      ("dcos-net on", own), ("the dnsmasq of libvirt network \(dnsmasq?.name ?? "") on", gateway),
+      ("DNS server", others.filter { !gateway.contains($0) }),
+    ].filter { !$0.1.isEmpty }
     let seen = groups.map { "no response from \($0) \($1.joined(separator: ", "))" }
-    let code: FaultCode = others.isEmpty ? .dnsForwarderDown : .nameServerSilent
+    let upstream: FaultCode = dnsmasq == nil ? .nameServerSilent : .dnsmasqDown
+    let code = others.isEmpty ? .dnsForwarderDown : upstream
     // A slow node's incomplete report may not yet show which DNS servers failed to respond.
     guard let answer = reading.dns, reading.isComplete || !reading.nameServers.isEmpty else {
       return seen.isEmpty
@@ -199,7 +190,8 @@ extension HealthEvaluator {
     let text = ReportText.trimmed(answer.text)
     guard answer.status == 0, !text.isEmpty else {
       let failure = "ready.spartan does not resolve: \(ReportText.tail(text, lines: 1))"
-      return .fail(([failure] + seen).joined(separator: "; "), code)
+      return .fail(([failure] + seen).joined(separator: "; "), .dnsForwarderDown)
+        .about(["dcos-net.service"])
     }
     guard !silent.isEmpty else { return .ok("ready.spartan resolves") }
     // An unresponsive DNS server only causes delays as long as another upstream server responds.
@@ -249,6 +241,6 @@ extension HealthReport {
     guard let answer = probes[.etcd], !answer.isGood else { return .ok() }
     return answer.http == 503
       ? .fail("etcd is unhealthy: it has no quorum, or has raised an alarm")
-      : .fail("etcd on port \(HealthProbe.Kind.etcd.target.port): \(answer.observation)")
+      : .fail("etcd on port \(HealthProbe.Kind.etcd.target.port): \(answer.observation)", .unitDown)
   }
 }

@@ -10,6 +10,7 @@ struct HostEvaluator {
   /// This is the DC/OS version installed on the node, or the cluster file's version if none is
   /// installed.
   let release: DCOSVersion
+  let units: NodeUnits
   let clocks: ClockComparison
 
   /// Evaluates a component that is not a DC/OS service.
@@ -171,17 +172,18 @@ struct HostEvaluator {
         let freeTimes100 = share.free * 100
         if all == 0 || freeTimes100 > all * Self.nearlyFullPercent { return .ok() }
         let seen = "\(disk.path) has \(freeTimes100 / all)% of its \(what) left"
-        return freeTimes100 > all * Self.fullPercent ? .warn(seen, code) : .fail(seen, code)
+        var short = Observation(freeTimes100 > all * Self.fullPercent ? .warn : .fail, seen, [code])
+        short.mount = disk.path
+        return short
       }
     }
     return .worst(of: observations)
   }
 
   private func docker(_ reading: HealthReport) -> Observation {
-    let unit = reading.units["docker.service"].map {
-      HealthEvaluator.observation(of: DCOSUnit("docker.service"), $0)
+    let unit = reading.units[NodeUnits.docker].map {
+      units.observation(of: NodeUnits.docker)
         .coded($0.load != "loaded" || $0.active == "inactive" ? .dockerStopped : .dockerFails)
-        .about(["docker.service"])
     }
     if let unit, unit.state != .ok {
       // `up` installs Docker before DC/OS, so its absence from a new VM is no fault of its own.

@@ -40,6 +40,10 @@ package struct ComponentHealth: Hashable, Sendable {
   package private(set) var codes: [FaultCode] = []
   /// Lists the systemd units responsible for the problem, as far as the check can tell.
   package private(set) var units: [String] = []
+  /// The one of a failed check's units to mend first.
+  package internal(set) var unit: String?
+  /// The mount point of the file system that is short of space or inodes.
+  package private(set) var mount: String?
   /// This is the root cause from which this failure probably results.
   ///
   /// It is nil for an independent failure.
@@ -60,6 +64,7 @@ package struct ComponentHealth: Hashable, Sendable {
     self.init(component, observation.state, observation.seen)
     codes = observation.codes
     units = observation.units
+    mount = observation.mount
   }
 
   /// This is true if the component is an Exhibitor that is still starting, which takes about a
@@ -121,10 +126,7 @@ package struct NodeHealth: Hashable, Sendable {
   ///
   /// It is nil unless the node is a master that responded.
   package var hasEmptyReplica: Bool? { replicas?.isLogEmpty }
-  /// Maps the name of each unit that is not active to its state.
-  package var inactiveUnits: [String: UnitState] = [:]
-  /// Maps each unit's name to the number of seconds since it started.
-  var ages: [String: Int64] = [:]
+  package var units = NodeUnits()
   /// This is the time from connecting to receiving the report.
   ///
   /// It is nil if the node did not respond.
@@ -166,8 +168,12 @@ package struct NodeHealth: Hashable, Sendable {
   init(
     _ seen: NodeObservation, of node: NodeSpec, version: DCOSVersion, _ clocks: ClockComparison
   ) {
+    let installed = seen.release ?? version
+    if case .success(let reading) = seen.reading {
+      units = NodeUnits(reading, role: node.role, version: installed)
+    }
     let host = HostEvaluator(
-      seen: seen, node: node, release: seen.release ?? version, clocks: clocks)
+      seen: seen, node: node, release: installed, units: units, clocks: clocks)
     let components = HealthComponent.list(for: node.role)
     self.node = node.name
     role = node.role
@@ -181,19 +187,18 @@ package struct NodeHealth: Hashable, Sendable {
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
       active = reading.active
-      ages = reading.ages
       if let metrics = reading.masterMetrics, metrics.isLeading {
         leadsMesos = true
         listedAgents = metrics.agents
       }
       zooKeeper = reading.zooKeeper?.mode
       hasZooKeeperReport = reading.conclusiveZooKeeper != nil
-      inactiveUnits = reading.units.filter { $0.value.active != "active" }
       if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
         waitsForQuorum.insert(.mesosMaster)
       }
-      let evaluator = HealthEvaluator(reading: reading, node: node, version: version)
+      let evaluator = HealthEvaluator(
+        reading: reading, node: node, version: version, units: units, network: seen.network)
       self.components =
         components.filter { $0 <= .clock }.map(host.health)
         + components.filter { $0 > .clock }.map {
@@ -216,6 +221,16 @@ package struct NodeHealth: Hashable, Sendable {
       components[index].state <= observation.state
     else { return }
     components[index] = ComponentHealth(component, observation)
+  }
+
+  /// Fails the check of each service whose last scheduled run failed, if that is why DC/OS's own
+  /// checks fail: they fail for any failed unit.
+  mutating func blameFailedRuns() {
+    guard self[.nodeChecks]?.state == .fail, let other = self[.otherUnits], other.state == .warn,
+      case let failed = units.failedRuns, !failed.isEmpty
+    else { return }
+    let seen = failed.map { units.observation(of: $0).seen }.joined(separator: "; ")
+    add(.fail(seen, .unitDown).about(failed), to: .otherUnits)
   }
 
   /// For each check that a slow node did not finish, replaces the message with the number of checks

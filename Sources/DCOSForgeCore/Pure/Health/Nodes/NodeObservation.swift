@@ -57,6 +57,8 @@ package struct NodeObservation: Sendable {
   package var isLinkDown = false
   /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
+  /// The libvirt network that dcosforge created for the node, or nil if it uses the host's bridge.
+  package var network: NetworkSpec?
   /// Contains the node's health report, or the error that prevented reading it.
   package var reading: Result<HealthReport, ForgeError>
   /// These timestamps record the SSH exchange that fetched the node's health report, and are nil if

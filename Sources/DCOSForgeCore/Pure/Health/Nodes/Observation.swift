@@ -8,6 +8,8 @@ struct Observation {
   var codes: [FaultCode]
   /// These systemd units caused the health check to warn or fail.
   var units: [String] = []
+  /// The mount point of the file system that is short of space or inodes.
+  var mount: String?
 
   init(_ state: HealthState, _ seen: String, _ codes: [FaultCode] = []) {
     self.state = state
@@ -35,8 +37,9 @@ struct Observation {
     let worst = observations.filter { $0.state == state }
     var uniqueTexts: Set = [""]
     let seen = worst.map(\.seen).filter { uniqueTexts.insert($0).inserted }
-    return Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
-      .about(worst.flatMap(\.units))
+    var merged = Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
+    merged.mount = worst.lazy.compactMap(\.mount).first
+    return merged.about(worst.flatMap(\.units))
   }
 
   func about(_ units: [String]) -> Observation {
@@ -47,7 +50,8 @@ struct Observation {
 
   /// Returns the observation with a fault code added, unless its state is OK.
   func coded(_ code: FaultCode?) -> Observation {
-    Observation(state, seen, state == .ok ? codes : codes + [code].compactMap(\.self))
-      .about(units)
+    var observation = self
+    if state != .ok, let code { observation.codes.append(code) }
+    return observation
   }
 }

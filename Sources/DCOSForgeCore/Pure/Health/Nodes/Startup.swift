@@ -17,6 +17,9 @@ package enum Startup: Sendable {
   /// Exhibitor alone takes a minute, and Mesos, Mesos-DNS and Marathon then start one after
   /// another.
   static let seconds: Int64 = 240
+  /// A unit that fails within this many seconds of its start is in a crash loop. A Mesos master
+  /// aborts after 60 s.
+  static let loopSeconds: Int64 = 120
 
   /// These faults appear temporarily during any normal startup.
   package static let faults: Set<FaultCode> = [
@@ -24,7 +27,7 @@ package enum Startup: Sendable {
     .exhibitorStarting, .exhibitorDown, .zooKeeperHangs, .noZooKeeperLeader, .mesosMasterDown,
     .replicatedLog, .registryNotRecovered, .noMesosLeader, .mesosDNSDown, .mesosDNSNoLeader,
     .dnsForwarderDown, .marathonNoLeader, .jobsDown, .routerDown, .agentDown, .agentNotRegistered,
-    .frameworkNotSubscribed,
+    .frameworkNotSubscribed, .unitDown,
   ]
 }
 
@@ -41,21 +44,43 @@ extension HealthReport {
 }
 
 extension NodeHealth {
-  /// Returns true if one of the component's units is inactive or failed, so that systemd will not
-  /// start it by itself.
+  /// Returns whether one of the component's failing units waits for someone to start it.
   func isStopped(_ component: HealthComponent) -> Bool {
-    self[component]?.units.contains { ["inactive", "failed"].contains(inactiveUnits[$0]?.active) }
-      == true
+    self[component]?.units.contains { [.stopped, .failed].contains(units.conditions[$0]) } == true
   }
 
-  /// Returns true if a unit of one of the selected components started within the given number of
-  /// seconds.
-  fileprivate func hasStarted(within seconds: Int64, _ isChosen: (HealthComponent) -> Bool) -> Bool
-  {
+  /// Returns whether a unit of the chosen components has started within ``Startup/seconds``.
+  private func hasJustStarted(_ isChosen: (HealthComponent) -> Bool) -> Bool {
     components.contains { check in
       check.state != .ignored && isChosen(check.component)
-        && check.component.units(for: role).contains { (ages[$0] ?? .max) < seconds }
+        && check.component.units(for: role).contains(where: isYoung)
     }
+  }
+
+  private func isYoung(_ unit: String) -> Bool { (units.ages[unit] ?? .max) < Startup.seconds }
+
+  func startup(of component: HealthComponent, masters: [NodeHealth]) -> Startup? {
+    guard let check = self[component], component > .ssh,
+      check.codes.allSatisfy(Startup.faults.contains), !isStopped(component)
+    else { return nil }
+    let own = check.unit.map { [$0] } ?? component.units(for: role)
+    let needs = own.flatMap { units[$0].needs }
+    let isElection = check.codes.contains(.noMesosLeader)
+    let awaited = HealthComponent.quorum + (component == .frameworks ? [.marathon, .jobs] : [])
+    let isWaiting =
+      hasJustStarted { $0 < component }
+      || needs.contains { if case .unit(let name) = $0 { isYoung(name) } else { false } }
+      || masters.contains { master in
+        master.hasJustStarted {
+          awaited.contains($0) && (isElection || $0 < component) || needs.contains(.masters($0))
+        }
+      }
+    if isWaiting || check.isStarting { return .dependency }
+    // A unit that waits in systemd's queue has no process, and so no age.
+    let isStarting = own.contains { unit in
+      units.ages[unit].map { $0 < Startup.loopSeconds } ?? (units.conditions[unit] == .starting)
+    }
+    return isStarting ? .own : nil
   }
 }
 
@@ -63,22 +88,7 @@ extension ClusterHealth {
   /// Returns the reason why a failing check may still be starting up, or nil if nothing suggests
   /// that.
   package func startup(of component: HealthComponent, on name: NodeName) -> Startup? {
-    guard let node = nodes.first(where: { $0.node == name }), let check = node[component],
-      component > .ssh, check.codes.allSatisfy(Startup.faults.contains), !node.isStopped(component)
-    else { return nil }
-    let isElection = check.codes.contains(.noMesosLeader)
-    let awaited = HealthComponent.quorum + (component == .frameworks ? [.marathon, .jobs] : [])
-    let isWaiting =
-      node.hasStarted(within: Startup.seconds) { $0 < component }
-      || nodes.contains { master in
-        master.role == .master
-          && master.hasStarted(within: Startup.seconds) {
-            awaited.contains($0) && (isElection || $0 < component)
-          }
-      }
-    let isQueued = check.units.contains { node.inactiveUnits[$0]?.sub == "queued" }
-    if isWaiting || check.isStarting { return .dependency }
-    return isQueued || node.hasStarted(within: UnitJournal.loopSeconds) { $0 == component }
-      ? .own : nil
+    nodes.first { $0.node == name }?
+      .startup(of: component, masters: nodes.filter { $0.role == .master })
   }
 }

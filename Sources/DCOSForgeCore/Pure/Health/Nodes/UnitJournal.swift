@@ -1,12 +1,14 @@
 package import ForgeNodeProtocol
 
-/// Extracts the relevant lines from the journal of failing units, and detects whether systemd keeps
-/// restarting them.
+/// The lines of one unit's journal that speak of its present state.
+///
+/// Those are the lines of its latest start. While systemd has only just restarted a unit that
+/// failed, they are those of the start that failed.
 package struct UnitJournal: Sendable {
-  /// These words appear in the fatal error messages of glog, Mesos, Go, Erlang and other programs.
+  /// Words from the fatal error messages of glog, Mesos, Go, Erlang and other programs.
   private static let fatalWords = ["EXIT with status", "panic:", "FATAL", "fatal", "Kernel pid"]
   private static let errorWords = ["error", "exception", "fail", "cannot", "emerg", "refused"]
-  /// These messages look like errors but are harmless.
+  /// Messages that only look like errors.
   ///
   /// Exhibitor logs as an error everything that `zkServer.sh` writes to standard error, a single
   /// ZooKeeper server always complains about being alone, and Exhibitor's unit polls ZooKeeper with
@@ -15,59 +17,101 @@ package struct UnitJournal: Sendable {
     "Using config: ", "JMX enabled by default", "only one server specified", "] INFO ",
     "Failed to connect to localhost port 2181",
   ]
-  /// systemd logs one of these messages for each process that outlives its unit, as Mesos's
-  /// executors do.
+  /// What systemd logs for each process that outlives its unit, as Mesos's executors do.
   private static let noise = ["remains running", "left-over process", "unclean termination"]
-  /// systemd announces a restart with the first message since version 236, and with the second in
-  /// earlier versions.
-  private static let restarts = ["Scheduled restart job", "scheduling restart"]
-  /// A restart within this many seconds indicates a crash loop.
-  ///
-  /// DC/OS's longest `RestartSec` is 15 s, and a Mesos master aborts after 60 s.
-  static let loopSeconds: Int64 = 120
+  /// What `ping`, `curl` and DC/OS's `bootstrap` print if what a unit waits for is not there.
+  private static let waits = [
+    "ping: ", "100% packet loss", "curl: (", "ZooKeeper not ", "to exhibitor", "exhibitor status",
+    "and 1 leader", "Connection refused", "Connection time-out", "JWKS retrieval failed",
+  ]
 
-  /// Contains each unit's entries since its last successful start, because older errors are
-  /// obsolete.
-  ///
-  /// A start within the last minute does not count, because the unit may still fail again in the
-  /// same way.
-  package let entries: [LogEntry]
-  /// systemd restarted these units within the last ``loopSeconds`` seconds.
-  package let restarted: Set<String>
+  /// The lines from one start of the unit to the next.
+  private struct Start {
+    var lines: [LogEntry] = []
+    /// Whether systemd began it after a failure; nil if the journal does not reach back that far.
+    var isRestart: Bool?
+    /// The index of systemd's message that the unit has started.
+    var started: Int?
+    /// The index of systemd's first message that the unit has ended without being stopped.
+    var failure: Int?
+    var isStopping = false
+    var schedulesRestart = false
 
-  /// `now` is the node's clock, in seconds since 1970.
-  package init(_ all: [LogEntry], now: Int64) {
-    var starts: [String: Int64] = [:]
-    var restarted: Set<String> = []
-    for entry in all where entry.isFromSystemd {
-      let age = now - entry.microseconds / 1_000_000
-      if age >= 60, entry.message.hasPrefix("Started ") { starts[entry.unit] = entry.microseconds }
-      if age <= Self.loopSeconds, entry.containsAny(Self.restarts) { restarted.insert(entry.unit) }
+    var began: Int64 { lines.first?.microseconds ?? 0 }
+
+    mutating func append(_ line: LogEntry) {
+      defer { lines.append(line) }
+      guard line.isFromSystemd else { return }
+      if line.message.hasPrefix("Started ") { started = lines.count }
+      if line.message.hasPrefix("Stopping ") { isStopping = true }
+      // systemd announces a restart with the first message since version 236.
+      let restarts = line.containsAny(["Scheduled restart job", "scheduling restart"])
+      schedulesRestart = schedulesRestart || restarts
+      let fails =
+        line.containsAny(["Failed with result", "entered failed state", "Failed to start"])
+        || line.message.contains("ain process exited")
+      if failure == nil, !isStopping, restarts || fails { failure = lines.count }
     }
-    entries = all.filter { $0.microseconds >= (starts[$0.unit] ?? .min) }
-    self.restarted = restarted
+
+    /// Returns whether the line begins another start. A unit without `ExecStartPre` logs only
+    /// "Started", to which systemd 219 adds "Starting" at once.
+    func ends(before line: LogEntry) -> Bool {
+      guard line.isFromSystemd else { return false }
+      let hasEnded = failure != nil || isStopping || isRestart == nil
+      if line.message.hasPrefix("Started ") { return hasEnded || started != nil }
+      return line.message.hasPrefix("Starting ")
+        && (hasEnded || started != 0 || line.microseconds - began > 1_000_000)
+    }
   }
 
-  /// Returns true if an operator or a reboot, and not an automatic restart, has started the line's
-  /// unit since the line was logged.
-  package func predatesStart(_ line: LogEntry) -> Bool {
-    !restarted.contains(line.unit)
-      && entries.contains {
-        $0.isFromSystemd && $0.unit == line.unit && $0.microseconds > line.microseconds
-          && $0.message.hasPrefix("Starting ")
+  package let entries: [LogEntry]
+  /// Whether the entries are those of a start that failed.
+  package let hasFailed: Bool
+  /// Whether that is the first failure since the unit was started by hand or at boot.
+  package let isFirstFailure: Bool
+
+  /// Selects the current lines. `now` is the node's clock, in seconds since 1970.
+  package init(_ all: [LogEntry], now: Int64) {
+    var previous = Start()
+    var latest = Start()
+    for line in all {
+      if latest.ends(before: line) {
+        previous = latest
+        latest = Start(isRestart: previous.schedulesRestart)
       }
+      latest.append(line)
+    }
+    if latest.failure == nil, latest.isRestart == true, !latest.isStopping,
+      let failure = previous.failure
+    {
+      // A start has outlived the one before it once it has clearly lasted longer. A unit that ran
+      // for long before it failed is in no crash loop.
+      let lasted = (previous.lines[failure].microseconds - previous.began) / 1_000_000
+      let isShort = lasted <= Startup.loopSeconds
+      if isShort, now - latest.began / 1_000_000 <= lasted * 3 / 2 + 3 { latest = previous }
+    }
+    hasFailed = latest.failure != nil
+    isFirstFailure = hasFailed && latest.isRestart == false
+    // What a unit said while it waited for others is outdated once it has started.
+    entries = Array(latest.lines.dropFirst(hasFailed ? 0 : latest.started ?? 0))
   }
 
-  /// Returns at most `limit` lines that best explain the failure.
-  ///
-  /// These are the program's last error and the lines after it, followed by systemd's last message.
+  /// Returns whether the start failed while it waited for another unit, and not by its own error.
+  package func wasWaiting(silently: Bool) -> Bool {
+    guard
+      !entries.contains(where: { $0.isFromSystemd && $0.message.contains("ain process exited") })
+    else { return false }
+    let last = entries.filter { !$0.isFromSystemd }.suffix(2)
+    return entries.isEmpty || last.contains { $0.containsAny(Self.waits) }
+      || silently && last.allSatisfy { $0.containsAny(["packet loss", "rtt min"]) }
+  }
+
+  /// Returns at most `limit` lines that best explain the failure: the program's last error and the
+  /// lines after it, followed by systemd's verdict.
   package func excerpt(limit: Int) -> [LogEntry] {
     let systemdMessages = entries.filter { $0.isFromSystemd && !$0.containsAny(Self.noise) }
-    // Prefer the output of a process that has exited, because it is more informative than that of
-    // one that has just started.
     let exit = entries.lastIndex { $0.isFromSystemd && $0.message.contains("process exited") }
-    let ended = entries[..<(exit ?? 0)].filter { !$0.isFromSystemd }
-    let own = (ended.isEmpty ? entries.filter { !$0.isFromSystemd } : ended).suffix(100)
+    let own = entries.filter { !$0.isFromSystemd }.suffix(100)
     guard !own.isEmpty else { return systemdMessages.suffix(limit) }
     let verdict = exit.map { [entries[$0]] } ?? Array(systemdMessages.suffix(1))
     let room = limit - verdict.count

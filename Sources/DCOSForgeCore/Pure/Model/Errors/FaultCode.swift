@@ -58,7 +58,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case pathMTU = "path-mtu"
 
   // These codes concern DC/OS components.
-  case telegrafOwnership = "telegraf-ownership"
+  case unitDown = "unit-down"
   case zooKeeperHangs = "zookeeper-hangs"
   case twoZooKeeperLeaders = "two-zookeeper-leaders"
   case noZooKeeperLeader = "no-zookeeper-leader"
@@ -74,6 +74,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case netNetworkManager = "net-network-manager"
   case hostnameUnresolvable = "hostname-unresolvable"
   case nameServerSilent = "name-server-silent"
+  case dnsmasqDown = "dnsmasq-down"
   case dnsForwarderDown = "dns-forwarder-down"
   case marathonNoLeader = "marathon-no-leader"
   case jobsDown = "jobs-down"

@@ -77,6 +77,10 @@ extension NodeScript {
       [("time", .text(time.map(String.init) ?? ""))], files: [PackageResources.step_clock_sh])
   }
 
+  static func rerunUnits(_ units: [String]) -> NodeScript {
+    NodeScript([("units", .list(units))], files: [PackageResources.rerun_units_sh])
+  }
+
   static func repairZooKeeper(_ repair: ZooKeeperRepair) -> NodeScript {
     let (part, volumes): (String, [String]) =
       switch repair {

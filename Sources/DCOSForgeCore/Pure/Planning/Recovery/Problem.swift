@@ -63,6 +63,8 @@ package struct Problem: Hashable, Sendable {
     case copyLog = "copy-log"
     /// The repair lets an agent that runs no tasks register with a new ID.
     case reregister
+    /// The repair has libvirt start the network's dnsmasq again.
+    case restartDNS = "restart-dns"
     /// The repair creates and installs whatever is missing.
     case make
     /// The repair stops and starts the VM, so that the VM takes the address from the cluster file.
@@ -76,10 +78,9 @@ package struct Problem: Hashable, Sendable {
     /// dcosforge cannot repair the problem; ``Problem/advice`` tells the operator what to do.
     case byHand = "by-hand"
 
-    /// This is true if the repair runs inside a running node, and false if it acts on the
-    /// hypervisor or is manual.
+    /// Whether the repair mends what a running node reports, and leaves every VM as it is.
     package var isInsideNode: Bool {
-      [.stepClock, .resync, .repairEpoch, .copyLog, .reregister].contains(self)
+      [.stepClock, .resync, .repairEpoch, .copyLog, .reregister, .restartDNS].contains(self)
     }
   }
 

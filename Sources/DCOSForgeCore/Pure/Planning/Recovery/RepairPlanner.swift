@@ -7,6 +7,9 @@ struct RepairPlanner {
 
   func plan(_ problems: [Problem], awaitsHealth: Bool) -> Plan {
     var steps = problems.compactMap { problem -> PlannedStep? in
+      if problem.resolution == .restartDNS {
+        return spec.hypervisors.first.map { step(.network, on: $0.name, reason: problem.seen) }
+      }
       guard let node = problem.node.flatMap(spec.node) else { return nil }
       switch problem.resolution {
       case .stepClock: return step.clock(node, reason: problem.seen)
@@ -27,7 +30,8 @@ struct RepairPlanner {
         step.losses.append(
           Loss(.detach, .data, of: nil, "changes to Mesos's log that \(node.name) missed"))
         return step
-      case .start, .make, .restart, .reimage, .replaceDisk, .rebuild, .byHand: return nil
+      case .start, .make, .restart, .reimage, .replaceDisk, .rebuild, .restartDNS, .byHand:
+        return nil
       }
     }
     if awaitsHealth {

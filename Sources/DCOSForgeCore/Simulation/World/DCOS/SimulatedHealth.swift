@@ -27,6 +27,11 @@ struct SimulatedHealth: Hashable {
   private let isChecking: Bool
   private let failed: [HealthComponent]
   private let hasLostEtcdMembership: Bool
+  /// The states of the units that an injected outage keeps down.
+  private let outages: [String: String]
+  /// Whether such outages have left Mesos without a leader.
+  private let hasLostLeader: Bool
+  private let hasDnsmasq: Bool
   private let overrides: [Override]
   private let zooKeeper: ZooKeeperResponse.Record?
   private let probes: SimulatedProbes
@@ -65,6 +70,13 @@ struct SimulatedHealth: Hashable {
       default: break
       }
     }
+    let outages = world.unitStates(on: node)
+    self.outages = outages
+    failed += HealthComponent.allCases.filter {
+      !outages.isEmpty && $0.units(for: request.role).first.flatMap { outages[$0] } != nil
+    }
+    hasLostLeader = world.hasUnitOutages && world.elected?.isRecovered != true
+    hasDnsmasq = !world.faults.contains(.dnsmasqDies)
     self.detected = detected
     self.overrides = overrides
     self.failed = failed
@@ -130,10 +142,14 @@ struct SimulatedHealth: Hashable {
     let resolves = isHealthy && !failed.contains(.dnsForwarder)
     records.append(
       .outcome(.dns, .init(status: resolves ? 0 : 9, text: resolves ? "127.0.0.1" : "")))
-    records += request.resolvers.map { .nameServer(.init(server: $0.description)) }
-    if request.runsChecks {
-      let verdict = isHealthy ? 0 : 2
-      let text = "{\"status\":\(verdict),\"checks\":{\"clock_sync\":{\"status\":\(verdict)}}}"
+    records += request.resolvers.map {
+      .nameServer(.init(server: $0.description, status: hasDnsmasq ? 0 : 1))
+    }
+    // DC/OS's `components` check fails for a failed unit, but not for an inactive one.
+    let hasFailedUnit = outages.values.contains { !$0.contains("=inactive") }
+    if request.runsChecks || hasFailedUnit {
+      let verdict = isHealthy && !hasFailedUnit ? 0 : 2
+      let text = "{\"status\":\(verdict),\"checks\":{\"components\":{\"status\":\(verdict)}}}"
       records.append(.outcome(.checks, .init(status: verdict, text: text)))
     }
     return records
@@ -142,7 +158,9 @@ struct SimulatedHealth: Hashable {
   private var units: String {
     func block(_ name: String, runs: Bool) -> String {
       let state =
-        if !runs {
+        if let outage = outages[name] {
+          outage
+        } else if !runs {
           "ActiveState=activating\nSubState=auto-restart\nExecMainStatus=1\n"
         } else if name == "dcos-checks-poststart.service", !isChecking {
           "ActiveState=inactive\nSubState=dead\nExecMainStatus=0\n"
@@ -152,11 +170,12 @@ struct SimulatedHealth: Hashable {
       return "Id=\(name)\nLoadState=loaded\n" + state
     }
     let broken =
-      failed.flatMap { $0.units(for: request.role) }
+      failed.compactMap { $0.units(for: request.role).first }
       + (hasLostEtcdMembership ? ["dcos-etcd.service"] : [])
     let units = installedRole == request.role ? DCOSUnit.list(for: request.role, version) : []
     let others = units.map { unit in
-      let runs = isHealthy || unit.name == "dcos-exhibitor.service" && runsExhibitor
+      let waits = !unit.needs.isEmpty && unit.duty != .onSchedule
+      let runs = unit.name == "dcos-exhibitor.service" ? runsExhibitor : isHealthy || !waits
       return block(unit.name, runs: runs && !broken.contains(unit.name))
     }
     let first = [
@@ -181,6 +200,11 @@ struct SimulatedHealth: Hashable {
     case .marathonInfo: text = #"{"frameworkId":"F-marathon"}"#
     case .cosmos where probe.kind.accept?.hasPrefix("application/vnd.dcos.capabilities+") != true:
       return HTTPResult(http: 400, url: probe.url)
+    case .cosmos where outages["dcos-cosmos.service"] != nil,
+      .etcd where outages["dcos-etcd.service"] != nil:
+      return refused
+    case .leaderName where hasLostLeader: text = "[]"
+    case .mesosAgent where hasLostLeader: text = "{\"slave/registered\":0}"
     case .etcd where !version.hasCalico || hasLostEtcdMembership: return refused
     case .mesosDNS, .jobs, .cosmos, .etcd: text = ""
     case .leaderName: text = "[{\"ip\":\"\(mesosLeader)\"}]"

@@ -154,6 +154,10 @@ extension SimulatedWorld {
     if stops {
       node.isFenced = true
       node.stopDCOS()
+      // Its timer may fire at any moment, and from 2.2 on nothing else starts it again.
+      if DCOSVersion(release(of: node)).map({ $0 >= DCOSVersion(2, 2, 0) }) == true {
+        node.outages["dcos-cockroachdb-config-change.service"] = .init(kind: .failed, since: now)
+      }
       if !request.rebuilds {
         journal.append(
           .init(

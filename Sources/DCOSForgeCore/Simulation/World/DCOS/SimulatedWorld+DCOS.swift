@@ -205,7 +205,8 @@ extension SimulatedWorld {
   /// (`MonitorRunningInstance.java` in dcos/exhibitor).
   mutating func startExhibitor(_ disk: String) {
     guard let delay = machines[disk]?.draw.duration(in: timings.zooKeeperStart),
-      let node = machines[disk], node.exhibitorStarted == nil, !node.isFenced
+      let node = machines[disk], node.exhibitorStarted == nil, !node.isFenced,
+      node.outages["dcos-exhibitor.service"] == nil
     else { return }
     machines[disk]?.exhibitorStarted = now
     schedule(.zooKeeperStarts(now), after: exhibitorPeriod + delay, disk: disk)

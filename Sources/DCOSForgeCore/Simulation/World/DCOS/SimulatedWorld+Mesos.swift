@@ -28,6 +28,7 @@ extension SimulatedWorld {
   func runsMesosMaster(_ node: SimulatedNode) -> Bool {
     node.installedRole == .master && ensemble.firstComplete != nil && node.runsZooKeeper
       && !faults.contains(.componentFails(node.name, .mesosMaster))
+      && !isDown(.mesosMaster, on: node)
   }
 
   private var runningMasters: [IPv4Address] {

@@ -12,6 +12,7 @@ extension SimulatedWorld {
   /// A unit that is still waiting for a quorum or a leader counts as started.
   package func unitAge(_ component: HealthComponent, on node: SimulatedNode) -> Duration? {
     guard node.isUp, !faults.contains(.componentFails(node.name, component)),
+      !isDown(component, on: node),
       HealthComponent.list(for: node.installedRole ?? .bootstrap).contains(component)
     else { return nil }
     let started: Moment? =

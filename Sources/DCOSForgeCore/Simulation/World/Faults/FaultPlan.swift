@@ -53,6 +53,8 @@ package enum Fault: Hashable, Sendable {
   case pathBlocked(from: NodeName, to: NodeName, port: Int?)
   /// The agent stays registered, but each executor exits before its task starts.
   case executorsFail(NodeName)
+  /// The dnsmasq of the cluster's libvirt network is dead until that network is next updated.
+  case dnsmasqDies
   /// The bootstrap node's web server accepts connections but never responds.
   case installerHangs
   /// The node's clock never synchronizes with its time source.
@@ -162,6 +164,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case readPackages = "read-packages"
   case setUpDisks = "set-up-disks"
   case stepClock = "step-clock"
+  case rerunUnits = "rerun-units"
   case repairZooKeeper = "repair-zookeeper"
   case repairMesos = "repair-mesos"
   case setAttributes = "set-attributes"
@@ -212,6 +215,7 @@ extension NodeTask {
     case .readPackages: .readPackages
     case .setUpDisks: .setUpDisks
     case .stepClock: .stepClock
+    case .rerunUnits: .rerunUnits
     case .repairZooKeeper: .repairZooKeeper
     case .repairMesos: .repairMesos
     case .setAttributes: .setAttributes

@@ -32,6 +32,7 @@ extension SimulatedWorld {
       throw Self.fault(
         "the active network has a different subnet, gateway or mode", on: wanted.name)
     }
+    faults.removeAll { $0 == .dnsmasqDies }
     guard old?.definition != wanted || old?.isActive != true else { return }
     networks[wanted.uuid] = Network(definition: wanted, isActive: true)
     change(.hypervisor(verb: "ensure-network", object: wanted.name))

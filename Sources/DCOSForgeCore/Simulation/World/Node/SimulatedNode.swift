@@ -120,6 +120,8 @@ package struct SimulatedNode: Sendable {
   var agentNumber = 0
   var taskNumber = 0
   var isGone = false
+  /// The units that a test has taken down, or that failed while ZooKeeper was away.
+  var outages: [String: UnitOutage] = [:]
   /// Whether the agent has given up an ID that it had checkpointed on this system disk.
   var hasDroppedAgentID = false
   var attributes = SimulatedAttributes()

@@ -13,6 +13,7 @@ extension SimulatedWorld {
     var node: NodeName
     var unit: String
     var text: String
+    var isFromSystemd = false
   }
 
   /// One request that follows a simulated journal lasts this long.
@@ -83,13 +84,15 @@ extension SimulatedWorld {
       case .secondsAgo(let seconds): clock - seconds
       case nil: Int64.min
       }
+    let journal = journal + outageLines(on: node)
     return journal.indices.dropFirst(first).compactMap { index in
       let line = journal[index]
       let time = microseconds(line.moment)
       guard line.node == node.name, request.units.contains(line.unit), time / 1_000_000 >= start
       else { return nil }
       return LogEntry(
-        node: line.node, microseconds: time, unit: line.unit, pid: 1, priority: 6,
+        node: line.node, microseconds: time, unit: line.unit, pid: line.isFromSystemd ? 1 : 100,
+        priority: 6,
         message: line.text, cursor: String(index))
     }
   }

@@ -62,7 +62,7 @@ extension SimulatedWorld {
       return Self.printed(MaintenanceReport(detail: "restarted chronyd.service").text)
     case .repairZooKeeper(let repair): return repairedZooKeeper(repair, node)
     case .repairMesos(let repair): return repairedMesos(repair, node)
-    case .setAttributes: return Self.printed(MaintenanceReport(detail: "").text)
+    case .setAttributes, .rerunUnits: return Self.printed(MaintenanceReport(detail: "").text)
     case .lease: return Self.printed(MaintenanceReport(detail: node.lease?.line ?? "").text)
     case .describe: return description(of: node)
     case .readPackages(let request): return packages(request, of: node)
@@ -125,7 +125,7 @@ extension SimulatedWorld {
     let words = command.split(separator: " ", maxSplits: 1).map(String.init)
     let rest = words.count > 1 ? words[1] : ""
     switch words.first {
-    case "true", "sleep", "cat": return printed("")
+    case "true", "sleep", "cat", "systemctl": return printed("")
     case "false": return CommandResult(status: .exited(1))
     case "echo": return printed(rest + "\n")
     case "exit": return CommandResult(status: .exited(Int32(rest) ?? 2))

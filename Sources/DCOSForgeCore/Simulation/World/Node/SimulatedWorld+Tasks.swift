@@ -34,6 +34,7 @@ extension SimulatedWorld {
     case seal
     case mount(DiskSetup)
     case stepClock
+    case systemctl(String)
     case repairZooKeeper(ZooKeeperRepair)
     case authorize([UInt8])
     case setting(Setting)
@@ -81,7 +82,12 @@ extension SimulatedWorld {
     var taskSchedule = TaskSchedule()
     guard let node = machines[disk] else { return taskSchedule }
     switch task {
-    case .shell(let command): taskSchedule.steps = [.work(Self.time(of: command), .nothing)]
+    case .shell(let command):
+      let effect = command.hasPrefix("systemctl ") ? Effect.systemctl(command) : .nothing
+      taskSchedule.steps = [.work(Self.time(of: command), effect)]
+    case .rerunUnits(let units):
+      let failed = units.filter { node.outages[$0]?.kind == .failed }.joined(separator: " ")
+      taskSchedule.steps = [.work(.seconds(1), .systemctl("systemctl start \(failed)"))]
     case .awaitCloudInit: taskSchedule.steps = [.wait(.cloudInit)]
     case .configureTime(let settings):
       if node.time != settings {
@@ -307,6 +313,7 @@ extension SimulatedWorld {
     case .lease(let request): machines[disk]?.apply(request)
     case .setting(let setting): write(setting, on: node)
     case .mount(let setup): mount(setup, on: disk)
+    case .systemctl(let line): systemctl(line, on: disk)
     case .stepClock:
       faults.removeAll { $0 == .clockJumps(node.name) }
       change(.changed(node.name, "clock"))

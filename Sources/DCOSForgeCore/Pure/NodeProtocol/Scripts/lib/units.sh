@@ -1,6 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 # The state of systemd units. Given: work, and the array units (those beside DC/OS's own).
 
+wants=/etc/systemd/system/dcos.target.wants
+
 # show_units: prints the units, and those that dcos.target wants, as `systemctl show` does. systemd
 # answers that with everything it knows of each unit, which costs ten times what the list of loaded
 # units does. So it is asked only about those that neither run nor have ended well.
@@ -9,7 +11,7 @@ show_units() {
   local words unit services=() others=()
   local show=(systemctl show -p Id -p LoadState -p ActiveState -p SubState)
   local -A listed=()
-  for unit in /etc/systemd/system/dcos.target.wants/[[:alnum:]]*.{service,socket,timer}; do
+  for unit in "$wants"/[[:alnum:]]*.{service,socket,timer}; do
     [[ ! -e $unit && ! -L $unit ]] || units+=("${unit##*/}")
   done
   systemctl list-units --all --full --no-legend --no-pager "${units[@]}" >"$work/listed" || return
@@ -29,11 +31,13 @@ show_units() {
       # A timer queues its service too; after a bad run, that would be listed as failed.
       printf 'ExecMainStatus=0\n\n'
     elif [[ ${listed[$unit]-} == 'loaded inactive dead' ]]; then
-      # A timer's service may be inactive anyway, which saves the question.
-      [[ $unit == dcos-* && -z ${listed[${unit%.service}.timer]-} ]] && is_skipped "$unit" &&
+      # A timer's service may be inactive anyway, which saves the questions.
+      if [[ $unit == dcos-*.service && -z ${listed[${unit%.service}.timer]-} ]]; then
+        is_skipped "$unit" || services+=("$unit")
         continue
-      printf 'Id=%s\nLoadState=loaded\nActiveState=inactive\nSubState=dead\nExecMainStatus=0\n\n' \
-        "$unit"
+      fi
+      printf 'Id=%s\nLoadState=loaded\nActiveState=inactive\nSubState=dead\n' "$unit"
+      printf 'ExecMainStatus=0\n\n'
     elif [[ -n ${listed[$unit]-} ]] || has_unit "$unit"; then
       if [[ $unit == *.service ]]; then services+=("$unit"); else others+=("$unit"); fi
     else
@@ -42,16 +46,15 @@ show_units() {
   done
   # systemd 219 stops at the first unit that lacks one of the properties.
   ((!${#others[@]})) || { "${show[@]}" "${others[@]}" && echo; } || return
-  ((!${#services[@]})) || "${show[@]}" -p ExecMainStatus "${services[@]}"
+  ((!${#services[@]})) || "${show[@]}" -p ExecMainStatus -p Restart "${services[@]}"
 }
 
-# last_checks_failed: whether the last run of DC/OS's checks did not pass. Starts no process.
-last_checks_failed() {
-  local name=Id=dcos-checks-poststart.service text before after
+# has_failed_run: whether a unit has failed, as that of DC/OS's checks does if they do not pass.
+# Starts no process.
+has_failed_run() {
+  local text
   IFS= read -r -d '' text <"$work/units"
-  [[ $text == *ExecMainStatus=[1-9]* && $text == *"$name"* ]] || return 1
-  before=${text%%"$name"*} after=${text#*"$name"}
-  [[ ${before##*$'\n\n'}${after%%$'\n\n'*} == *ExecMainStatus=[1-9]* ]]
+  [[ $text == *ActiveState=failed* || $text == *SubState=auto-restart* ]]
 }
 
 checks_are_running() {
@@ -76,7 +79,7 @@ previous_checks() {
 print_ages() {
   local unit file pid pids line fields age text=''
   for unit in "${@:2}"; do
-    pids=() age=-1
+    unit=${unit##*/} pids=() age=-1
     for file in /sys/fs/cgroup{/systemd,}/system.slice/"$unit"/cgroup.procs; do
       [[ ! -e $file ]] || mapfile -t -n 8 pids <"$file"
     done

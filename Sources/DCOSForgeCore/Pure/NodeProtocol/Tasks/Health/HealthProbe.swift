@@ -121,8 +121,10 @@ package struct HealthProbe: Hashable, Sendable {
   /// These units are checked in addition to those that the node's `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 
-  /// DC/OS writes below these paths, each of which may be on a separate file system.
+  /// The paths to which DC/OS writes. Their file systems are checked, and those below DC/OS's own
+  /// directories.
   static let paths = [
-    "/", "/var/lib", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt", "/tmp",
+    "/", "/var/lib", "/var/lib/dcos", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt",
+    "/tmp",
   ]
 }

@@ -11,6 +11,8 @@ package struct UnitState: Hashable, Sendable {
   package var sub: String
   /// This is the exit status of the last main process, or nil for a unit without one.
   package var mainStatus: Int?
+  /// Whether the unit has `Restart=always`. It is reported only for a service that is not active.
+  package var restartsAlways = false
 
   package init(load: String, active: String, sub: String, mainStatus: Int? = nil) {
     self.load = load
@@ -32,11 +34,13 @@ package struct UnitState: Hashable, Sendable {
         values[Substring(line[..<sign])] = String(Substring(line[line.index(after: sign)...]))
       }
       guard line.isEmpty else { continue }
-      if let id = values["Id"] {
+      // A name ends up in advised commands, so only systemd's own alphabet is accepted.
+      if let id = values["Id"], id.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9:_.@-]*/) != nil {
         states[id] = UnitState(
           load: values["LoadState"] ?? "", active: values["ActiveState"] ?? "",
           sub: values["SubState"] ?? "",
           mainStatus: values["ExecMainStatus"].flatMap(NodeNumbers.ExitStatus.read))
+        states[id]?.restartsAlways = values["Restart"] == "always"
       }
       values = [:]
     }
@@ -175,8 +179,7 @@ package struct HealthReport: Hashable, Sendable {
 
   /// A file system's capacity and free space, as `stat -f` reports them.
   package struct FileSystem: Hashable, Sendable {
-    /// The node reported the file system that contains this path, which need not be its mount
-    /// point.
+    /// The mount point.
     package var path: String
     /// The free blocks are those available to unprivileged users.
     ///
@@ -204,11 +207,12 @@ package struct HealthReport: Hashable, Sendable {
     /// Parses a line of the form `path blocks free inodes freeInodes type`, and returns nil for any
     /// other line.
     package init?(_ line: some StringProtocol) {
-      let words = line.split(separator: " ")
-      guard words.count >= 5 else { return nil }
-      path = String(words[0])
-      blocks = UsageCounts(all: Substring(words[1]), free: Substring(words[2]))
-      inodes = UsageCounts(all: Substring(words[3]), free: Substring(words[4]))
+      let words = line.split(separator: " ").map { Substring($0) }
+      guard words.count >= 6, words[0].hasPrefix("/") else { return nil }
+      let numbers = Array(words.suffix(5))
+      path = words.dropLast(5).joined(separator: " ")
+      blocks = UsageCounts(all: numbers[0], free: numbers[1])
+      inodes = UsageCounts(all: numbers[2], free: numbers[3])
     }
   }
 
@@ -289,8 +293,7 @@ package struct HealthReport: Hashable, Sendable {
   /// Returns the path from a line such as `read-only /var/log`, or nil if the line's first word is
   /// not `state`.
   private static func path(in line: Substring, that state: String) -> String? {
-    let words = line.split(separator: " ")
-    return words.count == 2 && words[0] == state ? String(words[1]) : nil
+    line.hasPrefix(state + " /") ? String(line.dropFirst(state.count + 1)) : nil
   }
 
   /// Extracts the address from a line of `ip -o -4 address show`, such as `2: eth0 inet

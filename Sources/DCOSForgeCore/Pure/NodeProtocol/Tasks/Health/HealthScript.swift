@@ -4,7 +4,6 @@ import ForgeModel
 extension NodeScript {
   static func readHealth(_ request: HealthRequest) -> NodeScript {
     let probes = HealthProbe.list(for: request)
-    let components = HealthComponent.list(for: request.role)
     let targets = request.targets.flatMap { target in target.ports.map { "\(target.address)/\($0)" }
     }
     return NodeScript(
@@ -17,7 +16,7 @@ extension NodeScript {
         ("hang_seconds", .text(String(HealthProbe.hangSeconds))),
         ("peers", .list(request.peers.map(\.description))),
         ("targets", .list(targets)),
-        ("timed_units", .list(components.flatMap { $0.units(for: request.role) })),
+        ("timed_units", .list(HealthComponent.clock.units(for: request.role))),
         ("resolvers", .list(request.resolvers.map(\.description))),
         ("runs_checks", .text(request.runsChecks ? "1" : "0")),
         ("pings_peers", .text(request.pingsPeers ? "1" : "0")),
@@ -32,7 +31,7 @@ extension NodeScript {
         PackageResources.capture_sh, PackageResources.background_sh, PackageResources.dcos_sh,
         PackageResources.active_sh, PackageResources.docker_sh, PackageResources.mesos_sh,
         PackageResources.kernel_clock_sh, PackageResources.sockets_sh, PackageResources.paths_sh,
-        PackageResources.units_sh,
+        PackageResources.units_sh, PackageResources.disks_sh,
         PackageResources.read_health_sh,
       ])
   }

@@ -3,7 +3,7 @@
 # agents), zookeeper (1 to ask it), neighbours (1 to print them), limit (seconds for everything),
 # runs_checks (1 to run DC/OS's own checks in any case), pings_peers (1 to do so), and the arrays
 # peers (the other masters' addresses), targets (each ADDRESS/PORT to connect to), units (those
-# beside DC/OS's own), timed_units (those whose age is printed), paths (what DC/OS writes to),
+# beside DC/OS's own), timed_units (others whose age is printed), paths (what DC/OS writes to),
 # resolvers (the name servers that DC/OS asks for other names), and, alike in length, probe_names,
 # probe_urls, probe_accepts (a media type, or empty) and probe_fields (`all`, `none`, `leader` for
 # all of a probe that only the Mesos leader makes, or a regular expression for the names of the
@@ -45,8 +45,8 @@ print_part() {
     units)
       print_outcome units
       ((member && !runs_checks)) || return 0
-      # What the last run of DC/OS's checks found may be a minute old.
-      ! last_checks_failed || start checks check_node
+      # What the last run of DC/OS's checks found may be a minute old, and any failed unit fails them.
+      ! has_failed_run || start checks check_node
       ! checks_are_running || start previous-checks previous_checks
       ;;
     previous-checks)
@@ -191,32 +191,6 @@ check_node() {
   exec "$bin/dcos-shell" "$runner" check node-poststart
 }
 
-# look_at_disks: first the data disks that are not mounted, and the paths that cannot be used.
-look_at_disks() {
-  local path line mounts=() missing=() table=''
-  { read -ra mounts <"$state_folder/mounts" && IFS= read -r -d '' table </proc/mounts; } 2>/dev/null
-  for path in ${mounts[@]+"${mounts[@]}"}; do
-    if [[ $table != *" $path "* ]]; then
-      printf 'not-mounted %s\n' "$path"
-    elif [[ " ${paths[*]} " != *" $path "* ]]; then
-      paths+=("$path")
-    fi
-  done
-  for path in "${paths[@]}"; do
-    [[ ! -e $path || -w $path ]] || printf 'read-only %s\n' "$path"
-  done
-  # After an I/O error XFS shuts down: its paths seem not to exist, but `stat -f` still answers.
-  for path in "${paths[@]}" /var/lib/dcos /dcos/volume*; do
-    [[ -e $path || $path == *'*' ]] || missing+=("$path")
-  done
-  if ((${#missing[@]})) && ! stat -L "${missing[@]}" &>"$work/missing"; then
-    while read -r line; do
-      [[ ! $line =~ (/[^\']*)\':\ (Input/output|Structure|Stale|Transport) ]] ||
-        printf 'io-error %s\n' "${BASH_REMATCH[1]}"
-    done <"$work/missing"
-  fi
-  exec stat -f -c '%n %b %a %c %d %T' "${paths[@]}"
-}
 
 # ask_name_servers: asks each server that the node or DC/OS uses for a name that it has itself.
 # Starts no process where bash has sockets.
@@ -310,7 +284,7 @@ start clock read_clock
 declare -A name_servers=()
 ((!member)) || ask_name_servers
 ((runs_checks)) || print_drift
-print_ages "$((uptime / 1000))" "${timed_units[@]}"
+print_ages "$((uptime / 1000))" "${timed_units[@]}" "${units[@]}" "$wants"/*.service
 
 while next_ended; do
   if [[ -n $REPLY ]]; then

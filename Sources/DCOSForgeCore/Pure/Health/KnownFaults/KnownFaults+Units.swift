@@ -1,0 +1,99 @@
+import ForgeDCOS
+package import ForgeModel
+
+/// The faults of a unit that is down, and the one rule that advises on them.
+extension KnownFaults {
+  static let units: [KnownFault] = [
+    down(
+      .dockerStopped, "Docker is not running",
+      "tasks that use the Docker containerizer cannot start",
+      signs: [.init(.error, "Docker is not running")]),
+    down(
+      .dockerFails, "Docker fails to start", "its configuration, storage or containerd is broken"),
+    down(
+      .exhibitorDown, "Exhibitor or ZooKeeper is not running on a master",
+      "a three-master ensemble tolerates one master down, but not two"),
+    down(
+      .mesosMasterDown, "the Mesos master is not running or not responding",
+      "another master takes over as leader"),
+    down(
+      .mesosDNSDown, "Mesos-DNS is not running", ".mesos names do not resolve through this master"),
+    down(
+      .dnsForwarderDown, "dcos-net is not responding to DNS queries",
+      "Mesos and most other units of the node cannot start without it"),
+    down(.marathonNoLeader, "Marathon has no leader", "no app starts unless another master leads"),
+    down(.jobsDown, "Metronome is not responding", "no job starts unless another master leads"),
+    down(
+      .routerDown, "Admin Router is not responding",
+      "DC/OS's web interface and API cannot reach this node"),
+    down(
+      .agentDown, "the Mesos agent is not running or not responding",
+      "after five minutes without a response, the masters give up on its tasks"),
+    down(.unitDown, "a unit of DC/OS is not running", "the node's dcos.target wants it"),
+  ]
+
+  private static func down(
+    _ code: FaultCode, _ title: String, _ remark: String, signs: [KnownFault.Sign] = []
+  ) -> KnownFault {
+    KnownFault(
+      code.rawValue, title, signs: signs, cause: "the unit is stopped, failing or hung; " + remark,
+      fix:
+        "start a unit that is stopped, fix the error of one that fails, and restart one that "
+        + "hangs; `dcosforge diagnose` says which",
+      command: "dcosforge diagnose", source: "systemd.service(5); DC/OS's unit files")
+  }
+}
+
+extension KnownFault {
+  /// Returns the fault with the advice that follows from the state of the unit behind it.
+  ///
+  /// `condition` is nil for a unit that runs, but does not answer. A fault that says more than that
+  /// the unit is down keeps its own remedies, unless they contradict that state.
+  package func advising(on unit: String, _ condition: UnitCondition?, of node: NodeHealth)
+    -> KnownFault
+  {
+    let isGeneral = KnownFaults.units.contains { $0.id == id }
+    let exec = "exec --node \(node.node) -- "
+    let start = Remedy.run(exec + node.units.startCommand(for: unit))
+    let own = isGeneral ? [] : next.filter { !$0.command.contains("systemctl restart") }
+    var fault = self
+    if isGeneral || own != next {
+      fault.command = "dcosforge logs \(node.node) --component \(unit)"
+    }
+    switch condition {
+    case nil:
+      guard isGeneral else { return self }
+      return advising(.run(exec + "systemctl restart \(unit)", to: "restart it, as it hangs"))
+    case .stopped:
+      fault = advising(start)
+      fault.fix = "start it: \(start.command)"
+      fault.next += own
+    case .failing, .starting:
+      guard own.isEmpty else { return own == next ? self : fault.advising(all: own) }
+      let reason =
+        condition == .failing
+        ? "systemd restarts \(unit) already, and it keeps failing"
+        : "\(unit) does not finish starting"
+      fault = fault.advising(all: [.fix(id, reason + ": fix the error in its journal")])
+    case .failed:
+      let fix = Remedy.fix(id, "if it fails again, fix the error in its journal")
+      fault.next = own.isEmpty ? [start, fix] : own + [start]
+      fault.fix =
+        own.isEmpty
+        ? "start it again: `\(start.command)`; \(fix.text)"
+        : "\(self.fix); then start it: `\(start.command)`"
+    case .unloadable:
+      let restore = "unmask \(unit), or copy its file from a node with the same role; then start it"
+      fault = fault.advising(all: unit == NodeUnits.docker ? [.run("up")] : [.fix(id, restore)])
+      fault.command = "dcosforge \(exec)systemctl status \(unit)"
+    }
+    return fault
+  }
+
+  private func advising(all remedies: [Remedy]) -> KnownFault {
+    var fault = self
+    fault.fix = remedies.text
+    fault.next = remedies
+    return fault
+  }
+}

@@ -1,0 +1,62 @@
+import ForgeDCOS
+import ForgeModel
+package import ForgeNodeProtocol
+
+/// What the state and the journal of the unit behind a failed check say together.
+package struct UnitFinding: Sendable {
+  private let check: ComponentHealth
+  private let node: NodeHealth
+  private let journal: UnitJournal?
+  private let condition: UnitCondition?
+  /// The current lines that show a known fault.
+  private var signs: [LogEntry] = []
+  /// Whether the unit fails although what it needs is there.
+  package private(set) var hasOwnError = false
+
+  package init(
+    _ check: ComponentHealth, of node: NodeHealth, in health: ClusterHealth, journal: UnitJournal?
+  ) {
+    self.check = check
+    self.node = node
+    self.journal = journal
+    let seen = check.unit.flatMap { node.units.conditions[$0] }
+    // A unit in a crash loop may be observed during the seconds in which it runs.
+    let isLooping = journal?.hasFailed == true && [nil, .starting].contains(seen)
+    condition = isLooping ? .failing : seen
+    let isEarly = health.startup(of: check.component, on: node.node) == .dependency
+    let isSilent = check.unit.map { node.units[$0].waitsSilently } == true
+    // While the node starts, a unit may have failed just before what it needs was ready, and a
+    // single failure may be a race that the next start wins.
+    let isExcused =
+      condition == .failing && isEarly
+      && journal.map { $0.isFirstFailure || $0.wasWaiting(silently: isSilent) } != false
+    // What a stopped unit last said may be why it was stopped, and only a start can tell.
+    guard condition != .stopped, !isExcused else { return }
+    signs = (journal?.entries ?? []).filter { line in
+      guard let fault = Self.fault(of: check, in: line) else { return false }
+      return fault.id != "zookeeper-data" || !node.runsZooKeeper
+    }
+    let code = signs.last.flatMap { Self.fault(of: check, in: $0)?.code }
+    hasOwnError = condition == .failing && !(isEarly && code.map(Startup.faults.contains) == true)
+  }
+
+  private static func fault(of check: ComponentHealth, in line: LogEntry) -> KnownFault? {
+    KnownFaults.of(check.component, journal: line.message)
+  }
+
+  /// Returns the known fault and its advice, given the one that the check itself found.
+  package func fault(refining found: KnownFault?) -> KnownFault? {
+    // A service's own log identifies a fault more precisely than a check from outside does, but a
+    // lost replicated log shows only in a comparison of the masters.
+    let logged = signs.last.flatMap { Self.fault(of: check, in: $0) }
+    let fault = found?.code == .replicatedLogLost ? found : logged ?? found
+    return check.unit.flatMap { fault?.advising(on: $0, condition, of: node) } ?? fault
+  }
+
+  /// Returns at most `limit` lines of the journal that show the fault.
+  package func evidence(limit: Int) -> [LogEntry] {
+    guard let journal else { return [] }
+    if condition == .stopped { return journal.entries.filter(\.isFromSystemd).suffix(1) }
+    return signs.isEmpty ? journal.excerpt(limit: limit) : signs.suffix(limit)
+  }
+}
