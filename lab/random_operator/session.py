@@ -88,7 +88,7 @@ class Session:
             self.make(Act("add-line", (agent,)))
         tried: list[Command] = []
         up = Command(("up", "--yes", "-v"))
-        while not self.is_healthy and len(tried) < RECOVERY_COMMANDS:
+        while not self._takes_tasks and len(tried) < RECOVERY_COMMANDS:
             untried = (one for one in self._advice() if one not in tried and one.verb != "undo")
             # The undo that has returned an agent that was marked gone says to wipe it again.
             gone = re.search(GONE_AGENT, self._last.text if self._last else "")
@@ -101,6 +101,11 @@ class Session:
             self.make(up)
             if not self.is_healthy:
                 raise Stopped
+
+    @property
+    def _takes_tasks(self) -> bool:
+        """Whether `status` says that the cluster is healthy, and that no agent is left drained."""
+        return self.is_healthy and "has drained it" not in self._status.text
 
     def _interrupted_restore(self) -> Command | None:
         """The command that dcosforge has just asked the operator to repeat, if it has."""
@@ -149,6 +154,7 @@ class Session:
             self._excuse_apps(result, before, was_healthy=status_before == 0)
         if self.is_healthy:
             self._may_have_torn_zookeeper = False
+        if self._takes_tasks:
             yield from self._check_apps()
         else:
             for app in self._apps:
@@ -156,6 +162,9 @@ class Session:
 
     def _check_health(self, result: Result, status_before: int) -> Iterator[Violation]:
         command = result.command
+        if "is left alone" in result.text:
+            # A wipe answers only for the nodes that it names.
+            return
         if checks.promises_health(result):
             if not self._becomes(0, 30):
                 yield Violation("exit", f"it exits with 0, but status with {self._status.code}")

@@ -55,7 +55,7 @@ import Testing
 
   @Test(arguments: [
     ("machine-stopped", "machine-off: "), ("pool", "pool (step): "),
-    ("agent-down", "-- sudo systemctl restart"),
+    ("zookeeper-hangs", "-- sudo systemctl restart"),
   ])
   func explainPrintsTheEntryForAnID(_ id: String, _ expected: String) async throws {
     try await Executable.inDirectory { tool in

@@ -205,7 +205,7 @@ import Testing
     #expect(try await health(before: try cosmos())[.otherUnits]?.state == .ok)
     try systemd(wants: ["dcos-cosmos.service": "active running", "site.service": "failed failed 1"])
     let part = try await health(before: try cosmos())[.otherUnits]
-    #expect(part?.state == .warn && part?.evidence.hasPrefix("site.service is failed") == true)
+    #expect(part?.state == .warn && part?.evidence.hasPrefix("site.service has failed") == true)
   }
 
   @Test(arguments: ["dcos-diagnostics", "dcos-log-master", "dcos-telegraf", "dcos-calico-felix"])
@@ -224,8 +224,26 @@ import Testing
     try systemd(wants: [name: "failed failed", "dcos-net.service": "failed failed 3"])
     let node = try await health(before: try cosmos())
     #expect(node[.firewall]?.state == .ok)
-    #expect(node[.otherUnits]?.evidence.contains("\(name) is failed") == true)
-    #expect(node[.dnsForwarder]?.evidence.contains("last exit status 3") == true)
+    #expect(node[.otherUnits]?.evidence.contains("\(name) has failed") == true)
+    #expect(node[.dnsForwarder]?.evidence.contains("dcos-net.service is stopped") == true)
+  }
+
+  @Test(arguments: [
+    ("/var/lib/dcos", true), ("/var/lib/dcos/exhibitor", true), ("/dcos/volume7", true),
+    ("/var/lib/mesos/slave/slaves", true), ("/var/lib/dcos/a disk", true),
+    ("/var/lib/mesos/slave/slaves/S0/sandbox", false), ("/var/lib/docker/containers/1/shm", false),
+    ("/var/lib/other", false),
+  ])
+  func fullFileSystemBelowADirectoryOfDCOSIsNamedOnce(_ path: String, _ counts: Bool) async throws {
+    let fill = """
+      mkdir -p '\(path)' /var/lib/mesos/again && mount -t tmpfs -o size=8k full '\(path)'
+      head -c 8192 /dev/zero >'\(path)/big'
+      \(counts ? "mount --bind '\(path)' /var/lib/mesos/again" : "")
+
+      """
+    let part = try #require(try await health(before: fill)[.disk])
+    let full = part.evidence.split(separator: "; ").filter { $0.contains(/^\/(var.|dcos)/) }
+    #expect(full == (counts ? ["\(path) has 0% of its space left"] : []))
   }
 
   @Test(arguments: [("Input/output error", HealthState.fail), ("No such file or directory", .ok)])

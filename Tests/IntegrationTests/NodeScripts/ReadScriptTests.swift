@@ -412,7 +412,8 @@ import Testing
         exit
       fi
       printf 'ExecMainStatus=1\\nId=dcos-net.service\\n\\n'
-      printf 'ExecMainStatus=%s\\nId=dcos-checks-poststart.service\\nResult=x\\n\\n' \(status)
+      printf 'ExecMainStatus=%s\\nId=dcos-checks-poststart.service\\nActiveState=%s\\n\\n' \\
+        \(status) \(status == 0 ? "inactive" : "failed")
       printf 'ExecMainStatus=2\\nId=dcos-exhibitor.service\\n'
       """)
     let reading = try await health(runsChecks: false)

@@ -204,7 +204,7 @@ enum NodeStubs {
         case $property in
           Id | LoadState | ActiveState | SubState | UnitFileState | *EnterTimestamp) ;;
           ConditionResult | ConditionTimestampMonotonic) ;;
-          MainPID | ExecMain*) [[ $1 == *.service || $1 != *.* ]] || exit 1 ;;
+          MainPID | ExecMain* | Restart) [[ $1 == *.service || $1 != *.* ]] || exit 1 ;;
           *) exit 1 ;;
         esac
       done

@@ -171,7 +171,11 @@ package struct HealthReader: Sendable {
         spec, keys: keys, vms: ownership.vms, context: context, connections: connections,
         silent: Set(observations.filter { (try? $0.value.reading.get()) == nil }.keys))
       health.unfinishedWipes = kept.wipes.map(\.error)
-      health.keptVolumes = kept.notes
+      let drained = ownership.vms.map(\.metadata).filter {
+        $0.awaitsReactivation && !$0.isPendingReplacement && !$0.isReimaging
+          && health[HealthCause(node: $0.node, component: .mesosAgent)]?.state == .ok
+      }
+      health.notes = kept.notes + drained.map { Self.note(onDrained: $0.node) }
     }
     guard let ownership, !health.isHealthy else { return health }
     health.obstacle = ownership.obstacle
@@ -188,6 +192,13 @@ package struct HealthReader: Sendable {
         next: [.startHypervisor] + Remedy.missingKeyRemedies.prefix(2), code: .libvirtOutOfReach)
     }
     return health
+  }
+
+  private static func note(onDrained agent: NodeName) -> ForgeError {
+    ForgeError(
+      .unreachable, "may take no tasks", on: "\(agent)",
+      observed: "a run has drained it, and has not returned it to service",
+      next: [.run("up \(agent)", to: "if that run has ended, return it")], disposition: .final)
   }
 
   // MARK: nodes

@@ -78,10 +78,12 @@ private struct Table {
   private let leader = [Need.masters(.mesosMaster)]
   /// `ping leader.mesos`.
   private var leaderName: [Need] { names + leader + [.masters(.mesosDNS)] }
-  /// `bootstrap`, which connects to ZooKeeper: on a master its own, on an agent by name.
+  /// `bootstrap`, which on a master waits for ZooKeeper, and on an agent for nothing.
   private var bootstrap: [Need] {
-    (role == .master ? [.unit("dcos-exhibitor.service")] : names) + quorum
+    role == .master ? [.unit("dcos-exhibitor.service")] + quorum : []
   }
+  /// `bootstrap` of a unit that reads the cluster's ID from ZooKeeper, which an agent finds by name.
+  private var clusterID: [Need] { role == .master ? bootstrap : names + quorum }
 
   // MARK: kinds of unit
 
@@ -111,24 +113,29 @@ private struct Table {
   private var everyNode: [DCOSUnit] {
     let side = role == .master ? "master" : "agent"
     let resolvConf = ["service", "timer"].map { Need.unit("dcos-gen-resolvconf.\($0)") }
+    // An agent's dcos-net reaches ZooKeeper by the addresses in `master_list`.
+    let zooKeeper = role == .master ? bootstrap : version.netReadsClusterID ? quorum : []
     var units = [
-      // An agent's dcos-net reaches ZooKeeper by the addresses in `master_list`.
-      service("net", needs: clock + (role == .master ? bootstrap : quorum), uses: resolvConf),
+      service("net", needs: clock + zooKeeper, uses: resolvConf),
       service("net-watchdog"), service("pkgpanda-api"),
     ]
     units += timed("gen-resolvconf") + timed("checks-poststart") + timed("logrotate-\(side)")
-    units += listening("diagnostics", needs: bootstrap) + listening("log-\(side)")
+    // A master's dcos-diagnostics is asked on its TCP port, which starts nothing.
+    let diagnostics = service(
+      "diagnostics", role == .master ? .always : .onConnection, needs: bootstrap)
+    units += [diagnostics, socket("diagnostics")] + listening("log-\(side)")
     if version.hasTelegraf {
-      units += listening("checks-api", needs: names + (version.hasBouncer ? bootstrap : []))
-      let needs = (version.telegrafAwaitsLeader ? leaderName : []) + bootstrap
+      let pings = version >= DCOSVersion(1, 12, 4) ? names : []
+      units += listening("checks-api", needs: pings + (version.hasBouncer ? bootstrap : []))
+      let needs = (version.telegrafAwaitsLeader ? leaderName : []) + clusterID
       units += [service("telegraf", needs: needs), socket("telegraf")]
     } else {
-      units += [service("metrics-\(side)", needs: bootstrap), socket("metrics-\(side)")]
+      units += [service("metrics-\(side)", needs: clusterID), socket("metrics-\(side)")]
     }
     if version.hasFluentBit { units.append(service("fluent-bit", needs: bootstrap)) }
     if version.hasCalico {
       units += [
-        service("calico-bird"), service("calico-confd"), service("calico-felix", needs: bootstrap),
+        service("calico-bird"), service("calico-confd"), service("calico-felix", needs: clusterID),
       ]
     }
     return units
@@ -173,7 +180,7 @@ private struct Table {
     let telegraf = version.agentAwaitsTelegraf ? [Need.unit("dcos-telegraf.service")] : []
     var units = [
       service(
-        mesos, needs: bootstrap + telegraf + [.host(.docker)],
+        mesos, needs: names + telegraf + [.host(.docker)],
         uses: names + quorum + leader + [.host(.docker)],
         silently: version.agentAwaitsTelegraf),
       service("adminrouter-agent", needs: leaderName), service("rexray"),
@@ -181,7 +188,7 @@ private struct Table {
     units += timed("docker-gc", needs: [.host(.docker)])
     if version.hasCalico {
       units += [
-        service("calico-libnetwork-plugin", needs: bootstrap + [.host(.docker)]), socket(mesos),
+        service("calico-libnetwork-plugin", needs: clusterID + [.host(.docker)]), socket(mesos),
       ]
     }
     return units
@@ -190,7 +197,10 @@ private struct Table {
 
 extension DCOSVersion {
   fileprivate var exhibitorChecksTime: Bool { self >= DCOSVersion(1, 12, 0) }
-  fileprivate var agentAwaitsTelegraf: Bool { self >= DCOSVersion(2, 1, 1) }
+  fileprivate var netReadsClusterID: Bool {
+    self >= DCOSVersion(1, 12, 2) || (major, minor) == (1, 11) && patch >= 9
+  }
+  fileprivate var agentAwaitsTelegraf: Bool { self >= DCOSVersion(2, 1, 2) }
   fileprivate var telegrafAwaitsLeader: Bool {
     agentAwaitsTelegraf || (major, minor) == (2, 0) && patch >= 6
   }

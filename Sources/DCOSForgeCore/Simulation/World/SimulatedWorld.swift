@@ -134,6 +134,8 @@ package struct SimulatedWorld: Sendable {
   package internal(set) var ensemble = SimulatedEnsemble()
   /// This contains the faults that have not been triggered yet, and the faults that persist.
   package internal(set) var faults: [Fault]
+  /// Whether any node may have ``SimulatedNode/outages``, which spares most runs the search.
+  var hasUnitOutages = false
   /// The clocks of all nodes are ahead of the workstation's clock by this many milliseconds.
   package var clockOffset: Int64 = 0
 

@@ -52,6 +52,32 @@ import Testing
     #expect(found.first?.seen.hasPrefix("degraded: marathon on lxzk02") == true)
   }
 
+  @Test(arguments: [(UnitOutage.Kind.failed, ExitStatus.success), (.broken, .timeout)])
+  func aWaitForHealthRunsAFailedTimerServiceAgain(kind: UnitOutage.Kind, status: ExitStatus) throws
+  {
+    let bench = try Bench.installed()
+    bench.cluster.takeDown("dcos-logrotate-master.service", on: Samples.name("lxzk01"), as: kind)
+    bench.changeDomain("lxb001") { $0.isLinkDown = true }
+    #expect(try bench.up().status == status)
+  }
+
+  @Test func repairRevivesTheNetworksDnsmasqWithoutTouchingAVM() throws {
+    let bench = try Bench.installed()
+    bench.cluster.plant(.dnsmasqDies)
+    #expect(try problems(bench).map(\.resolution) == [.restartDNS])
+    let report = try repair(bench)
+    #expect(report.status == .success && report.plan.steps.map(\.id.kind) == [.network, .health])
+  }
+
+  @Test(arguments: ["docker.service", "dcos-mesos-slave.service", "dcos-rexray.service"])
+  func repairLeavesAStoppedServiceToWhoeverStoppedIt(_ unit: String) throws {
+    let bench = try Bench.installed()
+    bench.cluster.takeDown(unit, on: Samples.name("lxb001"), as: .stopped)
+    let found = try problems(bench)
+    #expect(found.map(\.resolution) == [.byHand])
+    #expect(found.first?.next.first == .run("exec --node lxb001 -- systemctl start \(unit)"))
+  }
+
   @Test func repairFixesAPausedVMADownedLinkAndAWrongClock() throws {
     let bench = try Bench.installed()
     bench.changeDomain("lxzk02") { $0.state = .paused }

@@ -151,6 +151,7 @@ struct RandomOperator {
     try checkMastersWentTogether(command, from: generations)
     try checkWaits(last)
     try checkStatus()
+    try checkDrainsAreReported()
     if mustStayHealthy, last.changes > 0 {
       try wait()
       if case let health = try status(), !health.isHealthy {
@@ -252,12 +253,25 @@ struct RandomOperator {
     }
   }
 
+  private func checkDrainsAreReported() throws {
+    let ensemble = cluster.state.ensemble
+    let drained = wanted.spec.nodes.filter {
+      ensemble.drained.contains($0.address) && ensemble.registered.contains($0.address)
+    }
+    guard !drained.isEmpty, case let health = try status(), health.isHealthy else { return }
+    let wipes = health.unfinishedWipes.filter { !$0.observed.hasPrefix("it is reinstalled") }
+    let told = (wipes + health.notes.filter { $0.observed.contains("drained") }).map(\.subject)
+    if let agent = drained.first(where: { !told.contains("\($0.name)") }) {
+      throw Violation("status hides a drained agent", "\(agent.name)")
+    }
+  }
+
   // MARK: advice
 
   private mutating func takeAdvice(_ index: Int, _ interruption: Scenario.Interruption?) throws {
     try wait()
     let health = try status()
-    var remedies = printed + (health.unfinishedWipes + health.keptVolumes).flatMap(\.next)
+    var remedies = printed + (health.unfinishedWipes + health.notes).flatMap(\.next)
     if remedies.isEmpty, !health.isHealthy { remedies = try driver.diagnose(wanted).next }
     // The operator knows that disks which are only out of sight are not lost for good.
     if open.contains(where: \.incident.kind.hidesDisks) {

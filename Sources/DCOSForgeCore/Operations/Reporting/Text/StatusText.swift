@@ -55,7 +55,7 @@ package struct StatusText: Sendable {
   }
 
   private var wipeLines: [String] {
-    SharedFailure.all(health.unfinishedWipes + health.keptVolumes, in: spec).flatMap { wipe in
+    SharedFailure.all(health.unfinishedWipes + health.notes, in: spec).flatMap { wipe in
       ["note: \(wipe.headline)"] + wipe.detailLines.map { "  " + $0 }
     }
   }

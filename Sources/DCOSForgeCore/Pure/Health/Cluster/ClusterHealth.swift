@@ -64,8 +64,9 @@ package struct ClusterHealth: Hashable, Sendable {
   /// Contains one error for each node with an unfinished wipe, which describes the remaining work
   /// and how to continue.
   package var unfinishedWipes: [ForgeError] = []
-  /// One note for each retired or replaced agent whose persistent volumes lie on a kept disk.
-  package var keptVolumes: [ForgeError] = []
+  /// One note for each agent whose persistent volumes lie on a kept disk, or that a run has left
+  /// drained.
+  package var notes: [ForgeError] = []
 }
 
 extension ClusterHealth {

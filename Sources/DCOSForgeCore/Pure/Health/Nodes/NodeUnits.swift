@@ -71,9 +71,14 @@ package struct NodeUnits: Hashable, Sendable {
   private func condition(of unit: DCOSUnit, _ state: UnitState) -> UnitCondition? {
     guard state.load == "loaded" else { return .unloadable }
     if state.sub == "auto-restart" { return .failing }
-    if unit.duty == .onSchedule { return state.active == "failed" ? .failed : nil }
+    // DC/OS's own checks fail for an inactive unit whose last process did not exit with 0.
+    let hasEndedBadly =
+      state.active == "failed" || state.active == "inactive" && (state.mainStatus ?? 0) != 0
+    if unit.duty == .onSchedule { return hasEndedBadly ? .failed : nil }
     guard ["inactive", "failed"].contains(state.active) else { return .starting }
-    if unit.duty == .onConnection, sibling(of: unit.name, ".socket")?.active == "active" {
+    if unit.duty == .onConnection, !hasEndedBadly,
+      sibling(of: unit.name, ".socket")?.active == "active"
+    {
       return nil
     }
     // DC/OS restarts its services without a limit, so one that is "failed" was stopped: a JVM then

@@ -154,10 +154,6 @@ extension SimulatedWorld {
     if stops {
       node.isFenced = true
       node.stopDCOS()
-      // Its timer may fire at any moment, and from 2.2 on nothing else starts it again.
-      if DCOSVersion(release(of: node)).map({ $0 >= DCOSVersion(2, 2, 0) }) == true {
-        node.outages["dcos-cockroachdb-config-change.service"] = .init(kind: .failed, since: now)
-      }
       if !request.rebuilds {
         journal.append(
           .init(
@@ -167,6 +163,10 @@ extension SimulatedWorld {
     machines[disk] = node
     change(.changed(node.name, "restore \(part.rawValue)"))
     if stops { membershipChanged() }
+    // Its timer may fire at any moment, and from 2.2 on nothing else starts it again.
+    if stops, DCOSVersion(release(of: node)).map({ $0 >= DCOSVersion(2, 2, 0) }) == true {
+      setOutage(.failed, of: "dcos-cockroachdb-config-change.service", on: disk)
+    }
     if part == .resume, node.installedRole != nil {
       machines[disk]?.dcosStarted = node.dcosStarted ?? now
       startExhibitor(disk)

@@ -25,8 +25,6 @@ package struct UnitOutage: Hashable, Sendable {
 extension SimulatedWorld {
   private static let docker = "docker.service"
 
-  var hasUnitOutages: Bool { machines.values.contains { !$0.outages.isEmpty } }
-
   private func units(of node: SimulatedNode) -> [DCOSUnit] {
     DCOSUnit.list(for: node.installedRole ?? .bootstrap, DCOSVersion(release(of: node)) ?? .default)
   }
@@ -120,6 +118,7 @@ extension SimulatedWorld {
 
   mutating func setOutage(_ kind: UnitOutage.Kind?, of unit: String, on disk: String) {
     machines[disk]?.outages[unit] = kind.map { UnitOutage(kind: $0, since: now) }
+    hasUnitOutages = machines.values.contains { !$0.outages.isEmpty }
     guard unit == "dcos-exhibitor.service" else { return }
     if kind == nil {
       startExhibitor(disk)

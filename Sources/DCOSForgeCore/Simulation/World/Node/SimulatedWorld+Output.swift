@@ -140,7 +140,9 @@ extension SimulatedWorld {
     let awaitsDocker = now < node.dockerStarted
     let awaitsNginx = now < node.dockerStarted.advanced(by: .seconds(5))
     let reports = Prerequisites.items(for: request.preparation).map { item in
-      let isSatisfied = node.isSatisfied(item) && !(awaitsDocker && item == "docker:service")
+      let isSatisfied =
+        node.isSatisfied(item)
+        && !((awaitsDocker || node.outages["docker.service"] != nil) && item == "docker:service")
       return PrerequisiteRecord(
         item: item, state: isSatisfied ? .satisfied : .missing, detail: "simulated")
     }

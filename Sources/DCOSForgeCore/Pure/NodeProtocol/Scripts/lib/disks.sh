@@ -44,6 +44,7 @@ add_mount() {
 # look_at_disks: first the data disks that are not mounted, and the paths that cannot be used.
 look_at_disks() {
   local path line mounts=() missing=() found table=''
+  local -A tested=()
   { read -ra mounts <"$state_folder/mounts" && IFS= read -r -d '' table </proc/mounts; } 2>/dev/null
   for path in ${mounts[@]+"${mounts[@]}"}; do
     if [[ $table != *" $path "* ]]; then
@@ -54,7 +55,8 @@ look_at_disks() {
   done
   find_mounts
   for path in "${paths[@]}" "${found[@]}"; do
-    [[ ! -e $path || -w $path ]] || printf 'read-only %s\n' "$path"
+    [[ ! -e $path || -w $path || -n ${tested[$path]-} ]] || printf 'read-only %s\n' "$path"
+    tested[$path]=1
   done
   # After an I/O error XFS shuts down: its paths seem not to exist, but `stat -f` still answers.
   for path in "${paths[@]}" "${found[@]}" /dcos/volume*; do

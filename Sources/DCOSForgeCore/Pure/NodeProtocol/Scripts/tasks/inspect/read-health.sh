@@ -234,7 +234,7 @@ print_name_servers() {
   done
 }
 
-make_work_folder /run
+make_work_folder
 wall_time
 began=$REPLY
 up_time
