@@ -21,6 +21,17 @@ import Testing
     return spec
   }
 
+  @Test(arguments: [(true, "Mesos's replicated log"), (false, "the ZooKeeper ensemble")])
+  func quorumAtRiskIsMesossWhileAllZooKeepersServe(zooKeeperServes: Bool, store: String) {
+    var sample = HealthSample()
+    sample.change("lxzk03") {
+      $0.units["dcos-mesos-master.service"]?.active = "inactive"
+      if !zooKeeperServes { $0.zooKeeper = .notServing }
+    }
+    let reason = sample.health.singlePointOfFailure(of: Samples.spec) ?? ""
+    #expect(reason.hasPrefix("losing lxzk01 would leave \(store) without a majority (lxzk03: "))
+  }
+
   /// Returns the quorum guard's refusal to wipe the masters at the indices `going` and the nodes
   /// `others`, or nil if it allows that.
   ///

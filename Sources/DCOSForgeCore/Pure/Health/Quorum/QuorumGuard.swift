@@ -31,6 +31,8 @@ package struct QuorumGuard: Sendable {
   ///
   /// A master without an entry is judged only by its ZooKeeper status.
   private let replicas: [NodeName: Replicas]
+  /// The masters that count as not serving only because of Mesos, while their ZooKeeper serves.
+  private var lackingOnlyMesos: Set<NodeName> = []
 
   /// Creates a guard that decides which masters may be taken down, from each master's ZooKeeper
   /// status in `standings`.
@@ -59,6 +61,11 @@ package struct QuorumGuard: Sendable {
         ?? (node.leadsZooKeeper ? .leads : .follows)
     }
     self.init(masters, standings, replicas: health.replicas)
+    lackingOnlyMesos = Set(
+      health.nodes.filter {
+        $0.problem(in: [.mesosMaster]) != nil && $0.problem(in: [.exhibitor]) == nil
+          && $0.replicas?.problems[.zooKeeper] == nil
+      }.map(\.node))
   }
 
   /// Returns true if the ensemble may have a quorum.
@@ -231,8 +238,10 @@ package struct QuorumGuard: Sendable {
       }
       let names = going.map(\.description).joined(separator: ", ")
       let count = "\(serving) of \(masters.count) masters are verified as serving without \(names)"
+      let keepsZooKeeper = serving + lackingOnlyMesos.subtracting(going).count >= majority
+      let atRisk = store == .zooKeeper && keepsZooKeeper ? .mesosLog : store
       return refused(
-        "this would leave \(store.rawValue) without a majority", spec,
+        "this would leave \(atRisk.rawValue) without a majority", spec,
         seen: (["\(count); \(majority) are required"] + unverifiedMasters + blockedPaths).joined(
           separator: "\n"),
         next: unverifiedMasters.isEmpty
