@@ -34,6 +34,14 @@ import Testing
     var text: String
   }
 
+  @Test(arguments: [
+    ("\u{1B}[33m====> EXECUTING CONFIGURATION\u{1B}[0m\n", "====> EXECUTING CONFIGURATION"),
+    ("one\r\n\u{1B}[1;31mtwo\r\n\u{1B}[0m", "two"), ("10%\r20%\r", "20%"), ("\u{1B}[0m\n", nil),
+  ])
+  func progressLineIsTheLastLineWithoutColorCodes(output: String, line: String?) {
+    #expect(ReportText.lastLine(of: Array(output.utf8)) == line)
+  }
+
   // MARK: Inserting control characters
 
   /// Returns the positions at which to insert control characters.

@@ -80,10 +80,9 @@ struct StepContext: Sendable {
   ) async throws(ForgeError) -> CommandResult {
     try await gate.incur(task.losses(on: node.name)) { () async throws(ForgeError) in
       try await connections.run(task, on: node, timeout: timeout) { chunk in
-        guard case .standardError(let bytes) = chunk,
-          let line = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).last
+        guard case .standardError(let bytes) = chunk, let line = ReportText.lastLine(of: bytes)
         else { return }
-        progress(Redaction().text(String(line)))
+        progress(Redaction().text(line))
       }
     }
   }

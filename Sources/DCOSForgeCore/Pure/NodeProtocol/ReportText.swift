@@ -49,6 +49,12 @@ package enum ReportText {
       .joined(separator: "\n")
   }
 
+  /// Returns the last line that has text, without escape sequences; a carriage return ends a line.
+  package static func lastLine(of output: [UInt8]) -> String? {
+    String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline).reversed().lazy
+      .map { plain(String($0)) }.first { !$0.isEmpty }
+  }
+
   /// Joins the last lines of an error into one line, for use in a table or list.
   static func oneLine(_ text: String) -> String {
     lines(tail(text, lines: 3)).joined(separator: "; ")
