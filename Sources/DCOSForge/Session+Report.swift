@@ -13,7 +13,7 @@ extension Session {
   ///
   /// Returns nil if no estimate is available.
   func estimate(_ plan: Plan) -> RunEstimate? {
-    try? stateDirectory.history().estimate(plan, plan.parallel ?? spec.parallel)
+    try? stateDirectory.history().estimate(plan, of: spec)
   }
 
   /// Diagnoses the cluster, writes the HTML report, and returns the report's path.

@@ -24,7 +24,7 @@ import Testing
   @Test func atLeast80PercentOfRunsFinishWithinTheEstimatedRange() throws {
     let past = try (1...5).map { try up($0) }
     let estimate = try #require(
-      RunEstimate(past[0].plan, Samples.spec.parallel, from: past.map(\.records)))
+      RunEstimate(past[0].plan, of: Samples.spec, from: past.map(\.records)))
     let times = try (101...(100 + Self.count)).map { try up($0).elapsed }
     let hits = times.count { estimate.range.contains($0) }
     #expect(hits * 100 >= times.count * 80, "\(hits) of \(times.count) in \(estimate)")
@@ -38,18 +38,42 @@ import Testing
     let bench = Bench(seed: 1)
     let first = try bench.up()
     let wipe = try bench.wipe(["lxb001"], rejoins: true)
-    let estimate = try #require(RunEstimate(wipe.plan, bench.spec.parallel, from: [first.records]))
+    let estimate = try #require(RunEstimate(wipe.plan, of: bench.spec, from: [first.records]))
     let ratio = estimate.likely / (wipe.records.map(\.ended).max() ?? .zero)
     #expect((1 / 1.5...1.5).contains(ratio), "\(ratio)")
+  }
+
+  /// Returns the records of a run on a fast host, in which each step took a third of its typical
+  /// time, and `quorum` 4 s because the installation had waited for ZooKeeper.
+  private func quick(_ report: RunReport) -> [StepRecord] {
+    report.plan.steps.map {
+      let time = $0.id.kind == .quorum ? .seconds(4) : $0.id.kind.row.typicalDuration / 3
+      return StepRecord(step: $0, outcome: .changed(""), started: .zero, ended: time)
+    }
+  }
+
+  /// The times were measured with DC/OS 2.2.1 and 1.11.2.
+  @Test(arguments: [(PowerAction.start, 163), (.restart, 486)])
+  func bootOfMastersIsNotEstimatedFromTheirInstallationOrFromAgents(
+    _ action: PowerAction, _ measured: Int
+  ) throws {
+    let bench = Bench(seed: 1)
+    let past = [try bench.up(), try bench.power(.restart, ["lxb001"])].map(quick)
+    if action == .start { _ = try bench.power(.stop) }
+    let run = try bench.power(action, action == .start ? [] : ["lxzk01", "lxzk02", "lxzk03"])
+    let first = try #require(RunEstimate(run.plan, of: bench.spec, from: past))
+    #expect(first.range.contains(.seconds(measured)), "\(first.text)")
+    let second = try #require(RunEstimate(run.plan, of: bench.spec, from: past + [quick(run)]))
+    #expect(second.likely < first.likely / 2, "\(second.text)")
   }
 
   @Test func estimateOmitsThePreviousRunsDurationIfThatRunHadDifferentSteps() throws {
     let report = try up(1)
     let agents = report.records.filter { $0.step.id.kind == .installAgent }
-    let estimate = try #require(RunEstimate(report.plan, Samples.spec.parallel, from: [agents]))
+    let estimate = try #require(RunEstimate(report.plan, of: Samples.spec, from: [agents]))
     #expect(estimate.last == nil)
     #expect((1 / 1.5...1.5).contains(estimate.likely / report.elapsed))
-    #expect(RunEstimate(Plan(steps: []), Samples.spec.parallel, from: [report.records]) == nil)
+    #expect(RunEstimate(Plan(steps: []), of: Samples.spec, from: [report.records]) == nil)
   }
 
   /// The step times come from the journal file of earlier runs, which may contain any value.
@@ -60,7 +84,7 @@ import Testing
       let records = report.records.map {
         StepRecord(step: $0.step, outcome: .changed(""), started: started, ended: ended)
       }
-      let estimate = RunEstimate(report.plan, Samples.spec.parallel, from: [records])
+      let estimate = RunEstimate(report.plan, of: Samples.spec, from: [records])
       #expect(estimate?.text.hasPrefix("Takes about") == true)
     }
   }
@@ -74,7 +98,7 @@ import Testing
     let step = PlannedStep(StepID(kind, Samples.name("lxb001")), reason: "", limit: .seconds(9))
     let record = StepRecord(
       step: step, outcome: .changed(""), started: .zero, ended: .seconds(60 * minutes))
-    let estimate = RunEstimate(Plan(steps: [step]), Samples.spec.parallel, from: [[record]])
+    let estimate = RunEstimate(Plan(steps: [step]), of: Samples.spec, from: [[record]])
     #expect(estimate?.text == words)
   }
 
@@ -82,10 +106,10 @@ import Testing
     let report = try up(71)
     var plan = report.plan
     let elapsed = report.elapsed
-    let estimate = try #require(RunEstimate(plan, Samples.spec.parallel, from: []))
+    let estimate = try #require(RunEstimate(plan, of: Samples.spec, from: []))
     #expect(estimate.text.hasSuffix("(simulated estimate; no earlier runs)."))
     #expect(estimate.range.lowerBound / 2 < elapsed && elapsed < estimate.range.upperBound * 2)
     plan.isEmulated = true
-    #expect(RunEstimate(plan, Samples.spec.parallel, from: []) == nil)
+    #expect(RunEstimate(plan, of: Samples.spec, from: []) == nil)
   }
 }

@@ -67,9 +67,9 @@ extension RunHistory {
   /// Estimates the plan's duration from recent runs.
   ///
   /// Returns nil if they do not allow an estimate.
-  package func estimate(_ plan: Plan, _ limits: ParallelSpec) -> RunEstimate? {
+  package func estimate(_ plan: Plan, of spec: ClusterSpec) -> RunEstimate? {
     let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.estimateRunCount)
-    return RunEstimate(plan, limits, from: past.map(\.records))
+    return RunEstimate(plan, of: spec, from: past.map(\.records))
   }
 }
 

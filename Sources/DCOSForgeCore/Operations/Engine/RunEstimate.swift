@@ -15,23 +15,53 @@ package struct RunEstimate: Hashable, Sendable {
   /// default duration.
   private let usesDefaultDurations: Bool
 
-  /// Identifies a group of steps that take about the same time.
-  private struct StepGroup: Hashable {
-    let kind: StepKind
-    /// This is true for a `quorum` or `health` step in a run that starts no masters.
-    ///
-    /// Such a step passes at once, whereas it takes most of a run's time if it has to wait for
-    /// masters to start.
-    let isOnlyVerified: Bool
+  /// What a step waits for on the masters, which takes most of its time.
+  private enum MasterWait: Hashable {
+    case nothing
+    /// The end of an installation or upgrade, whose own step may have waited for ZooKeeper.
+    case installation
+    /// A restart of their services, as in a restore.
+    case services
+    case boot
 
-    init(_ step: PlannedStep, startsMasters: Bool) {
-      kind = step.id.kind
-      isOnlyVerified = [.quorum, .health].contains(kind) && !startsMasters
+    /// Creates the wait of a run's `quorum` and `health` steps.
+    init(of steps: [PlannedStep], masters: Set<NodeName>) {
+      let waits = steps.first { $0.id.kind == .quorum }?.waits ?? []
+      let kinds = Set(waits.filter { $0.node.map(masters.contains) ?? true }.map(\.kind))
+      if !kinds.isDisjoint(with: [.installMaster, .upgradeMasters]) {
+        self = .installation
+      } else if kinds.contains(.reachable) {
+        self = .boot
+      } else {
+        self = kinds.isEmpty ? .nothing : .services
+      }
     }
   }
 
-  private static func startsMasters(_ steps: [PlannedStep]) -> Bool {
-    steps.contains { $0.id.kind == .quorum && !$0.waits.isEmpty }
+  /// Identifies a group of steps that take about the same time.
+  private struct StepGroup: Hashable {
+    let kind: StepKind
+    let wait: MasterWait
+
+    init(_ step: PlannedStep, in run: MasterWait, masters: Set<NodeName>) {
+      kind = step.id.kind
+      wait =
+        switch kind {
+        case .quorum, .health: run
+        case .restart where step.id.node.map(masters.contains) == true: .boot
+        default: .nothing
+        }
+    }
+
+    /// Whether the duration depends on DC/OS's timers more than on the host's speed.
+    var followsTimers: Bool { kind == .quorum || kind == .restart && wait == .boot }
+
+    /// Returns the duration to assume if no past run had such a step.
+    func usualDuration(pace: Double) -> Duration {
+      let isOnlyVerified = [.quorum, .health].contains(kind) && wait == .nothing
+      let usual = (isOnlyVerified ? usualVerification : kind.row.typicalDuration) * pace
+      return followsTimers && wait == .boot ? max(usual, masterBoot) : usual
+    }
   }
 
   private typealias Times = [StepGroup: [Duration]]
@@ -47,6 +77,10 @@ package struct RunEstimate: Hashable, Sendable {
   /// The value is calibrated so that the range holds 80% of a simulated cluster's runs.
   private static let speedSpreadPercent = 24
   private static let usualVerification = Duration.seconds(10)
+  /// The time in which a master is back after a boot, even on a fast host.
+  ///
+  /// DC/OS 1.11.2 and 2.2.1 took 82 to 163 s, of which Exhibitor's polls are 60 s.
+  private static let masterBoot = Duration.seconds(150)
   /// Recorded durations are capped at this value.
   private static let maximumStepDuration = Duration.seconds(7 * 24 * 3600)
 
@@ -56,30 +90,29 @@ package struct RunEstimate: Hashable, Sendable {
   /// A kind of step that no past run had gets its default duration, scaled by the speed of the past
   /// runs. Returns nil if the plan changes nothing. Also returns nil for the first run on emulated
   /// VMs, whose speed depends on the hypervisor's hardware.
-  package init?(_ plan: Plan, _ limits: ParallelSpec, from past: [[StepRecord]]) {
-    let runs = past.map(Self.times).filter { !$0.isEmpty }
+  package init?(_ plan: Plan, of spec: ClusterSpec, from past: [[StepRecord]]) {
+    let masters = Set(spec.nodes(.master).map(\.name))
+    let runs = past.map { Self.times($0, masters) }.filter { !$0.isEmpty }
     let all = runs.reduce(into: Times()) { $0.merge($1, uniquingKeysWith: +) }
     guard plan.hasChanges, !runs.isEmpty || !plan.isEmulated else { return nil }
-    let startsMasters = Self.startsMasters(plan.steps)
-    let counts = Dictionary(grouping: plan.steps) { StepGroup($0, startsMasters: startsMasters) }
+    let wait = MasterWait(of: plan.steps, masters: masters)
+    let counts = Dictionary(grouping: plan.steps) { StepGroup($0, in: wait, masters: masters) }
       .mapValues(\.count)
-    let same = past.last { Self.times($0).mapValues(\.count) == counts }
+    let same = past.last { Self.times($0, masters).mapValues(\.count) == counts }
     last = same?.map { min(max($0.ended, .zero), Self.maximumStepDuration) }.max()
     usesDefaultDurations = runs.isEmpty
     let pace = Self.pace(of: all)
     var generator = SeededGenerator(seed: 1)
     let count = min(Self.maximumSimulations, max(5, Self.steps / plan.steps.count))
-    let beginning = Scheduler(plan: plan, limits: limits)
+    let beginning = Scheduler(plan: plan, limits: plan.parallel ?? spec.parallel)
     let lengths = (0..<count).map { draw in
       // The estimate's simulations cycle through the past runs and use evenly spaced speed
       // factors, because random sampling would add noise to the estimated range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
       let speed = 100 - Self.speedSpreadPercent + (2 * draw + 1) * Self.speedSpreadPercent / count
       return Self.length(of: plan, from: beginning) { step in
-        let work = StepGroup(step, startsMasters: startsMasters)
-        let usual =
-          (work.isOnlyVerified ? Self.usualVerification : work.kind.row.typicalDuration) * pace
-        let times = run[work] ?? all[work] ?? [usual]
+        let work = StepGroup(step, in: wait, masters: masters)
+        let times = run[work] ?? all[work] ?? [work.usualDuration(pace: pace)]
         return times[generator.index(below: times.count)] * speed / 100
       }
     }.sorted()
@@ -87,28 +120,25 @@ package struct RunEstimate: Hashable, Sendable {
     range = lengths[(count - 1) / 10]...lengths[count * 9 / 10]
   }
 
-  private static func times(_ records: [StepRecord]) -> Times {
-    let startsMasters = startsMasters(records.map(\.step))
+  private static func times(_ records: [StepRecord], _ masters: Set<NodeName>) -> Times {
+    let wait = MasterWait(of: records.map(\.step), masters: masters)
     return records.reduce(into: Times()) { times, record in
       switch record.outcome {
       case .changed, .unchanged:
         // The duration is clamped, because it comes from the journal of past runs, which may
         // contain any number.
         let time = min(max(record.ended - record.started, .zero), maximumStepDuration)
-        times[StepGroup(record.step, startsMasters: startsMasters), default: []].append(time)
+        times[StepGroup(record.step, in: wait, masters: masters), default: []].append(time)
       case .failed, .skipped, .stopped: break
       }
     }
   }
 
   /// Returns the ratio of the recorded step durations to the default durations.
-  ///
-  /// The `quorum` step is excluded, because its duration depends on timers and not on the host's
-  /// speed.
   private static func pace(of times: Times) -> Double {
     var recorded = Duration.zero
     var usual = Duration.zero
-    for (work, durations) in times where work.kind != .quorum {
+    for (work, durations) in times where !work.followsTimers {
       recorded = durations.reduce(recorded, +)
       usual += work.kind.row.typicalDuration * durations.count
     }
