@@ -219,8 +219,7 @@ private struct AgentTrial {
   init(_ node: NodeSpec, id: String, _ list: AgentsReport) {
     let listed = list.agents(at: node.address)
     let agent = listed.first(where: \.isActive) ?? listed.first
-    var reason: String?
-    if agent?.isFull == true { reason = "the agent is full" }
+    var reason = agent?.shortage
     if agent?.isActive != true { reason = "the agent is not active in Mesos" }
     if agent?.isDeactivated == true { reason = "the agent is drained or deactivated" }
     self.id = id

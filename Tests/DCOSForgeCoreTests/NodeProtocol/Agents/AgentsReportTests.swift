@@ -48,6 +48,61 @@ import Testing
     #expect(listing.agents == [] && listing.awaited == ["10.1.1.13"])
   }
 
+  private struct Share {
+    var name: String
+    var role: String
+    var reserved: Double
+    var used = 0.0
+    var reservation = #""type":"DYNAMIC""#
+
+    func json(_ amount: Double) -> String {
+      #"{"name":"\#(name)","scalar":{"value":\#(amount)},"#
+        + #""reservations":[{"role":"\#(role)",\#(reservation)}]}"#
+    }
+  }
+
+  /// Returns why the trial does not fit on an agent with 2 CPUs, 1024 MiB and these reservations.
+  private func shortage(_ shares: Share...) throws -> String? {
+    func used(_ name: String) -> Double {
+      shares.filter { $0.name == name }.map(\.used).reduce(0, +)
+    }
+    let reserved = shares.map { #""\#($0.role)":[\#($0.json($0.reserved))]"# }
+    let text = """
+      {"slaves":[{"id":"S0","hostname":"10.1.1.13","active":true,
+      "resources":{"cpus":2,"mem":1024,"disk":500},
+      "used_resources":{"cpus":\(used("cpus")),"mem":\(used("mem"))},
+      "used_resources_full":[\(shares.map { $0.json($0.used) }.joined(separator: ","))],
+      "reserved_resources_full":{\(reserved.joined(separator: ","))}}]}
+      """
+    return try #require(try read(at: leader, slaves: answer(from: leader, text)).agents?.first)
+      .shortage
+  }
+
+  @Test func trialDoesNotFitWhereFreeCPUsOrMemoryAreReservedForOthers() throws {
+    let cpus = "the agent's free CPUs are reserved for the role"
+    #expect(try shortage(Share(name: "cpus", role: "db", reserved: 2, used: 1)) == "\(cpus) db")
+    #expect(
+      try shortage(Share(name: "cpus", role: "db", reserved: 2, used: 2)) == "the agent is full")
+    #expect(
+      try shortage(
+        Share(name: "cpus", role: "b", reserved: 1), Share(name: "cpus", role: "a", reserved: 0.5),
+        Share(name: "cpus", role: "busy", reserved: 0.5, used: 0.5)) == "\(cpus)s a, b")
+    #expect(
+      try shortage(Share(name: "mem", role: "db", reserved: 993, reservation: #""type":"STATIC""#))
+        == "the agent's free memory is reserved for the role db")
+    let stateful = #""labels":{"labels":[{"key":"marathon_task_id","value":"db.1"}]}"#
+    #expect(
+      try shortage(Share(name: "cpus", role: "slave_public", reserved: 2, reservation: stateful))
+        == "\(cpus) slave_public")
+  }
+
+  @Test func trialFitsBesideReservationsAndOnPublicAgents() throws {
+    #expect(try shortage(Share(name: "cpus", role: "db", reserved: 1.99, used: 1.5)) == nil)
+    #expect(try shortage(Share(name: "mem", role: "db", reserved: 992)) == nil)
+    #expect(try shortage(Share(name: "disk", role: "db", reserved: 500)) == nil)
+    #expect(try shortage(Share(name: "cpus", role: "slave_public", reserved: 2, used: 1)) == nil)
+  }
+
   @Test func agentListIsAcceptedAfterAFollowerRedirectsToTheLeader() throws {
     let listing = try read(at: follower, slaves: answer(from: leader))
     #expect(listing.source == "10.1.1.50")

@@ -102,6 +102,18 @@ import Testing
     #expect(isQuick == isFull && apps.isEmpty)
   }
 
+  @Test func agentThatIsReservedForAnotherRoleIsReportedAtOnce() throws {
+    let address = agents[0].address
+    bench.cluster.change {
+      $0.marathon.unoffered = [address]
+      $0.marathon.reservedAgents = [address]
+    }
+    let record = try trial(in: bench.up())
+    let reason = "the agent's free CPUs are reserved for the role kafka"
+    #expect(record.outcome.warnings == ["trial task not tested on lxb001: \(reason)"])
+    #expect(record.ended - record.started < .seconds(15))
+  }
+
   @Test(arguments: [401, 403, 503])
   func testTaskLaunchRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
     status: Int

@@ -24,19 +24,26 @@ struct SimulatedMarathon: Sendable {
   /// The next requests to Marathon fail with these HTTP status codes, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []
+  /// The agents whose CPUs are all reserved for the role `kafka`.
+  var reservedAgents: Set<IPv4Address> = []
   /// Mesos silently withholds the offers of these agents, as it does to enforce a quota.
   var unoffered: Set<IPv4Address> = []
   /// This is true if agents have persistent volumes of apps that the masters no longer know since
   /// lost masters were recreated.
   var hasOrphanedVolumes = false
 
-  /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list,
-  /// each followed by a comma.
-  func usage(of agent: IPv4Address) -> String {
+  /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list.
+  ///
+  /// `reserved` is the member that lists the agent's usual reservations.
+  func usage(of agent: IPv4Address, reserved: String) -> String {
+    if reservedAgents.contains(agent) {
+      return #""used_resources":{"cpus":0,"mem":0},"used_resources_full":[],"#
+        + #""reserved_resources_full":{"kafka":[{"name":"cpus","scalar":{"value":2}}]}"#
+    }
     let used = #""used_resources":{"cpus":2,"mem":64},"#
     let volume = #"{"name":"disk","disk":{"persistence":{"id":"db"}}}"#
-    let reserved = #""reserved_resources_full":{"db":[\#(volume)]},"#
-    return (fullAgents.contains(agent) ? used : "") + (hasOrphanedVolumes ? reserved : "")
+    let orphaned = #""reserved_resources_full":{"db":[\#(volume)]}"#
+    return (fullAgents.contains(agent) ? used : "") + (hasOrphanedVolumes ? orphaned : reserved)
   }
 }
 

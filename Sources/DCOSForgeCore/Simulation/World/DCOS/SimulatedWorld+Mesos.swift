@@ -136,8 +136,7 @@ extension SimulatedWorld {
         "active":\(isActive(agent)),"deactivated":\(isDeactivated),\
         \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
         "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\
-        \(marathon.hasOrphanedVolumes ? "" : reserved + ",")\
-        \(marathon.usage(of: agent))"resources":{"cpus":2,"mem":6000}}
+        \(marathon.usage(of: agent, reserved: reserved)),"resources":{"cpus":2,"mem":6000}}
         """
     }
     let names = recovered(among: id == nil ? nil : own).filter(isAskedFor).map {

@@ -36,8 +36,8 @@ package struct AgentsReport: Hashable, Sendable {
     package var volumes: Set<PersistentVolume> = []
     /// This is the agent's `MESOS_HOSTNAME`, or nil if that equals its address.
     package var customHostname: String?
-    /// This is true if the agent has too little free CPU or memory for dcosforge's test task.
-    package var isFull = false
+    /// The reason why the trial's task does not fit on the agent, or nil if it does.
+    package var shortage: String?
     package var cpus: Double
     /// The agent offers this much memory, in MiB.
     package var memory: Double
@@ -111,6 +111,7 @@ package struct AgentsReport: Hashable, Sendable {
         case reregistered = "reregistered_time"
         case drain = "drain_info"
         case used = "used_resources"
+        case usedInFull = "used_resources_full"
         case reserved = "reserved_resources_full"
       }
       var id: String
@@ -126,6 +127,7 @@ package struct AgentsReport: Hashable, Sendable {
       var drain: Drain?
       var resources: MesosResources?
       var used: MesosResources?
+      var usedInFull: [ReservedResource]?
       var capabilities: [String]?
       var reserved: [String: [ReservedResource]]?
 
@@ -204,11 +206,7 @@ package struct AgentsReport: Hashable, Sendable {
       agent.volumes = slave.volumes
       agent.registrationTime = slave.reregistered ?? slave.registered
       if slave.hostname != slave.address { agent.customHostname = slave.hostname }
-      if let cpus = slave.used?.cpus, let memory = slave.used?.memory {
-        // Half a thousandth is added as a tolerance, because Mesos rounds to three decimals.
-        let freeCPUs: Double = agent.cpus - cpus + 0.0005
-        agent.isFull = freeCPUs < TrialRequest.cpus || agent.memory - memory < TrialRequest.memory
-      }
+      agent.shortage = slave.trialShortage
       agent.isDeactivated = slave.deactivated ?? false
       agent.drain = slave.drain?.state.flatMap(DrainState.init)
       agent.canDrain = slave.capabilities?.contains("AGENT_DRAINING") ?? false

@@ -39,13 +39,19 @@ package struct PersistentVolume: Hashable, Sendable {
   }
 }
 
-/// An entry of `reserved_resources_full`.
+/// An entry of `reserved_resources_full` or `used_resources_full`.
 ///
-/// The master reports that field in `/slaves` and an agent in `/state`, but the master's `/state`
+/// The master reports the former in `/slaves` and an agent in `/state`, but the master's `/state`
 /// lacks it.
 struct ReservedResource: Decodable {
   struct Scalar: Decodable { var value: Double }
-  struct Reservation: Decodable { var type: String? }
+  struct Reservation: Decodable {
+    struct Label: Decodable { var key: String? }
+    struct Labels: Decodable { var labels: [Label]? }
+    var type: String?
+    var role: String?
+    var labels: Labels?
+  }
   struct Disk: Decodable {
     struct Persistence: Decodable { var id: String }
     struct Source: Decodable {}

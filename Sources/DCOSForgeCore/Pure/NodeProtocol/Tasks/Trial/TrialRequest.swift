@@ -34,7 +34,7 @@ package struct TrialRequest: Hashable, Sendable {
     var mem = TrialRequest.memory
     var instances = 1
     var portDefinitions: [Int] = []
-    var acceptedResourceRoles = ["*", "slave_public"]
+    var acceptedResourceRoles = ["*", TrialRequest.role]
     var backoffSeconds = 60
   }
 
@@ -47,6 +47,9 @@ package struct TrialRequest: Hashable, Sendable {
   /// The master deletes a dcosforge run's test apps after this long without a request from that
   /// run.
   package static let inactivityTimeout = Duration.seconds(30)
+  /// The Mesos role of DC/OS's Marathon in every version (`packages/marathon`), for which public
+  /// agents reserve their resources.
+  static let role = "slave_public"
   static let cpus = 0.01
   /// Each test task uses this much memory, in MiB.
   static let memory = 32.0
