@@ -57,6 +57,13 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
+  @Test func generatorsOutputReachesTheJournalAndTheLog() async throws {
+    try sandbox.setStubBehavior(Self.good + "\necho the end >&2")
+    let output = "Generating configuration files...\nthe end\n"
+    #expect(try await run().record.log.hasPrefix(output))
+    #expect(sandbox.node.read("var/stub/journal")?.hasPrefix(output) == true)
+  }
+
   @Test func rebuiltInstallerMayGenerateFilesOnlyIfItReproducesTheExpectedConfigurationID()
     async throws
   {

@@ -109,6 +109,12 @@ import Testing
   private static let retiredMirrorRepository =
     "[base]\nbaseurl=http://mirror.centos.org/centos/7/\n"
 
+  @Test func outputOfUserScriptStaysOutOfTheJournal() async throws {
+    let sandbox = try InstallSandbox()
+    #expect(try await run(Samples.script("echo secret"), in: sandbox).output.hasPrefix("secret"))
+    #expect(sandbox.node.read("var/stub/journal") == "")
+  }
+
   @Test func repositoriesAndCertificatesAreSetUpBeforeUserScriptRuns() async throws {
     let sandbox = try InstallSandbox()
     try sandbox.node.program("usr/local/sbin/update-ca-trust", "")

@@ -5,7 +5,7 @@ import Testing
 /// bash, curl, the detached processes and the HTTP server are real. The following are stubs:
 ///
 /// - `systemd-run` starts a process in its own session, and `systemctl` checks whether it is
-///   running.
+///   running. Its output goes to `/var/stub/journal`.
 /// - A Docker container is an HTTP server in its own mount namespace, with the served directory
 ///   bind-mounted.
 /// - DC/OS's two scripts run `/var/stub/behaviour` and record each run in `/var/stub/runs`.
@@ -115,7 +115,7 @@ struct InstallSandbox {
     done
     echo "systemd-run $unit" >>/var/stub/calls
     alive $unit && { echo "Unit $unit.service already exists." >&2; exit 1; }
-    setsid env -i PATH="$PATH" "$@" </dev/null >/dev/null 2>&1 &
+    setsid env -i PATH="$PATH" "$@" </dev/null >>/var/stub/journal 2>&1 &
     echo "$! $(began $!)" >/var/stub/units/$unit.pid
     echo "Running as unit: $unit.service" >&2
     """

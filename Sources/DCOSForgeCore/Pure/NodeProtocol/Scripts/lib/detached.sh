@@ -4,16 +4,24 @@
 # .key (what for), .log, and, once it has ended by itself, .status.
 
 # detached_main FUNCTION: the unit's own program; FUNCTION's exit status becomes the result.
+# Its output also goes to the journal, for `dcosforge logs`, unless `is_secret` is set.
 detached_main() {
-  local status=0 tries
-  exec </dev/null >>"$state_folder/$unit.log" 2>&1
+  local status=0 tries copier=''
+  if [[ -n ${is_secret-} ]]; then
+    exec </dev/null >>"$state_folder/$unit.log" 2>&1
+  else
+    # dcos_install.sh restarts journald, which may close the stream; the file must not end there.
+    exec </dev/null > >(trap '' PIPE && exec tee -a "$state_folder/$unit.log") 2>&1
+    copier=$!
+  fi
   export HOME=/root
   "$1" || status=$?
+  exec &>/dev/null
   # Files that are not on the disk yet are empty after a power cut, and systemd takes an empty unit
   # file for a masked one. A dead network file system would hold this for ever.
   sync &
   for ((tries = 0; tries < 600; tries++)); do
-    [[ -n $(jobs -r) ]] || break
+    [[ -n $(jobs -r) ]] || kill -0 "$copier" || break
     sleep 0.1
   done
   printf '%s\n' "$status" >"$state_folder/$unit.status.new"

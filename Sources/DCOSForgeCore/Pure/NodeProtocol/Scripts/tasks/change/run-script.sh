@@ -47,11 +47,13 @@ elif ((!joined)); then
   prepare_yum
   # The script, its environment and its output may hold secrets.
   umask 077
+  # shellcheck disable=SC2034 # read by detached.sh
+  is_secret=1
   { mkdir -p "$folder" && printf '%s' "$script" >"$folder/current" &&
     chmod 700 "$folder/current"; } || die "cannot write to $folder"
   [[ -z $proxy_url ]] ||
     environment+=("http_proxy=$http_proxy" "https_proxy=$https_proxy" "no_proxy=$no_proxy")
-  run_detached "$digest" run_script folder digest environment run_script
+  run_detached "$digest" run_script folder digest environment is_secret run_script
 fi
 status=$REPLY
 [[ -e $folder/$digest.done ]] || state=failed
