@@ -25,6 +25,14 @@ import Testing
     }
   }
 
+  @Test func logsAsksTheBootstrapNodeForItsComponentsWithoutBeingTold() async throws {
+    try await Executable.withUnreachableCluster { tool in
+      let result = try await tool.run("logs", "--state-dir", "s", "--component", "generate")
+      #expect(
+        result.standardError.contains("lxcm02: the state directory"), "\(result.standardError)")
+    }
+  }
+
   @Test func logsListsValidComponentsWhenGivenAnUnknownOne() async throws {
     try await Executable.withUnreachableCluster { tool in
       let result = try await tool.run("logs", "--state-dir", "s", "--component", "nonsense")

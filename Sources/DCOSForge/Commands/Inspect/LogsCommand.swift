@@ -13,8 +13,8 @@ struct LogsCommand: AsyncParsableCommand {
     commandName: "logs",
     abstract: "Show merged logs from nodes, or collect an evidence bundle.",
     discussion: """
-      Reads all masters and agents unless nodes are specified. Lines are sorted by time and \
-      secrets are redacted.
+      Reads all masters and agents unless nodes are specified; the components generate and serve \
+      are on the bootstrap node. Lines are sorted by time and secrets are redacted.
       Exit codes: 5 a node is unreachable; 6 a node's logs could not be read; 7 timed out. Logs \
       from the other nodes are still shown.
       Examples:
@@ -102,7 +102,8 @@ struct LogsCommand: AsyncParsableCommand {
 
   private func chosen(_ session: Session) async throws(ForgeError) -> [NodeSpec] {
     if names.isEmpty, selection.isEmpty {
-      return session.spec.members
+      let needsBootstrap = components.contains { $0 == "generate" || $0 == "serve" }
+      return needsBootstrap ? session.spec.nodes : session.spec.members
     }
     return try await selection.nodes(named: names, of: session)
   }
