@@ -45,11 +45,12 @@ json_whole_file() {
   json_file "$1" "$2"
 }
 
-# make_work_folder [PARENT]: sets `work` to a folder that goes when the script ends.
+# make_work_folder: sets `work` to a folder that goes when the script ends.
 make_work_folder() {
-  work=$(mktemp -d -p "${1:-/tmp}") || die 'cannot create a temporary directory'
+  work=$(mktemp -d) || die 'cannot write to /run or /tmp'
   # A cancelled script gets SIGPIPE, then SIGHUP and SIGTERM, which would end rm.
   trap 'trap "" HUP TERM; rm -rf -- "$work"' EXIT
+  echo >"$work/.room" || die 'cannot write to /run or /tmp'
 }
 
 # fetch NAME SECONDS URL [OPTION]...: asks a URL with curl and keeps what came under $work/NAME.*.

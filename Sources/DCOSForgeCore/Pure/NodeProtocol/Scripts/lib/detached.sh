@@ -77,7 +77,7 @@ run_detached() {
     done
     declare -f detached_main
     printf 'detached_main %q\n' "$function"
-  } >"$state_folder/$unit.run"
+  } >"$state_folder/$unit.run" || die "cannot write to $state_folder"
   systemctl reset-failed "$unit.service" >/dev/null 2>&1
   systemd-run --unit="$unit" --description="dcosforge: ${unit#dcosforge-}" \
     /bin/bash "$state_folder/$unit.run" >&2 || die "could not start the unit $unit"

@@ -10,6 +10,15 @@ export LC_ALL=C LANG=C
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 umask 022
 
+# Temporary files, bash's own too, go to /run, which a full disk leaves alone, unless that is full.
+# They must be small and cannot be run. A here-string larger than a pipe is a file in every bash.
+printf -v REPLY %70000s ''
+for TMPDIR in /run /tmp; do
+  [[ -w $TMPDIR ]] && { true <<<"$REPLY"; } 2>/dev/null && break
+done
+export TMPDIR
+unset REPLY
+
 # What dcosforge itself keeps on a node.
 # shellcheck disable=SC2034 # read by the task files
 state_folder=/var/lib/dcosforge

@@ -3,7 +3,7 @@
 # checksum here: install.sh compares the stage with the verified one. Given: url.
 
 # In memory: dcos_install.sh holds configuration, which must not stay in a layer's free blocks.
-make_work_folder /run
+make_work_folder
 # The space that unpacking needs, as a multiple of the archives' size.
 expansion=4
 

@@ -18,7 +18,7 @@ main() {
   folder=$(mktemp -d "$state_folder/ip-detect.XXXXXX") || die "cannot write to $state_folder"
   # shellcheck disable=SC2064 # the folder of now
   trap "trap '' HUP TERM; rm -rf -- '$folder'" EXIT
-  printf '%s' "$detect_script" >"$folder/ip-detect"
+  printf '%s' "$detect_script" >"$folder/ip-detect" || die "cannot write to $state_folder"
   chmod 755 "$folder/ip-detect"
   for ((run = 1; run <= detect_runs; run++)); do
     uptime_ms

@@ -3,7 +3,7 @@
 
 # shellcheck disable=SC2034 # read by background.sh
 limit=8
-make_work_folder /run
+make_work_folder
 
 # The kernel's table of addresses; reading it starts no process.
 IFS= read -r -d '' addresses </proc/net/fib_trie
@@ -30,7 +30,7 @@ json observer address "$own" settled: $settled
 for master in "${masters[@]}"; do
   if [[ ${outcome[$master]-} == 69 ]]; then
     tail_of "$work/$master.error"
-    die "${REPLY:-cannot write to /run}" 69
+    die "${REPLY:-cannot write to $TMPDIR}" 69
   fi
   # ZooKeeper's answer has 300 bytes; a longer one is not ZooKeeper's.
   REPLY='""'
