@@ -3,6 +3,9 @@ package import ForgeModel
 extension ShellCommand {
   /// Only this many bytes of a script's first line are examined.
   private static let firstLineLimit = 4096
+  /// The space that a directory must have beyond the script, for the script's own temporary files,
+  /// in bytes.
+  private static let spareSpace = 1 << 20
 
   /// Returns a command line that reads a script from standard input and runs it with the given
   /// arguments.
@@ -11,8 +14,9 @@ extension ShellCommand {
   ///
   /// The `#!` line names the interpreter and at most one argument, as the kernel reads it, and the
   /// default is `sh`. The node deletes its temporary copy as soon as it is open, so nothing is left
-  /// behind and `/tmp` may be mounted noexec. Throws a `configuration` error if the content is not
-  /// a usable script.
+  /// behind and `/tmp` may be mounted noexec. If that is full, a directory in memory takes its
+  /// place, also as the script's `TMPDIR`; only root can write to `/run`. Throws a `configuration`
+  /// error if the content is not a usable script.
   package static func running(
     script: [UInt8], named name: String, _ arguments: [String], hasInput: Bool
   ) throws(ForgeError) -> String {
@@ -34,9 +38,16 @@ extension ShellCommand {
     guard !interpreter.isEmpty else {
       throw ForgeError(.configuration, "has no interpreter after #!", on: name)
     }
-    return "t=$(mktemp) || exit 1; head -c \(script.count) >\"$t\" && exec 3<\"$t\"; r=$?; "
-      + "rm -f -- \"$t\"; [ \"$r\" = 0 ] || exit \"$r\"; "
-      + (try line(interpreter + ["/dev/fd/3"] + arguments)) + (hasInput ? "" : " </dev/null")
+    return """
+      for d in "${TMPDIR:-/tmp}" /dev/shm /run; do
+        t=$(mktemp -p "$d") && head -c \(script.count + spareSpace) /dev/zero >"$t" && break
+        rm -f -- "$t"; t=
+      done 2>/dev/null
+      [ -n "$t" ] || { echo "no space for the script in ${TMPDIR:-/tmp} or /dev/shm" >&2; exit 1; }
+      [ "$d" = "${TMPDIR:-/tmp}" ] || export TMPDIR="$d"
+      head -c \(script.count) >"$t" && exec 3<"$t"; r=$?; rm -f -- "$t"; [ "$r" = 0 ] || exit "$r"
+      \(try line(interpreter + ["/dev/fd/3"] + arguments))\(hasInput ? "" : " </dev/null")
+      """
   }
 
   /// Splits a `#!` line into the interpreter and a single argument that contains the rest of the
