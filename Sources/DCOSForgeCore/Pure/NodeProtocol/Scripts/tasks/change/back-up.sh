@@ -5,12 +5,15 @@
 # the services are stopped for a rebuild), with_older (1 to add the snapshots that ZooKeeper falls
 # back on), and removes (1 to only remove the archive again).
 
-archive=$state_folder/backup.tar.gz
+# The archive is made in the first of these that has room. /var/lib/dcos is often a file system of
+# its own, and /run is in memory.
+places=("$state_folder" /var/lib/dcos/dcosforge /run/dcosforge)
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 snapshots=$zookeeper/snapshot/version-2 logs=$zookeeper/transactions/version-2
 bin=/opt/mesosphere/bin
-# ZooKeeper may share the file system, and does not survive a full one. In KiB.
-reserve=262144
+# In KiB: for the settings and definitions, and for a disk that ZooKeeper may share, as it does not
+# survive a full one.
+small_reserve=16384 reserve=262144
 missing='' has_older=false
 
 # write_to FILE: leaves no dirty pages behind, for which ZooKeeper's next fsync would have to wait.
@@ -149,15 +152,40 @@ dump() {
   (cd "$content" && rm -f -- "$@")
 }
 
-# Twice the data: for a copy, where a hard link is not possible, and for the archive.
-check_space() {
-  local room=$reserve size free
-  while read -r size _; do
-    room=$((room + 2 * size))
+# has_room PLACE KIB: whether that much data fits; sets REPLY to why not.
+has_room() {
+  local free room=$(($2 + (with_data ? reserve : small_reserve))) mount=$1
+  [[ -d $1 ]] || mount=${1%/*}
+  REPLY='no free inodes'
+  # Some file systems have no limit, and report 0 inodes in all.
+  df -Pi "$mount" | awk 'NR == 2 && $2 > 0 && $4 < 500 { exit 1 }' || return
+  free=$(df -Pk "$mount" | awk 'NR == 2 { print $4 }')
+  if [[ $1 == /run/* ]]; then
+    # The services keep half of /run and of the memory.
+    room=$(($2 + small_reserve))
+    free=$(awk -v free="$free" '$1 == "MemAvailable:" && $2 < free { free = $2 }
+      END { printf "%d", free / 2 }' /proc/meminfo)
+  fi
+  REPLY="$((room / 1024)) MiB needed, $((free / 1024)) MiB free"
+  ((free >= room))
+}
+
+# choose_place: sets `place`, and `work` to a new folder in it. The data counts twice: for a copy,
+# where a hard link is not possible, and for the archive.
+choose_place() {
+  local size data=0 reasons=''
+  ((!with_data)) || while read -r size _; do
+    data=$((data + 2 * size))
   done < <(du -sk "$snapshots" "$logs" /var/lib/dcos/{cockroach,etcd/default.etcd} 2>/dev/null)
-  free=$(df -Pk "$state_folder" | awk 'NR == 2 { print $4 }')
-  ((free >= room)) ||
-    die "not enough space in $state_folder: $((room / 1024)) MiB needed, $((free / 1024)) MiB free"
+  for place in "${places[@]}"; do
+    [[ -d ${place%/*} ]] || continue
+    if has_room "$place" "$data"; then
+      work=$({ mkdir -p "$place" && mktemp -d "$place/backup-scratch.XXXXXX"; } 2>&1) && return
+      REPLY=${work##*: }
+    fi
+    reasons+=$'\n'"$place: $REPLY"
+  done
+  die "not enough space for the backup$reasons"
 }
 
 # fetch_any NAME PORT/PATH [CURL ARGUMENT]...: through the first master that passes it on.
@@ -241,19 +269,19 @@ back_up() {
 }
 
 # Also what an interrupted run has left, which ends it if it is still going on.
-rm -rf -- "$archive" "$state_folder"/backup{,-scratch.??????}
+for place in "${places[@]}"; do
+  rm -rf -- "$place"/backup{,.tar.gz,-scratch.??????}
+  rmdir "$place" 2>/dev/null
+done
 if ((removes)); then
-  rmdir "$state_folder" 2>/dev/null
   finish
   exit 0
 fi
 
-{ mkdir -p "$state_folder" && work=$(mktemp -d "$state_folder/backup-scratch.XXXXXX"); } ||
-  die "cannot write to $state_folder"
-trap 'trap "" HUP TERM; rm -rf -- "$work"; rmdir "$state_folder" 2>/dev/null' EXIT
-content=$work/content
+choose_place
+trap 'trap "" HUP TERM; rm -rf -- "$work"; rmdir "$place" 2>/dev/null' EXIT
+content=$work/content archive=$place/backup.tar.gz
 umask 077
-((!with_data)) || check_space
 status=0 sum='' size=0
 back_up 2>"$work/log" || status=$?
 ((status)) || size=$(stat -c %s "$archive")
