@@ -39,10 +39,10 @@ import Testing
     try sandbox.node.write("var/stub/server.py", Self.marathon)
   }
 
-  private func run(_ part: TrialRequest.Part) async throws -> TrialReport {
+  private func run(_ part: TrialRequest.Part, before: String = "") async throws -> TrialReport {
     let task = NodeTask.trial(TrialRequest(part, run: "up-1", at: Samples.address("10.1.1.49")))
     let result = try await sandbox.node.run(
-      task.script, before: sandbox.start("http", "10.1.1.49:8080"))
+      task.script, before: sandbox.start("http", "10.1.1.49:8080") + before)
     return try TrialReport(result, on: Samples.name("lxzk01"))
   }
 
@@ -56,6 +56,15 @@ import Testing
       let report = try await run(.delete([id]))
       #expect(report.apps?.isEmpty == true && sandbox.node.read(program) == nil)
     }
+  }
+
+  @Test(arguments: FullDiskScriptTests.Shortage.allCases)
+  func masterWithAFullRootRefusesTheTrialAndSaysWhy(_ shortage: FullDiskScriptTests.Shortage)
+    async throws
+  {
+    let report = try await run(.launch([id: "a"], hasVolumes: false), before: shortage.filling())
+    #expect(report.isRefused && report.reason.hasSuffix("No space left on device"))
+    #expect(try await run(.delete([])).apps?.isEmpty == true)
   }
 
   @Test func afterARebootASystemdUnitDeletesTheTestAppsThatDcosforgeLeftInMarathonAndNoOthers()

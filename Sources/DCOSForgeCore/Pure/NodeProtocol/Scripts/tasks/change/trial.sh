@@ -31,19 +31,27 @@ watchdog() {
   done
 }
 
-# The unit file is only for a reboot, which spares a daemon-reload. The heartbeat comes last, as it
-# shows that the watchdog runs.
-start_watchdog() {
-  [[ ! -e $heartbeat ]] || return 0
+# The unit file is only for a reboot, which spares a daemon-reload.
+write_watchdog() {
   mkdir -p "$state_folder" "${link%/*}" || return
   {
-    declare -p PATH name program heartbeat unit link url silence
+    declare -p PATH TMPDIR name program heartbeat unit link url silence
     declare -f remove_watchdog watchdog
     echo 'watchdog; exit'
   } >"$program" || return
-  printf '[Service]\nExecStart=/bin/bash %s\n' "$program" >"$unit" && ln -sf "$unit" "$link" &&
-    systemd-run --unit="$name-$$" --description='dcosforge: delete trial apps' \
-      /bin/bash "$program" >&2 && : >"$heartbeat"
+  printf '[Service]\nExecStart=/bin/bash %s\n' "$program" >"$unit" && ln -sf "$unit" "$link"
+}
+
+# The heartbeat comes last, as it shows that the watchdog runs.
+start_watchdog() {
+  local error
+  [[ ! -e $heartbeat ]] || return 0
+  if ! error=$(write_watchdog 2>&1); then
+    remove_watchdog
+    refuse "$HOSTNAME cannot store the unit that deletes trial apps: ${error##*: }"
+  fi
+  systemd-run --unit="$name-$$" --description='dcosforge: delete trial apps' \
+    /bin/bash "$program" >&2 && : >"$heartbeat"
 }
 
 # call NAME PATH [OPTION]...: sets `code` to the HTTP status, 0 without a whole response.
