@@ -1,5 +1,5 @@
 import ForgeDCOS
-package import ForgeModel
+import ForgeModel
 
 /// The faults of a unit that is down, and the one rule that advises on them.
 extension KnownFaults {
