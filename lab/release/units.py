@@ -6,43 +6,61 @@ BIN, ETC = "/opt/mesosphere/bin", "/opt/mesosphere/etc"
 STANDIN = f"{BIN}/standin"
 IDLE = "/usr/bin/sleep infinity"
 LEADER, SPARTAN = "ping:leader.mesos", "ping:ready.spartan"
+TELEGRAF = "socket:/run/dcos/telegraf/dcos_statsd.sock"
+# DC/OS's `bootstrap NAME`. For some names it also reads or writes a znode, even on an agent.
+BOOTSTRAP, BOOTSTRAP_ZNODE = ["quorum"], ["quorum", "session"]
+
+
+def needing(what: str, command: str) -> str:
+    """A command that ends with an error of its own, and not before its start, without `what`."""
+    return f"{BIN}/await {what} -- {command}"
 
 
 def services(version):
     """{unit: (description, waits, command)}; what is not here is a process that only sleeps."""
     branch = version[:2]
     router_waits = [SPARTAN, "ping:marathon.mesos", LEADER]
-    if branch == (1, 11):
+    if branch <= (1, 12):
         router_waits += ["file:/var/lib/dcos/cluster-id", "http:8101/acs/api/v1/groups"]
-    elif branch == (1, 12):
-        router_waits += ["file:/var/lib/dcos/dcos-oauth/auth-token-secret"]
     else:
-        router_waits += ["http:8101/acs/api/v1/groups"]
+        router_waits = [*BOOTSTRAP_ZNODE, "iam", *router_waits]
     late_check = ["clock"] if branch >= (1, 12) else []
-    metrics = ("Metrics", [], f"{STANDIN} simple metrics")
+    net_waits = ["clock", "interface", *BOOTSTRAP]
+    net_waits += ["direct-session"] if release.since(version, b1_11=9, b1_12=2) else []
+    agent_waits = [SPARTAN, TELEGRAF] if version >= (2, 1, 2) else [SPARTAN]
+    telegraf_waits = [LEADER] if release.since(version, b2_0=6, b2_1=2) else []
+    checks_waits = [SPARTAN] if version >= (1, 12, 4) else []
+    checks_waits += BOOTSTRAP if branch >= (1, 13) else []
+    metrics = ("Metrics", BOOTSTRAP_ZNODE, f"{STANDIN} simple metrics")
     return {
         "dcos-exhibitor": ("Exhibitor: ZooKeeper supervisor", late_check, f"{STANDIN} exhibitor"),
-        "dcos-net": ("DC/OS Net: DNS and addresses", ["clock", "interface", "quorum"],
-                     f"{STANDIN} net"),
-        "dcos-mesos-dns": ("Mesos DNS", [SPARTAN, "quorum"], f"{STANDIN} mesos-dns"),
-        "dcos-mesos-master": ("Mesos Master", [SPARTAN, "quorum"], f"{BIN}/mesos-master"),
-        "dcos-mesos-slave": ("Mesos Agent", [SPARTAN], f"{BIN}/mesos-agent"),
-        "dcos-mesos-slave-public": ("Mesos Agent Public", [SPARTAN], f"{BIN}/mesos-agent"),
-        "dcos-marathon": ("Marathon", [LEADER], f"{STANDIN} marathon"),
-        "dcos-metronome": ("Jobs Service", ["clock", LEADER], f"{STANDIN} metronome"),
-        "dcos-cosmos": ("Package Service", [LEADER], f"{STANDIN} simple cosmos"),
-        "dcos-history": ("History Service", [LEADER], f"{STANDIN} simple history"),
-        "dcos-etcd": ("etcd", ["quorum"], f"{BIN}/etcd.sh"),
-        "dcos-oauth": ("Users of the cluster", ["quorum"], f"{STANDIN} oauth"),
-        "dcos-bouncer": ("Users of the cluster", ["file:/var/lib/dcos/cluster-id"],
-                         f"{STANDIN} bouncer"),
-        "dcos-cockroach": ("IAM database", [], f"{STANDIN} cockroach"),
+        "dcos-net": ("DC/OS Net: DNS and addresses", net_waits, f"{STANDIN} net"),
+        "dcos-mesos-dns": ("Mesos DNS", [SPARTAN, *BOOTSTRAP], f"{STANDIN} mesos-dns"),
+        "dcos-mesos-master": ("Mesos Master", [SPARTAN, *BOOTSTRAP], f"{BIN}/mesos-master"),
+        "dcos-mesos-slave": ("Mesos Agent", agent_waits, f"{BIN}/mesos-agent"),
+        "dcos-mesos-slave-public": ("Mesos Agent Public", agent_waits, f"{BIN}/mesos-agent"),
+        "dcos-marathon": ("Marathon", [LEADER, *BOOTSTRAP], f"{STANDIN} marathon"),
+        "dcos-metronome": ("Jobs Service", ["clock", LEADER, *BOOTSTRAP], f"{STANDIN} metronome"),
+        "dcos-cosmos": ("Package Service", [LEADER, *BOOTSTRAP], f"{STANDIN} simple cosmos"),
+        "dcos-history": ("History Service", [LEADER, *BOOTSTRAP], f"{STANDIN} simple history"),
+        "dcos-etcd": ("etcd", BOOTSTRAP_ZNODE, f"{BIN}/etcd.sh"),
+        "dcos-oauth": ("Users of the cluster", BOOTSTRAP_ZNODE, f"{STANDIN} oauth"),
+        "dcos-bouncer": ("Users of the cluster", BOOTSTRAP,
+                         needing("database", f"{STANDIN} bouncer")),
+        "dcos-cockroach": ("IAM database", BOOTSTRAP_ZNODE, f"{STANDIN} cockroach"),
         "dcos-adminrouter": ("Admin Router Master", router_waits, f"{STANDIN} adminrouter"),
-        "dcos-adminrouter-agent": ("Admin Router Agent", [LEADER], f"{STANDIN} adminrouter-agent"),
-        "dcos-diagnostics": ("DC/OS Diagnostics", [], f"{STANDIN} diagnostics"),
+        "dcos-adminrouter-agent": ("Admin Router Agent", [SPARTAN, LEADER],
+                                   f"{STANDIN} adminrouter-agent"),
+        "dcos-diagnostics": ("DC/OS Diagnostics", BOOTSTRAP, f"{STANDIN} diagnostics"),
+        "dcos-checks-api": ("Checks API", checks_waits, IDLE),
+        "dcos-fluent-bit": ("Fluent Bit", BOOTSTRAP, IDLE),
+        "dcos-ui-update-service": ("UI Update Service", BOOTSTRAP, IDLE),
+        "dcos-calico-felix": ("Calico Felix", BOOTSTRAP_ZNODE, needing("etcd", IDLE)),
+        "dcos-calico-confd": ("Calico confd", [], needing("etcd", IDLE)),
+        "dcos-calico-libnetwork-plugin": ("Calico's plugin for Docker", ["session", "etcd"], IDLE),
         "dcos-metrics-master": metrics,
         "dcos-metrics-agent": metrics,
-        "dcos-telegraf": metrics,
+        "dcos-telegraf": ("Telegraf", telegraf_waits + BOOTSTRAP_ZNODE, f"{STANDIN} telegraf"),
     }
 
 
@@ -53,20 +71,73 @@ def oneshots(version):
         "dcos-gen-resolvconf": ("Generate resolv.conf", [], "/opt/mesosphere/bin/gen-resolvconf"),
         "dcos-checks-poststart": ("Checks after the start", [],
                                   f"/opt/mesosphere/bin/dcos-shell {runner} check node-poststart"),
-        "dcos-signal": ("Signal", [LEADER], "/bin/true"),
+        "dcos-signal": ("Signal", [LEADER, *BOOTSTRAP_ZNODE], "/bin/true"),
         "dcos-logrotate-master": ("Rotate logs", [], "/bin/true"),
         "dcos-logrotate-agent": ("Rotate logs", [], "/bin/true"),
         "dcos-docker-gc": ("Remove old containers", [], "/bin/true"),
-        "dcos-diagnostics-mesos-state": ("Bundle of the Mesos state", [], "/bin/true"),
-        "dcos-cockroachdb-config-change": ("Database settings", [], "/bin/true"),
-        "dcos-bouncer-migrate-users": ("Move users", [], "/bin/true"),
+        "dcos-diagnostics-mesos-state": ("Bundle of the Mesos state", [],
+                                         f"{BIN}/archive-mesos-state"),
+        "dcos-cockroachdb-config-change": ("Database settings",
+                                           BOOTSTRAP if version >= (1, 13, 1) else [], "/bin/true"),
+        "dcos-bouncer-migrate-users": ("Move users", [], needing("session", "/bin/true")),
     }
 
 
-MINUTELY = ("dcos-gen-resolvconf", "dcos-checks-poststart")
-TYPE_ONESHOT = ("dcos-gen-resolvconf", "dcos-diagnostics-mesos-state",
-                "dcos-cockroachdb-config-change")
-RESTARTED_ON_FAILURE = ("dcos-signal", "dcos-bouncer-migrate-users")
+def oneshot_behaviour(name: str, version: tuple[int, int, int]) -> list[str]:
+    """Type= and Restart= of one of `oneshots`. A simple service is `active` while it runs."""
+    restarted_before = {"dcos-signal": release.NEVER, "dcos-bouncer-migrate-users": release.NEVER,
+                        "dcos-docker-gc": (2, 1), "dcos-cockroachdb-config-change": (2, 2)}
+    if version[:2] < restarted_before.get(name, release.FIRST):
+        return ["Restart=on-failure", "RestartSec=5"]
+    is_oneshot = name in ("dcos-gen-resolvconf", "dcos-diagnostics-mesos-state",
+                          "dcos-cockroachdb-config-change")
+    return ["Type=oneshot"] if is_oneshot else []
+
+
+def schedule(name: str, version: tuple[int, int, int]) -> list[str]:
+    """The [Timer] section."""
+    config_change = ["OnBootSec=5sec"] if version < (2, 1, 2) else []
+    config_change += ["OnStartupSec=5min"] if version < (2, 2, 0) else []
+    frequent_signal = release.since(version, b1_11=13, b1_12=5, b1_13=6)
+    logrotate = ["OnBootSec=2min", "OnUnitActiveSec=2min"]
+    return {
+        "dcos-gen-resolvconf": ["OnBootSec=5sec", "OnUnitActiveSec=1min", "AccuracySec=5"],
+        "dcos-checks-poststart": ["OnCalendar=minutely", "AccuracySec=10"],
+        "dcos-signal": ["OnCalendar=*:0/5" if frequent_signal else "OnCalendar=hourly"],
+        "dcos-logrotate-master": logrotate,
+        "dcos-logrotate-agent": logrotate,
+        "dcos-docker-gc": ["OnBootSec=45sec", "OnCalendar=hourly"],
+        "dcos-diagnostics-mesos-state": ["OnCalendar=daily", "OnBootSec=5min",
+                                         "RandomizedDelaySec=60min"],
+        "dcos-cockroachdb-config-change": [*config_change, "OnUnitActiveSec=10min"],
+    }[name]
+
+
+def relations(name: str, version: tuple[int, int, int]) -> list[str]:
+    """The conditions and the order in the [Unit] section of a service."""
+    calico = f"ConditionPathExists={ETC}/calico/calico_enabled"
+    bird = f"ConditionPathExists={ETC}/calico/bird_enabled"
+    config_change = "dcos-cockroachdb-config-change.service"
+    # unit, line, the first release that has it
+    table = (
+        ("dcos-docker-gc", f"ConditionPathExists={ETC}/docker_gc_enabled", release.FIRST),
+        ("dcos-calico-bird", bird, (2, 1)),
+        ("dcos-calico-confd", bird, (2, 1)),
+        *((f"dcos-calico-{part}", calico, (2, 1, 2))
+          for part in ("bird", "confd", "felix", "libnetwork-plugin")),
+        ("dcos-calico-libnetwork-plugin", "After=dcos-calico-felix.service", (2, 1, 2)),
+        ("dcos-bouncer", "After=dcos-cockroach.service", (2, 1, 2)),
+        ("dcos-cockroach", "After=dcos-exhibitor.service", (2, 1, 2)),
+        ("dcos-cockroach", f"Wants={config_change}", (2, 2)),
+        ("dcos-cockroach", f"Before={config_change}", (2, 2)),
+        ("dcos-adminrouter", "After=dcos-bouncer.service", (2, 2)),
+        ("dcos-bouncer-migrate-users", "After=dcos-bouncer.service", (2, 2)),
+    )
+    return [line for unit, line, first in table if unit == name and version >= first]
+
+
+KILL_SIGNALS = {"dcos-net": "SIGKILL", "dcos-calico-libnetwork-plugin": "SIGKILL",
+                "dcos-adminrouter": "SIGQUIT", "dcos-adminrouter-agent": "SIGQUIT"}
 
 
 def mesos_settings(name, version):
@@ -97,24 +168,25 @@ def unit_text(unit, version):
     """The content of a unit file."""
     name, _, kind = unit.rpartition(".")
     if kind == "timer":
-        period = "1min" if name in MINUTELY else "1h"
-        return (f"[Unit]\nDescription={name} timer (stand-in)\n[Timer]\nOnActiveSec=20s\n"
-                f"OnUnitActiveSec={period}\nAccuracySec=5s\n")
+        lines = ["[Unit]", f"Description={name} timer (stand-in)", "[Timer]",
+                 *schedule(name, version)]
+        return "\n".join(lines) + "\n"
     if kind == "socket":
+        # No service accepts what arrives here. Left pending, it would undo every stop.
         return (f"[Unit]\nDescription={name} socket (stand-in)\n"
-                f"[Socket]\nListenStream=/run/dcos/{name}.sock\n")
+                f"[Socket]\nListenStream=/run/dcos/{name}.sock\nFlushPending=yes\n")
     once = oneshots(version)
     if name in once:
         description, waits, command = once[name]
-        # The others are simple, so `active` while they run.
-        behaviour = ["Type=oneshot" if name in TYPE_ONESHOT else "TimeoutStartSec=400"]
-        if name in RESTARTED_ON_FAILURE:
-            behaviour += ["Restart=on-failure", "RestartSec=5"]
+        behaviour = oneshot_behaviour(name, version)
     else:
         description, waits, command = services(version).get(name, (name, [], IDLE))
-        pause = {"dcos-mesos-master": 15, "dcos-etcd": 10}.get(name, 5)
-        behaviour = ["Restart=always", f"RestartSec={pause}", "TimeoutStartSec=400"]
-    before = [f"ExecStartPre=/opt/mesosphere/bin/await {name} {' '.join(waits)}"] if waits else []
+        behaviour = ["Restart=always", "RestartSec=5"]
+    if name in KILL_SIGNALS:
+        behaviour.append(f"KillSignal={KILL_SIGNALS[name]}")
+    if name != "dcos-telegraf" and f"{name}.socket" in dict(release.units(version)):
+        behaviour.append(f"Sockets={name}.socket")
+    before = [f"ExecStartPre={BIN}/await {' '.join(waits)}"] if waits else []
     if name.startswith("dcos-mesos-slave"):
         before.append(f"ExecStartPre={BIN}/make-disk-resources /var/lib/dcos/mesos-resources")
     if name in ("dcos-oauth", "dcos-adminrouter" if version[:2] >= (1, 13) else "dcos-signal"):
@@ -123,7 +195,7 @@ def unit_text(unit, version):
         behaviour += ETCD_SETTINGS
         before.append(f"ExecStartPre={STANDIN} etcd-discovery")
     lines = ["[Unit]", f"Description={description} (stand-in)", "StartLimitIntervalSec=0",
-             "[Service]",
+             *relations(name, version), "[Service]",
              *behaviour, "EnvironmentFile=/opt/mesosphere/environment",
              *mesos_settings(name, version), *before, f"ExecStart={command}"]
     return "\n".join(lines) + "\n"

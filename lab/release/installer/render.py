@@ -103,6 +103,18 @@ def node_settings(values, version):
     }
 
 
+def switches(values: dict[str, str], version: tuple[int, int, int]) -> list[str]:
+    """The empty files in etc/ without which systemd skips a unit."""
+    collects = "true" if version[:2] >= (2, 2) else "false"
+    calico = version[:2] >= (2, 1) and values.get("calico_enabled", "true") == "true"
+    table = {
+        "docker_gc_enabled": values.get("enable_docker_gc", collects) == "true",
+        "calico/calico_enabled": calico,
+        "calico/bird_enabled": calico and values.get("calico_vxlan_enabled") == "false",
+    }
+    return [name for name, is_on in table.items() if is_on]
+
+
 def write_config_package(serve, parameters, values, version, digest):
     """dcos-config: the parameters, detect_ip and what the programs of a node read."""
     name = f"dcos-config--setup_{digest}"
@@ -125,6 +137,7 @@ def write_config_package(serve, parameters, values, version, digest):
     }
     if version[:2] >= (1, 12):
         files["bin/detect_ip6"] = (script(values, "ip6_detect"), 0o755)
+    files |= {f"etc/{name}": ("", 0o644) for name in switches(values, version)}
     if values["master_discovery"] == "static":
         files["etc/master_list"] = (values["master_list"] + "\n", 0o644)
     files |= {f"etc/{name}": (text, 0o644)

@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import re
 import sys
 import tempfile
 import unittest
@@ -84,6 +85,16 @@ class Tables(unittest.TestCase):
     def test_the_checks_are_a_simple_service_that_is_not_restarted(self):
         text = units.unit_text("dcos-checks-poststart.service", (1, 11, 13))
         self.assertNotRegex(text, "(?m)^(Type|Restart)=")
+
+    def test_the_agent_needs_telegraf_from_2_1_2(self):
+        for version, needed in (("2.0.6", False), ("2.1.0", False), ("2.1.2", True)):
+            text = units.unit_text("dcos-mesos-slave.service", release.parse(version))
+            self.assertEqual(units.TELEGRAF in text, needed, version)
+
+    def test_the_database_settings_are_not_retried_from_2_2(self):
+        for version, line in (("2.1.2", "Restart=on-failure"), ("2.2.0", "Type=oneshot")):
+            text = units.unit_text("dcos-cockroachdb-config-change.service", release.parse(version))
+            self.assertEqual(re.findall("(?m)^(?:Type|Restart)=.*", text), [line], version)
 
     def test_programs_come_with_their_units(self):
         for version in ("1.12.5", "1.13.0", "2.0.6", "2.1.0"):

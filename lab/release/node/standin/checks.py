@@ -20,7 +20,8 @@ def _metric(port, name):
 
 def components():
     """All units but the one that runs this very check."""
-    units = web.request("127.0.0.1", diagnostics.PORT, diagnostics.BASE, timeout=20).json()["units"]
+    port = diagnostics.PORT if node.role() == "master" else diagnostics.AGENT_PORT
+    units = web.request("127.0.0.1", port, diagnostics.BASE, timeout=20).json()["units"]
     bad = [unit["output"] for unit in units
            if unit["health"] and not unit["id"].startswith("dcos-checks-poststart")]
     return CRITICAL if bad else OK, "; ".join(bad) or "all components are healthy"

@@ -11,7 +11,7 @@ from . import mesos, node, web
 
 PORT = 1050
 AGENT_PORT = 61001
-CACHE_SECONDS = 10
+CACHE_SECONDS = 2 if os.path.exists("/run/systemd/container") else 10
 BASE = "/system/health/v1"
 WANTS = "/etc/systemd/system/dcos.target.wants"
 GOOD, BAD, UNKNOWN = 0, 1, 3

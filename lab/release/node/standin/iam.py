@@ -41,12 +41,20 @@ def is_logged_in(request: web.Message, key: str) -> bool:
     return given is not None and given == f"token={token(key, ACCOUNT['uid'])}"
 
 
+def cluster_id() -> str:
+    if os.path.exists(CLUSTER_ID):
+        return read(CLUSTER_ID).strip()
+    from . import bootstrap  # which imports this module
+
+    return bootstrap.agree("/cluster-id")
+
+
 def stored_key() -> str:
     dump = read(DATABASE) if os.path.exists(DATABASE) else SCHEMA
     if found := re.search(r"'privkey', '([^']+)'", dump):
         return found[1]
     # So the masters of a new cluster agree without a transaction.
-    key = f"key-of-{read(CLUSTER_ID).strip()}"
+    key = f"key-of-{cluster_id()}"
     node.write(DATABASE, f"{dump}INSERT INTO config VALUES ('privkey', '{key}');\n")
     return key
 

@@ -1,14 +1,20 @@
 """dcos-adminrouter: one door on port 80 (and 443) of a master, on 61001 of an agent."""
 
+import contextlib
 import os
 import re
+import signal
+import socket
 import subprocess
+import sys
 import threading
+import time
 
 from . import iam, logs, mesos, net, node, web
 
 OPEN_PATHS = ("/dcos-metadata/", "/exhibitor/", "/login", iam.LOGIN)
 BUILDINFO = "/pkgpanda/active.buildinfo.full.json"  # there for clients to learn whether to log in
+DEMAND_SECONDS = 3
 LEADER = None  # in the table of upstreams: wherever leader.mesos is
 
 # path prefix: (host, port, prefix there); the longest prefix decides
@@ -55,6 +61,22 @@ def buildinfo(_):
         return web.Message(200, file.read(), "application/json")
 
 
+def demand(name: str, port: int | None = None) -> None:
+    """Connects to a unit's socket, so that systemd starts its service, and waits for its port."""
+    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as client:
+        try:
+            client.connect(f"/run/dcos/{name}.sock")
+        except BlockingIOError:
+            pass  # the socket listens, and its queue is full of earlier demands
+        except OSError:
+            return
+    end = time.monotonic() + DEMAND_SECONDS
+    while port and time.monotonic() < end:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):
+            break
+        time.sleep(0.2)
+
+
 class Router:
     def __init__(self, address, auth, upstreams):
         self.address, self.auth, self.upstreams = address, auth, upstreams
@@ -76,6 +98,8 @@ class Router:
         if prefix is None:
             return web.NOT_FOUND
         host, port, base = self.upstreams[prefix]
+        if not self.master:  # a master's dcos-diagnostics is reached by its port, not its socket
+            demand("dcos-diagnostics", port)
         return web.forward(request, host or net.leader("mesos"), port,
                            base + request.path[len(prefix):])
 
@@ -108,6 +132,7 @@ class Router:
             return own[path](request)
         try:
             if path.startswith(logs.BASE):
+                demand("dcos-log-master" if self.master else "dcos-log-agent")
                 return logs.answer(request, self.address, self.master)
             return (self.master and self.to_node(request)) or self.forward(request)
         except LookupError as error:
@@ -143,7 +168,12 @@ class Tls:
         return context
 
 
+def quit_as_nginx_does() -> None:
+    signal.signal(signal.SIGQUIT, lambda *_: sys.exit(0))
+
+
 def main():
+    quit_as_nginx_does()
     settings = node.settings()
     router = Router(node.detect_ip(), settings["auth"], MASTER_UPSTREAMS)
     web.serve(router.handle, 443, wrap=Tls())
@@ -151,5 +181,6 @@ def main():
 
 
 def agent_main():
+    quit_as_nginx_does()
     router = Router(node.detect_ip(), False, AGENT_UPSTREAMS)
     web.serve_forever(router.handle, 61001)
