@@ -113,7 +113,7 @@ NODE_SCRIPT = """
 set -o errexit
 mount --make-rprivate /
 mount -t tmpfs tmpfs "$1"
-for folder in etc opt tmp usr var/lib; do
+for folder in etc opt tmp usr var/lib var/log; do
   mkdir -p "$1/$folder" "$1/work/$folder"
   mount -t overlay overlay "/$folder" \
     -o "lowerdir=/$folder,upperdir=$1/$folder,workdir=$1/work/$folder"
