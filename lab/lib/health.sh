@@ -59,3 +59,14 @@ quiet_beside_crashing_apps() {
   for call in {1..20}; do no_alarm "status $call of 20"; done
   remove_apps
 }
+
+quiet_for_long() {
+  local call
+  wait_until_healthy
+  for call in {1..200}; do
+    if ! findings >"$work/findings" || [ "$(wc -l <"$work/findings")" != 1 ]; then
+      die "status $call of 200: $(<"$work/findings")"
+    fi
+  done
+  echo "ok  200 calls of status raise no alarm"
+}

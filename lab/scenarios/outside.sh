@@ -82,16 +82,7 @@ stage_libvirtd() {
   expect 1 "libvirtd has restarted" test -e /run/libvirt/restart
 }
 
-stage_quiet() {
-  local call
-  wait_until_healthy
-  for call in {1..200}; do
-    if ! findings >"$work/findings" || [ "$(wc -l <"$work/findings")" != 1 ]; then
-      die "status $call of 200: $(<"$work/findings")"
-    fi
-  done
-  echo "ok  200 calls of status raise no alarm"
-}
+stage_quiet() { quiet_for_long; }
 
 # sleep_for SECONDS NODE...: an emulated guest's clock stands still, as it does while its host sleeps.
 sleep_for() {
