@@ -68,7 +68,7 @@ class Rolling(clusters.Cluster):
         world.wait_for(
             "two to serve",
             lambda: (
-                "waiting: Expected 3 servers and 1 leader, got 2 servers and "
+                "Exception: Expected 3 servers and 1 leader, got 2 servers and "
                 "1 leaders" in first.log("dcos-net.service").rpartition("DNS answers")[2]
             ),
         )
