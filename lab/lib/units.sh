@@ -272,6 +272,7 @@ named_and_started() {
 # the cluster unhealthy, the unit must be named like any other.
 stopped_until_demanded() {
   sleep 3 # dcos-diagnostics caches the state of the units
+  on "$1" 'systemctl start --wait dcos-checks-poststart.service; true' >/dev/null 2>&1
   if on "$1" "[ \$(systemctl show -P ExecMainStatus $2) = 0 ]" >/dev/null 2>&1; then
     stays_healthy
   elif ! dcosforge status >/dev/null; then

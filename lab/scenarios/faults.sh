@@ -20,7 +20,8 @@ advised() {
   local command
   # After the previous stage's restart, a hung service counts as starting for some minutes.
   ! advises_waiting || expect 0 "diagnose stops waiting" until_true 330 advises_action
-  command=$(json "[doc['fault']['command']]" <"$work/diagnosis")
+  command=$(json "[next(filter(None, (move.get('command') for move in doc['next_moves'])))]" \
+    <"$work/diagnosis")
   expect 0 "$command" bash -c "$command"
 }
 
