@@ -59,6 +59,35 @@ import Testing
     #expect(!self.journal([">Started A."] + stop).hasFailed)
   }
 
+  @Test func anErrorThatAUnitSurvivedIsNotWhatEndedIt() {
+    let run = [">Started A.", "No space left on device"] + Array(repeating: "well", count: 200)
+    let journal = journal(run + [">Main process exited, code=killed, status=9/KILL"])
+    #expect(journal.hasRunLong && !journal.entries.contains { $0.message.contains("No space") })
+  }
+
+  @Test func aJournalThatIsCutOffDoesNotShowAFirstFailure() {
+    let journal = journal(["bootstrapping", ">Started A.", "error", ">" + Self.exit])
+    #expect(journal.hasFailed && !journal.isFirstFailure)
+  }
+
+  @Test func aStartThatSystemdRefusesKeepsTheErrorBeforeIt() {
+    let refusal = [
+      ">Scheduled restart job", ">Stopped A.", ">Start request repeated too quickly.",
+      ">Failed with result 'exit-code'.", ">Failed to start A.",
+    ]
+    #expect(journal(Self.failedStart + refusal).excerpt(limit: 8).first?.message == "error")
+  }
+
+  @Test func aLineThatIsStoredJustBeforeItsStartBelongsToIt() {
+    let entries = [(77, "error"), (1, "Starting A..."), (1, "Failed to start A.")].enumerated().map
+    {
+      LogEntry(
+        node: Samples.name("lxb001"), microseconds: Int64($0 * 300), unit: "a.socket", pid: $1.0,
+        message: $1.1)
+    }
+    #expect(UnitJournal(entries, now: 9).excerpt(limit: 8).first?.message == "error")
+  }
+
   @Test func whatAUnitSaidWhileItWaitedIsOutdatedOnceItHasStarted() {
     let journal = journal([">Starting A...", "ZooKeeper not running", ">Started A.", "well"])
     #expect(journal.entries.map(\.message) == ["Started A.", "well"])

@@ -80,9 +80,10 @@ extension LibvirtHypervisor {
     for entry in names where !live.dns.contains(entry) {
       try network.add(entry.element.rendered, to: .dnsHost)
     }
-    // After any update, libvirt starts a dnsmasq that has died (`networkRefreshDhcpDaemon`).
-    if let host = definition.hosts.first {
-      try network.modify(NetworkXML.dhcpHost(host), in: .dhcpHost)
-    }
+    // After an update of a DNS entry, libvirt starts a dnsmasq that has died
+    // (`networkRefreshDhcpDaemon`). Unlike one of a DHCP entry, it leaves the firewall alone.
+    let probe = NetworkXML.DNSEntry(address: "\(definition.gateway)", name: "dcosforge-refresh")
+    try network.add(probe.element.rendered, to: .dnsHost)
+    try network.delete(probe.element.rendered, from: .dnsHost)
   }
 }

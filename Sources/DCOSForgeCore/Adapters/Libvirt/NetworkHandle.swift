@@ -97,13 +97,6 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  func modify(_ xml: String, in section: Section) throws(LibvirtError) {
-    try unsafe checked {
-      unsafe clv_network_update(
-        pointer, VIR_NETWORK_UPDATE_COMMAND_MODIFY, section.number, xml, $0)
-    }
-  }
-
   func delete(_ xml: String, from section: Section) throws(LibvirtError) {
     try unsafe checked {
       unsafe clv_network_update(

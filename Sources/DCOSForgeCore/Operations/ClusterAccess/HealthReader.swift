@@ -171,8 +171,9 @@ package struct HealthReader: Sendable {
         spec, keys: keys, vms: ownership.vms, context: context, connections: connections,
         silent: Set(observations.filter { (try? $0.value.reading.get()) == nil }.keys))
       health.unfinishedWipes = kept.wipes.map(\.error)
+      let wiped = kept.wipes.filter(\.holdsOldVM).map(\.node)
       let drained = ownership.vms.map(\.metadata).filter {
-        $0.awaitsReactivation && !$0.isPendingReplacement && !$0.isReimaging
+        ($0.awaitsReactivation || $0.isReimaging) && !wiped.contains($0.node)
           && health[HealthCause(node: $0.node, component: .mesosAgent)]?.state == .ok
       }
       health.notes = kept.notes + drained.map { Self.note(onDrained: $0.node) }

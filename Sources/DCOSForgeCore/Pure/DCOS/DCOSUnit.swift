@@ -22,6 +22,8 @@ package struct DCOSUnit: Hashable, Sendable {
     case host(HealthComponent)
     /// A service that the masters provide together.
     case masters(HealthComponent)
+    /// A unit that must work on at least one master.
+    case anyMaster(String)
   }
 
   /// The name with its suffix, such as `.service`.
@@ -85,6 +87,9 @@ private struct Table {
   /// `bootstrap` of a unit that reads the cluster's ID from ZooKeeper, which an agent finds by name.
   private var clusterID: [Need] { role == .master ? bootstrap : names + quorum }
 
+  /// Calico finds etcd under a name that dcos-net resolves.
+  private var calicoStore: [Need] { names + [.anyMaster("dcos-etcd.service")] }
+
   // MARK: kinds of unit
 
   private func service(
@@ -135,7 +140,8 @@ private struct Table {
     if version.hasFluentBit { units.append(service("fluent-bit", needs: bootstrap)) }
     if version.hasCalico {
       units += [
-        service("calico-bird"), service("calico-confd"), service("calico-felix", needs: clusterID),
+        service("calico-bird"), service("calico-confd", needs: calicoStore),
+        service("calico-felix", needs: clusterID + calicoStore),
       ]
     }
     return units
@@ -188,7 +194,9 @@ private struct Table {
     units += timed("docker-gc", needs: [.host(.docker)])
     if version.hasCalico {
       units += [
-        service("calico-libnetwork-plugin", needs: clusterID + [.host(.docker)]), socket(mesos),
+        service(
+          "calico-libnetwork-plugin", needs: clusterID + calicoStore + leaderName + [.host(.docker)]
+        ), socket(mesos),
       ]
     }
     return units

@@ -99,6 +99,11 @@ package enum NetworkXML {
       names = [host.name.description, "\(host.name).\(domain)"]
     }
 
+    package init(address: String, name: String) {
+      self.address = address
+      names = [name]
+    }
+
     fileprivate init?(_ element: XMLTree) {
       guard let address = element["ip"] else { return nil }
       self.address = address

@@ -69,7 +69,7 @@ package enum NodeTask: Hashable, Sendable {
   ///
   /// A clock without a source is set to the given time, in seconds since 1970.
   case stepClock(to: Int64?)
-  /// Starts those of the given services that systemd lists as failed.
+  /// Starts the given services, without waiting for them.
   case rerunUnits([String])
   /// Inspects or repairs a master's ZooKeeper files.
   case repairZooKeeper(ZooKeeperRepair)

@@ -52,13 +52,12 @@ import Testing
     #expect(found.first?.seen.hasPrefix("degraded: marathon on lxzk02") == true)
   }
 
-  @Test(arguments: [(UnitOutage.Kind.failed, ExitStatus.success), (.broken, .timeout)])
-  func aWaitForHealthRunsAFailedTimerServiceAgain(kind: UnitOutage.Kind, status: ExitStatus) throws
-  {
+  @Test(arguments: [UnitOutage.Kind.failed, .broken])
+  func aWaitForHealthRunsAFailedTimerServiceAgain(kind: UnitOutage.Kind) throws {
     let bench = try Bench.installed()
     bench.cluster.takeDown("dcos-logrotate-master.service", on: Samples.name("lxzk01"), as: kind)
     bench.changeDomain("lxb001") { $0.isLinkDown = true }
-    #expect(try bench.up().status == status)
+    #expect(try bench.up().status == (kind == .failed ? .success : .timeout))
   }
 
   @Test func repairRevivesTheNetworksDnsmasqWithoutTouchingAVM() throws {

@@ -29,6 +29,8 @@ struct Judge {
   let spec: ClusterSpec
   let before: SimulatedWorld
   let after: SimulatedWorld
+  /// Whether an earlier command was killed.
+  let followsKill: Bool
 
   func check() throws(Violation) {
     try checkContent()
@@ -68,6 +70,10 @@ struct Judge {
     guard command.converges else { return }
     for agent in spec.nodes.filter(\.role.isAgent).compactMap({ before.node($0.name) })
     where agent.isUp && agent.installedRole != nil && !agent.isFenced {
+      // `wipe --keep-data-disks` records itself just before it stops the agent, so that an agent
+      // is never held without a record. Only a kill falls between the two.
+      let pending = before.domains.on(disk: agent.disk)?.record.metadata?.pending ?? []
+      if pending.contains(.reimage), followsKill { continue }
       guard PlantedContent.on(agent).isSubset(of: PlantedContent.on(after.node(agent.name))) else {
         throw Violation("replaces a running agent that no wipe has touched", "\(agent.name)")
       }

@@ -129,7 +129,13 @@ struct RandomOperator {
     delegate.isPreapproved = !command.has("</dev/null")
     let before = cluster.state
     let generations = wanted.keys.hosts.mapValues(\.generation)
-    driver.run(line, command.act, interruption) { [delegate] in try await command.run($0, delegate)
+    var act = command.act
+    // `repair` leaves a due upgrade to `up`, and `--all` cannot name a master that the file lacks.
+    if command.name == "repair", isUpgradeDue { act = .partialUp }
+    if case .power(.stop, let nodes) = act, command.has("--all") || command.name == "snapshot" {
+      act = .power(.stop, nodes.union(driver.rehearsal.spec.nodes(.master).map(\.name)))
+    }
+    driver.run(line, act, interruption) { [delegate] in try await command.run($0, delegate)
     }
     guard let last = driver.simulationRun.commandRuns.last else { return [] }
     log.append("dcosforge \(line)" + (interruption.map { " (\($0))" } ?? "") + " " + last.summary)
@@ -145,7 +151,7 @@ struct RandomOperator {
     if last.changes > 0, listed.contains(where: { $0.kind == .erase }) { acceptsErasures = true }
     try Judge(
       command: command, run: last, listed: listed, spec: wanted.spec, before: before,
-      after: cluster.state
+      after: cluster.state, followsKill: log.dropLast().contains { $0.hasSuffix("was killed") }
     ).check()
     if command.name == "destroy", last.succeeded { forgetDestroyedCluster() }
     try checkMastersWentTogether(command, from: generations)
@@ -275,7 +281,9 @@ struct RandomOperator {
     if remedies.isEmpty, !health.isHealthy { remedies = try driver.diagnose(wanted).next }
     // The operator knows that disks which are only out of sight are not lost for good.
     if open.contains(where: \.incident.kind.hidesDisks) {
-      remedies.removeAll { $0.action == Remedy.replaceMissingDisks.action }
+      remedies.removeAll {
+        $0.action == Remedy.replaceMissingDisks.action || $0.command.contains("wipe --all")
+      }
     }
     let lines = remedies.compactMap { remedy -> (String, erases: Bool)? in
       guard case .run(let line) = remedy.action, parse(line).isSimulated else { return nil }
@@ -292,6 +300,11 @@ struct RandomOperator {
     // `repair` also ends with a refusal once it has done all that it can.
     if line.hasPrefix("repair"), driver.simulationRun.commandRuns.last?.changes != 0 { return }
     if case .threw(let error)? = driver.simulationRun.commandRuns.last?.ending, !wasTroubled,
+      // A second broken installation is named by the refusal, with its own advice.
+      !open.contains(where: {
+        $0.incident.kind == .halfInstalled && "\($0.incident.node.name)" == error.subject
+          && !line.contains(error.subject) && parse(line).isWipe
+      }),
       [.refused, .configuration].contains(error.category)
     {
       throw Violation("advice is refused", "\(line): \(error)")

@@ -84,6 +84,7 @@ struct AgentTransition {
     var blocker = Blocker.noLeader("no Mesos master has responded")
     var hasResponse = false
     var isDeactivated = false
+    var hasMarkedGone = false
     func timeout() -> ForgeError {
       ForgeError(
         .timeout, "\(failure) within \(context.limits.join.brief)", on: agent.description,
@@ -98,7 +99,8 @@ struct AgentTransition {
     func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
       let listed = list.agents(at: address).first
       isDeactivated = listed?.isDeactivated ?? isDeactivated
-      if listed == nil, list.awaited.contains(address.description) {
+      // Once this agent is gone, one that the leader awaits at its address is an earlier one.
+      if listed == nil, !hasMarkedGone, list.awaited.contains(address.description) {
         return .wait(.unregistered(agent))
       }
       guard listed?.drain == .draining else { return await decide(listed) }
@@ -135,6 +137,7 @@ struct AgentTransition {
             _ = try await context.mesos.send(call, via: master)
           }
           if case .drain = call { isDeactivated = true }
+          if case .markGone = call { hasMarkedGone = true }
           blocker = Blocker(
             status: "waiting for the Mesos leader \(list.source) to update the agent's state",
             advice: "increase limits.join")

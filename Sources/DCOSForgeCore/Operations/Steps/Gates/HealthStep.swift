@@ -108,7 +108,7 @@ struct HealthStep: Step {
   ) async {
     guard health.firstCause?.component == .otherUnits else { return }
     for node in health.nodes where reruns[node.node, default: 0] < Self.maxReruns {
-      let failed = node.units.failedRuns.filter { node.units.conditions[$0] == .failed }
+      let failed = node.units.repeatableRuns
       guard let check = node[.otherUnits], check.waitsOn == nil,
         check.unit.map(failed.contains) == true, let spec = context.spec.node(node.node)
       else { continue }

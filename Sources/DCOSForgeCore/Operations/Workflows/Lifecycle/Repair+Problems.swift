@@ -85,11 +85,7 @@ extension Repair {
     }
     guard problems.isEmpty else { return problems }
     let node = health.firstCause?.node
-    // The plan would start a Docker that someone has stopped.
-    let isStopped = health.nodes.contains {
-      $0.units.conditions[NodeUnits.docker] == .stopped && $0[.docker]?.unit != nil
-    }
-    if plan.hasChanges, plan.refusals.isEmpty, !isStopped {
+    if plan.hasChanges, plan.refusals.isEmpty {
       return [Problem(.unhealthy, on: node, seen: health.summary, .make)]
     }
     let remedies = plan.refusals.first?.next ?? Self.manualRemedies(diagnoses) ?? [.run("diagnose")]

@@ -212,9 +212,21 @@ struct CauseFinder {
           && node.suspects(in: $0.component).contains(name)
       }
       .map { Suspect(cause: HealthCause(node: node.node, component: $0.component), unit: name) }
+    case .anyMaster(let name):
+      let down = masters.compactMap { master in
+        provider(of: .unit(name), for: master, isStarting: isStarting)
+          ?? master[.otherUnits]?.waitsOn.map { Suspect(cause: $0) }
+      }
+      return down.count == masters.count ? down.first : nil
     case .masters(let service):
+      // `bootstrap` waits for the other masters only until it has once passed with this ZooKeeper,
+      // as it has if dcos-net has started since (`try_shortcut` in exhibitor.py).
+      let ages = node.units.ages
+      let hasPassed =
+        node.units.conditions["dcos-net.service"] == nil
+        && ages["dcos-net.service"] ?? 0 <= ages["dcos-exhibitor.service"] ?? 0
       let awaitsAll =
-        service == .exhibitor && isStarting && node.role == .master
+        service == .exhibitor && isStarting && node.role == .master && !hasPassed
         && version.masterStart == .allMasters
       return (outages[service] ?? (awaitsAll ? causeOfOutage(service) : nil)).map(place)
     }

@@ -91,6 +91,14 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- ls -lR /var/lib/mesos/slave/meta/resources",
       source: "apache/mesos src/slave/state.cpp: ResourcesState::recover"),
     KnownFault(
+      "agent-updates-torn", "the agent is repairing a task's status updates",
+      signs: [.init(.journal(.mesosAgent), "Failed to read status updates file")],
+      cause:
+        "a power loss has torn the file; the agent cuts it back to its last good record and exits, "
+        + "once for each such task",
+      fix: "wait: the agent recovers by itself, with its ID", next: [.awaitStartup],
+      source: "apache/mesos src/slave/state.cpp: TaskState::recover"),
+    KnownFault(
       "agent-checkpoint", "the agent cannot read its checkpoint",
       signs: [
         .init(

@@ -226,11 +226,19 @@ package struct NodeHealth: Hashable, Sendable {
   /// Fails the check of each service whose last scheduled run failed, if that is why DC/OS's own
   /// checks fail: they fail for any failed unit.
   mutating func blameFailedRuns() {
-    guard self[.nodeChecks]?.state == .fail, let other = self[.otherUnits], other.state == .warn,
-      case let failed = units.failedRuns, !failed.isEmpty
+    // Without dcos-gen-resolvconf, the node does not ask dcos-net, and no check gets that far.
+    let isNameless = self[.dnsForwarder]?.units.contains("dcos-net.service") == true
+    let failed = units.failedRuns.filter {
+      self[.nodeChecks]?.state == .fail || isNameless && $0 == "dcos-gen-resolvconf.service"
+    }
+    guard let other = self[.otherUnits], other.state != .ignored, other.state != .unknown,
+      !failed.isEmpty
     else { return }
-    let seen = failed.map { units.observation(of: $0).seen }.joined(separator: "; ")
-    add(.fail(seen, .unitDown).about(failed), to: .otherUnits)
+    let own = Observation(other.state, other.evidence, other.codes).about(other.units)
+    let runs = failed.map {
+      Observation.fail(units.observation(of: $0).seen, .unitDown).about([$0])
+    }
+    add(.worst(of: [own] + runs), to: .otherUnits)
   }
 
   /// For each check that a slow node did not finish, replaces the message with the number of checks

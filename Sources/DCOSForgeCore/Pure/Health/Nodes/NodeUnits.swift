@@ -93,6 +93,13 @@ package struct NodeUnits: Hashable, Sendable {
     conditions.keys.filter { self[$0].duty == .onSchedule && $0 != NodeChecks.unit }.sorted()
   }
 
+  /// Those of ``failedRuns`` that no one would miss a restart of: a timer or DC/OS runs them anyway.
+  package var repeatableRuns: [String] {
+    failedRuns.filter {
+      conditions[$0] == .failed && (table[$0] != nil || sibling(of: $0, ".timer") != nil)
+    }
+  }
+
   /// Evaluates a unit. A failed run is only a warning, because the node works without it.
   func observation(of name: String) -> Observation {
     guard let condition = conditions[name], let state = states[name] else { return .ok() }
@@ -130,7 +137,7 @@ package struct NodeUnits: Hashable, Sendable {
       commands.insert("systemctl stop " + holders.joined(separator: " "), at: 0)
     }
     // Docker's unit allows three starts in a minute.
-    if name == Self.docker, conditions[name] == .failed {
+    if name == Self.docker, conditions[name] != .stopped {
       commands.insert("systemctl reset-failed \(name)", at: 0)
     }
     return commands.count == 1 ? commands[0] : "'\(commands.joined(separator: " && "))'"

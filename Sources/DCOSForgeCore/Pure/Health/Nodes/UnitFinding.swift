@@ -12,6 +12,8 @@ package struct UnitFinding: Sendable {
   private var signs: [LogEntry] = []
   /// Whether the unit fails although what it needs is there.
   package private(set) var hasOwnError = false
+  /// Whether the unit has ended once after a long run, and systemd is about to start it again.
+  private var isReturning = false
 
   package init(
     _ check: ComponentHealth, of node: NodeHealth, in health: ClusterHealth, journal: UnitJournal?
@@ -22,7 +24,9 @@ package struct UnitFinding: Sendable {
     let seen = check.unit.flatMap { node.units.conditions[$0] }
     // A unit in a crash loop may be observed during the seconds in which it runs.
     let isLooping = journal?.hasFailed == true && [nil, .starting].contains(seen)
-    condition = isLooping ? .failing : seen
+    // Docker's unit gives up within seconds, before the operator has read the advice.
+    let failure: UnitCondition = check.unit == NodeUnits.docker ? .failed : .failing
+    condition = isLooping || seen == .failing ? failure : seen
     let isEarly = health.startup(of: check.component, on: node.node) == .dependency
     let isSilent = check.unit.map { node.units[$0].waitsSilently } == true
     // While the node starts, a unit may have failed just before what it needs was ready, and a
@@ -36,6 +40,7 @@ package struct UnitFinding: Sendable {
       guard let fault = Self.fault(of: check, in: line) else { return false }
       return fault.id != "zookeeper-data" || !node.runsZooKeeper
     }
+    isReturning = condition == .failing && journal?.hasRunLong == true && signs.isEmpty
     let code = signs.last.flatMap { Self.fault(of: check, in: $0)?.code }
     hasOwnError = condition == .failing && !(isEarly && code.map(Startup.faults.contains) == true)
   }
@@ -50,6 +55,7 @@ package struct UnitFinding: Sendable {
     // lost replicated log shows only in a comparison of the masters.
     let logged = signs.last.flatMap { Self.fault(of: check, in: $0) }
     let fault = found?.code == .replicatedLogLost ? found : logged ?? found
+    if isReturning { return fault?.advising(.awaitStartup) }
     return check.unit.flatMap { fault?.advising(on: $0, condition, of: node) } ?? fault
   }
 

@@ -57,7 +57,8 @@ package struct UnitJournal: Sendable {
     /// "Started", to which systemd 219 adds "Starting" at once.
     func ends(before line: LogEntry) -> Bool {
       guard line.isFromSystemd else { return false }
-      let hasEnded = failure != nil || isStopping || isRestart == nil
+      let hasBegun = lines.first.map { $0.isFromSystemd && $0.message.hasPrefix("Start") } == true
+      let hasEnded = failure != nil || isStopping || !hasBegun
       if line.message.hasPrefix("Started ") { return hasEnded || started != nil }
       return line.message.hasPrefix("Starting ")
         && (hasEnded || started != 0 || line.microseconds - began > 1_000_000)
@@ -69,6 +70,8 @@ package struct UnitJournal: Sendable {
   package let hasFailed: Bool
   /// Whether that is the first failure since the unit was started by hand or at boot.
   package let isFirstFailure: Bool
+  /// Whether it failed only after it had run for longer than a unit in a crash loop does.
+  package let hasRunLong: Bool
 
   /// Selects the current lines. `now` is the node's clock, in seconds since 1970.
   package init(_ all: [LogEntry], now: Int64) {
@@ -76,10 +79,19 @@ package struct UnitJournal: Sendable {
     var latest = Start()
     for line in all {
       if latest.ends(before: line) {
+        let isKnown = latest.lines.isEmpty || latest.lines.contains(where: \.isFromSystemd)
+        // The journal may store a process's first lines before systemd's message that it starts.
+        let early = latest.lines.reversed().prefix {
+          !$0.isFromSystemd && line.microseconds - $0.microseconds < 200_000
+        }
         previous = latest
-        latest = Start(isRestart: previous.schedulesRestart)
+        previous.lines.removeLast(early.count)
+        latest = Start(isRestart: isKnown ? previous.schedulesRestart : nil)
+        latest.append(line)
+        latest.lines += early.reversed()
+      } else {
+        latest.append(line)
       }
-      latest.append(line)
     }
     if latest.failure == nil, latest.isRestart == true, !latest.isStopping,
       let failure = previous.failure
@@ -92,15 +104,19 @@ package struct UnitJournal: Sendable {
     }
     hasFailed = latest.failure != nil
     isFirstFailure = hasFailed && latest.isRestart == false
-    // What a unit said while it waited for others is outdated once it has started.
-    entries = Array(latest.lines.dropFirst(hasFailed ? 0 : latest.started ?? 0))
+    let ended = latest.failure.map { latest.lines[$0].microseconds }
+    hasRunLong = ended.map { $0 - latest.began > Startup.loopSeconds * 1_000_000 } == true
+    // What a unit said while it waited for others is outdated once it has started, and what it
+    // survived for half a minute is not what ended it.
+    let since = hasRunLong ? (ended ?? 0) - 30_000_000 : .min
+    entries = latest.lines.dropFirst(hasFailed ? 0 : latest.started ?? 0)
+      .filter { $0.microseconds >= since }
   }
 
   /// Returns whether the start failed while it waited for another unit, and not by its own error.
   package func wasWaiting(silently: Bool) -> Bool {
-    guard
-      !entries.contains(where: { $0.isFromSystemd && $0.message.contains("ain process exited") })
-    else { return false }
+    let exit = entries.first { $0.isFromSystemd && $0.message.contains("process exited") }
+    guard exit?.message.contains("ain process") != true else { return false }
     let last = entries.filter { !$0.isFromSystemd }.suffix(2)
     return entries.isEmpty || last.contains { $0.containsAny(Self.waits) }
       || silently && last.allSatisfy { $0.containsAny(["packet loss", "rtt min"]) }

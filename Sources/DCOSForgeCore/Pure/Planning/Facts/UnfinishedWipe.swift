@@ -23,6 +23,9 @@ package struct UnfinishedWipe: Hashable, Sendable {
   /// The persistent volumes on the old disks in words, or nil if there are none.
   var volumes: String?
 
+  /// Whether the node still has the VM and the system disk from before the wipe.
+  package var holdsOldVM: Bool { progress == .oldVMExists || progress == .reimaging }
+
   /// The node's state, with one command to finish the wipe and, if possible, one to undo it.
   package var error: ForgeError {
     let reinstall = Remedy.run("up", to: "finish the reinstallation, and keep the old disks")

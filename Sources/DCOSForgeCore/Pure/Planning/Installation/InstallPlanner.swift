@@ -67,7 +67,11 @@ struct InstallPlanner {
 
   private func prerequisiteReason(_ nodeState: NodeState) -> String? {
     guard let facts = nodeState.facts else { return nodeState.missingFactsReason }
-    let missing = facts.prerequisites.filter(\.needsFix)
+    // Someone has stopped the Docker of an installed node, and `repair` leaves that to them.
+    let spares = step.request.command == .repair && facts.dcos.isFinished
+    let missing = facts.prerequisites.filter {
+      $0.needsFix && !(spares && $0.item == "docker:service")
+    }
     return missing.isEmpty ? nil : "to fix: " + missing.map(\.item).joined(separator: ", ")
   }
 

@@ -39,6 +39,9 @@ extension SimulatedWorld {
       switch need {
       case .unit(let name): return found[node.disk]?[name]?.since
       case .host(let part): return part == .docker ? found[node.disk]?[Self.docker]?.since : nil
+      case .anyMaster(let name):
+        let down = masters.compactMap { found[$0.disk]?[name]?.since }
+        return down.count == masters.count ? down.max() : nil
       case .masters(let service):
         let down = masters.compactMap { found[$0.disk]?[service.units(for: .master)[0]]?.since }
         let needed = [.exhibitor, .mesosMaster].contains(service) ? ensemble.quorum : 1

@@ -101,6 +101,12 @@ extension InvariantState {
       erasedDisks.insert(SimulatedWorld.key(object, on: hypervisor))
       installing.remove(SimulatedWorld.key(object, on: hypervisor))
     }
+    // A snapshot may be older than the installation.
+    if verb == "revert-domain",
+      let disk = world.domains.named(String(object.prefix { $0 != " " }))?.disk
+    {
+      installing.remove(disk)
+    }
     // VMs with data disks may be defined twice, because they are redefined in place after an
     // interrupted first boot.
     guard verb == "define-domain",
@@ -165,10 +171,12 @@ extension InvariantState {
     {
       // Agents on an unreachable hypervisor are exempt, because `stop` skips them.
       let agent = spec.nodes.first {
-        guard $0.role.isAgent, let host = self.domain($0.name, world)?.record.hypervisor else {
+        guard $0.role.isAgent, let vm = self.domain($0.name, world)?.record, vm.state != .saved
+        else {
           return false
         }
-        return world.node($0.name)?.isUp == true && !world.faults.contains(.hypervisorSilent(host))
+        return world.node($0.name)?.isUp == true
+          && !world.faults.contains(.hypervisorSilent(vm.hypervisor))
       }
       return agent.map { "quorum: the masters are stopped while \($0.name) runs" }
     }

@@ -2,21 +2,21 @@
 # The file systems that DC/OS writes to. Given: work, state_folder, and the array paths.
 
 # find_mounts: sets `found` to one mount point for each file system that holds one of the paths, or
-# is mounted below one of them other than / and /var/lib. Starts no process.
+# is mounted below a directory of DC/OS or Docker. Starts no process.
 find_mounts() {
-  local device point rest path best roots=() points=()
+  local device point rest path best roots=() points=() docker=/var/lib/docker
   local -A devices=() named=()
   found=()
   # A link may lead a part of DC/OS's data to another disk.
   for path in "${paths[@]}" /dcos /var/lib/dcos/* /var/lib/mesos/*; do
     [[ $path != /var/lib/*/* || -L $path ]] && cd -P "$path" 2>/dev/null && roots+=("$PWD")
   done
+  ! cd -P "$docker" 2>/dev/null || docker=$PWD
   cd / || return
   while read -r _ _ device _ point _ rest; do
     # Containers bring file systems of their own, which may be full or read-only by design.
     [[ $point == / || ($rest != *-\ @(overlay|nsfs|proc|sysfs|ramfs|autofs|squashfs|iso9660)\ * &&
-      $point != */docker/@(containers|overlay*|devicemapper|plugins|aufs|zfs)/*/* &&
-      $point != */@(slaves|provisioner)/*/*) ]] || continue
+      $point != "$docker"/*/*/* && $point != */@(slaves|provisioner)/*/*) ]] || continue
     printf -v point %b "${point//\\/\\0}"
     points+=("$point") devices[$point]=$device
   done </proc/self/mountinfo
@@ -29,7 +29,7 @@ find_mounts() {
   done
   for point in "${points[@]}"; do
     for path in "${roots[@]}"; do
-      [[ $path == @(/|/var/lib|/opt|/tmp) || $point != "$path"/* ]] || add_mount "$point"
+      [[ $path == @(/|/var/lib|/opt|/run|/tmp) || $point != "$path"/* ]] || add_mount "$point"
     done
     [[ $point/ != /opt/mesosphere/* ]] || add_mount "$point"
   done
@@ -53,6 +53,8 @@ look_at_disks() {
       paths+=("$path")
     fi
   done
+  find_agent_work_dir && paths+=("$REPLY")
+  find_master_work_dir && paths+=("$REPLY")
   find_mounts
   for path in "${paths[@]}" "${found[@]}"; do
     [[ ! -e $path || -w $path || -n ${tested[$path]-} ]] || printf 'read-only %s\n' "$path"

@@ -125,6 +125,6 @@ package struct HealthProbe: Hashable, Sendable {
   /// directories.
   static let paths = [
     "/", "/var/lib", "/var/lib/dcos", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt",
-    "/tmp",
+    "/run", "/tmp",
   ]
 }

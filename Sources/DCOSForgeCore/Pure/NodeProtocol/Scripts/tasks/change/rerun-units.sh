@@ -2,7 +2,7 @@
 # Runs again the services whose last scheduled run failed. Given: the array units.
 
 for unit in "${units[@]}"; do
-  ! systemctl -q is-failed "$unit" || systemctl start --no-block "$unit" || die "cannot start $unit"
+  systemctl start --no-block "$unit" || die "cannot start $unit"
 done
 json 'done' detail ''
 finish
