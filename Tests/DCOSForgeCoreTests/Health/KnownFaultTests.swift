@@ -477,6 +477,8 @@ enum FaultInjection: Sendable {
       found = Self.recognised(in: sample.health)
     case .faults(let faults, let journal):
       found = try diagnose { cluster in
+        // In a cluster's first minutes, a line that shows a unit waiting for others is no fault.
+        if id == "master-waits-for-all" { try await cluster.clock.sleep(for: .seconds(300)) }
         for fault in faults { cluster.plant(fault) }
         if let journal { cluster.log(Self.node(of: faults), unit: journal.unit, journal.text) }
       }

@@ -72,6 +72,18 @@ import Testing
     try expectOnlyDBHasANewVolume(bench)
   }
 
+  @Test func wipeDoesNotWaitForAnEarlierAgentThatTheLeaderAwaitsAtTheSameAddress() throws {
+    let bench = try running(DCOSVersion(2, 0, 6))
+    let address = try #require(bench.spec.node(Samples.name("lxb003"))).address
+    bench.cluster.change {
+      $0.ensemble.mesosElected = $0.now
+      $0.ensemble.silentSince[address] = $0.now
+    }
+    let report = try bench.wipe(["lxb003"], rejoins: false)
+    let step = try #require(report.records.first { $0.step.id.kind == .markGone })
+    #expect(report.status == .success && step.ended - step.started < .seconds(30))
+  }
+
   @Test func appThatADrainHadStoppedRunsAgainAfterItsAgentIsWiped() throws {
     let bench = try running(DCOSVersion(2, 0, 6))
     let (id, master) = (try app("db", bench).agentID, try bench.node("lxzk01"))

@@ -352,7 +352,11 @@ struct RandomOperator {
       if let index = open.firstIndex(where: { $0.incident.isResolved(by: remedy) }) {
         open.remove(at: index).undo()
       } else if remedy.action == .revert {
-        edits.remove(at: edits.lastIndex { $0 == .parameter } ?? edits.count - 1)
+        let isSize = log.dropLast().last?.contains("memory: ") == true
+        let index = edits.lastIndex {
+          if case .memory = $0 { isSize } else { !isSize && $0 == .parameter }
+        }
+        edits.remove(at: index ?? edits.count - 1)
       } else if let agent = goneAgent(savedBy: remedy) {
         cluster.change { world in
           world.dropAgentID(agent.disk)

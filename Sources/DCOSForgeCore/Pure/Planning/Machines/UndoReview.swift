@@ -99,6 +99,11 @@ struct UndoReview {
         disk.isOfGoneAgent ? "the old agent was marked gone" : "it was replaced as half-installed",
         force: "to boot that disk and save its files with `dcosforge cp`, add --force")
     }
+    if disk.hasNeverServed {
+      return refused(
+        "would not rejoin the cluster from its old disk", "DC/OS was never installed there",
+        force: "to return to that disk anyway, add --force")
+    }
     guard vm.metadata.role.isAgent else { return nil }
     let volumes = erasedVolumes(of: vm, returningTo: disk)
     guard !volumes.isEmpty else { return nil }

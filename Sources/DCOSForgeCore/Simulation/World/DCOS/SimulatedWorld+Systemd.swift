@@ -84,7 +84,7 @@ extension SimulatedWorld {
           switch outage.kind {
           case .stopped:
             status.map { "failed\nSubState=failed\nExecMainStatus=\($0)" }
-              ?? "inactive\nSubState=dead"
+              ?? "inactive\nSubState=dead\nExecMainStatus=0"
           case .waiting: "activating\nSubState=auto-restart\nExecMainStatus=0"
           case .broken where restarts(name, on: node):
             "activating\nSubState=auto-restart\nExecMainStatus=1"

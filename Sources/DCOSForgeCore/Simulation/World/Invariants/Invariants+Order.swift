@@ -171,7 +171,8 @@ extension InvariantState {
     {
       // Agents on an unreachable hypervisor are exempt, because `stop` skips them.
       let agent = spec.nodes.first {
-        guard $0.role.isAgent, let vm = self.domain($0.name, world)?.record, vm.state != .saved
+        guard $0.role.isAgent, $0.name != omitted, let vm = self.domain($0.name, world)?.record,
+          vm.state != .saved
         else {
           return false
         }
