@@ -84,6 +84,9 @@ struct RandomOperator {
       edits.append(edit)
       note("edit: \(edit)")
     case .startApp(let agent):
+      // The repeated restore would rightly refuse to destroy the new volume, and ask to copy it.
+      guard !cluster.state.nodes.contains(where: { $0.isFenced && $0.installedRole == .master })
+      else { return }
       try wait()
       if let app = PlantedContent.startApp(on: agent, cluster) { note("app \(app) on \(agent)") }
     }
@@ -319,7 +322,8 @@ struct RandomOperator {
     let content = PlantedContent.inUse(in: cluster.state)
     let mustKeep = !acceptsErasures && !hasBrokenAnInstallation
     try follow(goal)
-    open.removeAll(where: \.incident.isEdit)
+    // Once a wipe has applied a wrong edit, reverting it would be another wrong edit.
+    if !acceptsErasures { open.removeAll(where: \.incident.isEdit) }
     try follow("up")
     if mustKeep, let lost = content.subtracting(PlantedContent.inUse(in: cluster.state)).min() {
       throw Violation("recovery leaves content unused", lost)
@@ -362,6 +366,12 @@ struct RandomOperator {
           world.dropAgentID(agent.disk)
           world.startAgent(agent.disk)
         }
+      } else if case .external(.removeCopy, _) = remedy.action {
+        cluster.change { world in
+          for (key, pool) in world.pools {
+            world.pools[key]?.volumes = pool.volumes.filter { !$0.value.isOutdated }
+          }
+        }
       } else if remedy.action == Self.repeatRestore {
         command = "restore BACKUP"
       } else if case .run(let line) = remedy.action {
@@ -377,7 +387,7 @@ struct RandomOperator {
     case .run(let line): parse(line).isSimulated
     case .retry(let options): options.isEmpty
     case .revert: !edits.isEmpty
-    case Self.repeatRestore: true
+    case Self.repeatRestore, .external(.removeCopy, _): true
     default: goneAgent(savedBy: remedy) != nil
     }
   }

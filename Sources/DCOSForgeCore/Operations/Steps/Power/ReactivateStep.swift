@@ -1,5 +1,6 @@
 import ForgeClusterAccess
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 
 /// Reactivates an agent that was drained for a restart, so that it receives tasks again.
@@ -9,6 +10,10 @@ struct ReactivateStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     guard try await context.machines.vm(of: agent).metadata.pending.contains(.reactivation) else {
       return .unchanged("not drained")
+    }
+    // An agent that has returned to a broken installation never registers.
+    guard (try? await context.facts(of: agent))?.dcos.isFinished != false else {
+      return .unchanged("DC/OS is not installed")
     }
     try await reactivate(context)
     try await context.machines.updateMetadata(of: [agent]) { $0.pending.remove(.reactivation) }

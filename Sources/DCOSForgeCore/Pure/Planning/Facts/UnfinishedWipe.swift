@@ -100,13 +100,17 @@ package struct KeptData: Sendable {
     }
     // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. It is
     // missing if the pool was full, or a run was killed while it rewrote it.
+    let isRetiredUnasked =
+      isRetired
+      && all.contains { $0.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } == true }
     let isUnknown =
       former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
       ?? (former != nil && inventory.spec.node(node)?.role.isAgent == true)
     let volumes =
       !owners.isEmpty
       ? "the persistent volumes of " + owners.joined(separator: ", ")
-      : isUnknown ? "any persistent volumes that it had; their apps are not recorded" : nil
+      : isUnknown || isRetiredUnasked
+        ? "any persistent volumes that it had; their apps are not recorded" : nil
     let left = older.filter { $0.isLeftByWipe && $0.generation < generation }
     if !left.isEmpty, !isRetired {
       let isInstalled = vm?.pending.contains(.installation) == false

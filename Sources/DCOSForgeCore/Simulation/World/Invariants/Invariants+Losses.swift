@@ -8,14 +8,17 @@ import ForgePlanning
 extension InvariantState {
   /// Records the disks and hand-attached devices of a VM that has been in use, so that their loss
   /// can be detected later.
-  mutating func recordDisksAndDevices(of domain: SimulatedWorld.Domain) {
+  mutating func recordDisksAndDevices(of domain: SimulatedWorld.Domain, in world: SimulatedWorld) {
     guard domain.record.metadata?.hasCompletedFirstBoot == true, let definition = domain.definition,
       domain.record.metadata?.isLayerBuilder == false
     else { return }
     let host = domain.record.hypervisor
     devices[domain.record.name] = domain.record.extraDevices
     let data = definition.dataVolumes.map { VolumeID($0.volume.name, in: $0.pool, on: host) }
-    for id in [VolumeID(definition.diskVolume, in: definition.pool, on: host)] + data {
+    // A run that was killed may have erased the disks of a VM that is still defined.
+    for id in [VolumeID(definition.diskVolume, in: definition.pool, on: host)] + data
+    where world.pools.values.contains(where: { $0.hypervisor == host && $0.volumes[id.name] != nil }
+    ) {
       dataVolumes[SimulatedWorld.volume(id.name, in: id.pool, on: host)] = id
     }
   }

@@ -84,7 +84,10 @@ extension InvariantState {
       if act == .destroy {
         forget(gone, metadata)
         if spec.nodes.allSatisfy({ domain($0.name, world) == nil }) {
-          for volume in lostVolumes { dataVolumes[volume] = nil }
+          // `destroy` cannot erase a disk that is lost or has been moved out of its pool.
+          dataVolumes = dataVolumes.filter { _, id in
+            world.pools.values.contains { $0.volumes[id.name] != nil }
+          }
           lostVolumes = []
         }
       } else if !metadata.hasCompletedFirstBoot {

@@ -100,7 +100,7 @@ package final class Invariants: Sendable {
         state.accident = accident
         state.isForced = isForced
         state.forgetOutdatedVolumes(in: world)
-        for domain in world.domains.values { state.recordDisksAndDevices(of: domain) }
+        for domain in world.domains.values { state.recordDisksAndDevices(of: domain, in: world) }
       }
     }
   }
@@ -363,7 +363,7 @@ package struct InvariantState: Sendable {
         let disk = domain.disk
       {
         bootedDisks.insert(disk)
-        recordDisksAndDevices(of: domain)
+        recordDisksAndDevices(of: domain, in: world)
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
