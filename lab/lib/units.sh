@@ -219,6 +219,11 @@ start_as_advised() {
 # cure NODE UNIT: removes the fault, and starts what systemd does not start again.
 cure() {
   local command=true
+  if [ "$2" = docker.service ]; then
+    until_true 60 on "$1" systemctl -q is-failed "$2" >/dev/null 2>&1 ||
+      give_up "systemd does not give $2 up"
+    read_diagnosis
+  fi
   if [[ ! $(kind_of "$1" "$2") =~ daemon|demand|retried ]]; then
     command=$(start_command "$2") || give_up "no remedy starts $2"
   fi
