@@ -85,7 +85,10 @@ struct RandomOperator {
       note("edit: \(edit)")
     case .startApp(let agent):
       // The repeated restore would rightly refuse to destroy the new volume, and ask to copy it.
-      guard !cluster.state.nodes.contains(where: { $0.isFenced && $0.installedRole == .master })
+      guard
+        !cluster.state.machines.values.contains(where: {
+          $0.isFenced && $0.installedRole == .master
+        })
       else { return }
       try wait()
       if let app = PlantedContent.startApp(on: agent, cluster) { note("app \(app) on \(agent)") }

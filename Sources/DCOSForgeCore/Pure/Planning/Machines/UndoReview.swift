@@ -99,9 +99,11 @@ struct UndoReview {
         disk.isOfGoneAgent ? "the old agent was marked gone" : "it was replaced as half-installed",
         force: "to boot that disk and save its files with `dcosforge cp`, add --force")
     }
-    if disk.hasNeverServed {
+    // A VM leaves no metadata beside its disk before its first boot has finished.
+    if disk.hasNeverServed || disk.metadata == nil {
       return refused(
-        "would not rejoin the cluster from its old disk", "DC/OS was never installed there",
+        "may not rejoin the cluster from its old disk",
+        "nothing shows that DC/OS was installed there",
         force: "to return to that disk anyway, add --force")
     }
     guard vm.metadata.role.isAgent else { return nil }
