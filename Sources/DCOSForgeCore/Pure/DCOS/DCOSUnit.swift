@@ -29,7 +29,9 @@ package struct DCOSUnit: Hashable, Sendable {
   /// The name with its suffix, such as `.service`.
   package var name: String
   package var duty: Duty
-  /// What the unit needs in order to start. Without it, the unit fails and systemd tries again.
+  /// What the unit needs in order to start.
+  ///
+  /// Without it, the unit fails and systemd tries again.
   package var needs: [Need] = []
   /// What the running unit needs in order to pass its health check.
   package var uses: [Need] = []

@@ -252,8 +252,9 @@ extension NodeHealth {
     firstFailure(among: [component]) ?? self[component]?.waitsOn
   }
 
-  /// Returns the units to blame for a failed check. If only its probe has failed, that is the
-  /// service that should have answered.
+  /// Returns the units to blame for a failed check.
+  ///
+  /// If only its probe has failed, that is the service that should have answered.
   fileprivate func suspects(in component: HealthComponent) -> [String] {
     guard let check = self[component], !check.codes.contains(.notInstalled),
       !check.codes.contains(.leftovers)
@@ -271,7 +272,9 @@ extension NodeHealth {
     return role.isAgent || affectsOnlyAgents ? .agent : role
   }
 
-  /// Ranks nodes that fail the same check. The lowest rank is the most likely cause.
+  /// Ranks nodes that fail the same check.
+  ///
+  /// The lowest rank is the most likely cause.
   fileprivate func rank(_ component: HealthComponent) -> Int {
     // A server that is running but has no quorum ranks last, because it is waiting for a server
     // that is down.

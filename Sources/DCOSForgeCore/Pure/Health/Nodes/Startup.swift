@@ -17,8 +17,9 @@ package enum Startup: Sendable {
   /// Exhibitor alone takes a minute, and Mesos, Mesos-DNS and Marathon then start one after
   /// another.
   static let seconds: Int64 = 240
-  /// A unit that fails within this many seconds of its start is in a crash loop. A Mesos master
-  /// aborts after 60 s.
+  /// A unit that fails within this many seconds of its start is in a crash loop.
+  ///
+  /// A Mesos master aborts after 60 s.
   static let loopSeconds: Int64 = 120
 
   /// These faults appear temporarily during any normal startup.

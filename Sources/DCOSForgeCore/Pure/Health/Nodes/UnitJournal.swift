@@ -53,8 +53,10 @@ package struct UnitJournal: Sendable {
       if failure == nil, !isStopping, restarts || fails { failure = lines.count }
     }
 
-    /// Returns whether the line begins another start. A unit without `ExecStartPre` logs only
-    /// "Started", to which systemd 219 adds "Starting" at once.
+    /// Returns whether the line begins another start.
+    ///
+    /// A unit without `ExecStartPre` logs only "Started", to which systemd 219 adds "Starting" at
+    /// once.
     func ends(before line: LogEntry) -> Bool {
       guard line.isFromSystemd else { return false }
       let hasBegun = lines.first.map { $0.isFromSystemd && $0.message.hasPrefix("Start") } == true
@@ -73,7 +75,9 @@ package struct UnitJournal: Sendable {
   /// Whether it failed only after it had run for longer than a unit in a crash loop does.
   package let hasRunLong: Bool
 
-  /// Selects the current lines. `now` is the node's clock, in seconds since 1970.
+  /// Selects the current lines.
+  ///
+  /// `now` is the node's clock, in seconds since 1970.
   package init(_ all: [LogEntry], now: Int64) {
     var previous = Start()
     var latest = Start()

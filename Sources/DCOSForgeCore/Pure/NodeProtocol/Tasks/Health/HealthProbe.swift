@@ -121,8 +121,9 @@ package struct HealthProbe: Hashable, Sendable {
   /// These units are checked in addition to those that the node's `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 
-  /// The paths to which DC/OS writes. Their file systems are checked, and those below DC/OS's own
-  /// directories.
+  /// The paths to which DC/OS writes.
+  ///
+  /// Their file systems are checked, and those below DC/OS's own directories.
   static let paths = [
     "/", "/var/lib", "/var/lib/dcos", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt",
     "/run", "/tmp",

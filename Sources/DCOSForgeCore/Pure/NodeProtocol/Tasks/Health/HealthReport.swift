@@ -11,7 +11,9 @@ package struct UnitState: Hashable, Sendable {
   package var sub: String
   /// This is the exit status of the last main process, or nil for a unit without one.
   package var mainStatus: Int?
-  /// Whether the unit has `Restart=always`. It is reported only for a service that is not active.
+  /// Whether the unit has `Restart=always`.
+  ///
+  /// It is reported only for a service that is not active.
   package var restartsAlways = false
 
   package init(load: String, active: String, sub: String, mainStatus: Int? = nil) {
