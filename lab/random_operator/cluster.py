@@ -110,6 +110,16 @@ def schedulable_agents() -> set[str]:
     return {agent for agent, address in AGENTS.items() if address in active}
 
 
+def shut_down_replaced_frameworks() -> None:
+    """Removes a Marathon of erased masters, as a drain that waits for it advises."""
+    listed = (ask_masters(5050, "/master/frameworks") or {}).get("frameworks", [])
+    active = {one["name"] for one in listed if one["active"]}
+    for one in listed:
+        if not one["active"] and one["name"] in active:
+            call = {"type": "TEARDOWN", "teardown": {"framework_id": {"value": one["id"]}}}
+            ask_masters(5050, "/api/v1", "POST", call)
+
+
 def comes_true(condition: Callable[[], object], seconds: float) -> bool:
     deadline = time.monotonic() + seconds
     while not condition():

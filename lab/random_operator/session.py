@@ -212,6 +212,7 @@ class Session:
 
     def _check_apps(self) -> Iterator[Violation]:
         """In a healthy cluster each app runs, unless its volume is on a kept disk."""
+        self._drop_orphans()
         for agent in sorted(self._file.nodes & AGENTS.keys()):
             for app in self._apps_on(agent):
                 yield from self._check_app(app)
@@ -224,6 +225,15 @@ class Session:
         for app in apps.listed() or []:
             if app.name not in {one.name for one in self._apps}:
                 self._delete_app(app)
+
+    def _drop_orphans(self) -> None:
+        """Gives up the apps that were erased with the masters' data, whose tasks may still run."""
+        if (listed := apps.listed()) is None:
+            return
+        for app in self._apps:
+            if app.may_wait and app.name not in {one.name for one in listed}:
+                self._delete_app(app)
+        cluster.shut_down_replaced_frameworks()
 
     def _check_app(self, app: apps.App) -> Iterator[Violation]:
         disk = self._contents.disk_of(app.volume)

@@ -11,6 +11,7 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Takes down each unit of each role in each version of DC/OS, and follows `diagnose`'s advice.
 @Suite(.limited(.cpu)) struct BrokenUnitTests {

@@ -7,6 +7,7 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Tests which systemd journal lines identify a known fault.
 extension KnownFaultTests {

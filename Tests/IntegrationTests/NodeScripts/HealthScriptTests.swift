@@ -212,7 +212,8 @@ import Testing
   func daemonInCrashLoopIsReportedAsFailure(_ name: String) async throws {
     try systemd(
       wants: [
-        "dcos-net.service": "active running", "\(name).service": "activating auto-restart 1",
+        "dcos-net.service": "active running",
+        "\(name).service": "activating auto-restart 1 Restart=always",
       ])
     let part = try await health(before: try cosmos())[.otherUnits]
     #expect(part?.state == .fail)

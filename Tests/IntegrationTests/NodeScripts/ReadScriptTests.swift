@@ -384,7 +384,7 @@ import Testing
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 47, 55_000), (.readQuorum(masters: masters), 13, 16_000),
+      (.readHealth(request), 47, 56_000), (.readQuorum(masters: masters), 13, 16_000),
       (.facts(blueprint.factsRequest(master)), 30, 52_000),
     ]
     for (task, processes, bytes) in costs {

@@ -58,7 +58,9 @@ struct AgentTransition {
       let names = disconnected.joined(separator: ", ")
       return Blocker(
         status: "\(status); disconnected schedulers cannot acknowledge stopped tasks: \(names)",
-        advice: "bring \(names) back (`dcosforge diagnose`)")
+        advice:
+          "bring \(names) back (`dcosforge diagnose`); if `dcosforge services` lists one that is "
+          + "gone for good, remove it with `dcos service shutdown ID`")
     }
   }
 

@@ -1,12 +1,12 @@
 import ForgeDCOS
-package import ForgeModel
+import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
 /// Why a simulated unit is down.
-package struct UnitOutage: Hashable, Sendable {
-  package enum Kind: Hashable, Sendable {
+struct UnitOutage: Hashable, Sendable {
+  enum Kind: Hashable, Sendable {
     /// Someone has stopped it, until the next start or boot.
     case stopped
     /// Every start ends in an error of its own.
@@ -94,7 +94,7 @@ extension SimulatedWorld {
       })
   }
 
-  private func restarts(_ name: String, on node: SimulatedNode) -> Bool {
+  func restarts(_ name: String, on node: SimulatedNode) -> Bool {
     name.hasSuffix(".service")
       && units(of: node).contains { $0.name == name && $0.duty != .onSchedule }
   }
@@ -145,28 +145,5 @@ extension SimulatedWorld {
         setOutage(nil, of: unit, on: disk)
       }
     }
-  }
-
-  fileprivate mutating func mend(_ unit: String, on disk: String) {
-    guard let node = machines[disk], node.outages[unit]?.kind == .broken else { return }
-    setOutage(restarts(unit, on: node) ? nil : .failed, of: unit, on: disk)
-  }
-}
-
-extension SimulatedCluster {
-  package func takeDown(_ unit: String, on node: NodeName, as kind: UnitOutage.Kind) {
-    change { world in world.node(node).map { world.setOutage(kind, of: unit, on: $0.disk) } }
-  }
-
-  /// Removes the error of a broken unit, as its operator would.
-  ///
-  /// Only systemd starts it again.
-  package func mend(_ unit: String, on node: NodeName) {
-    change { world in world.node(node).map { world.mend(unit, on: $0.disk) } }
-  }
-
-  /// Restarts the units of a node, other than Exhibitor and those that are down.
-  package func restartUnits(on node: NodeName) {
-    change { world in world.node(node).map { world.machines[$0.disk]?.dcosStarted = world.now } }
   }
 }
