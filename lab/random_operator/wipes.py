@@ -29,7 +29,9 @@ class Wipes:
             if command.verb == "wipe":
                 # --rejoin creates a VM that is missing, unless an undo could still return the node.
                 is_held = node in self.held and any(disk.node == node for disk in before.kept)
-                if old != new and (old or (is_held and new not in before.disks)):
+                # It also creates again a VM whose creation was interrupted before its first boot.
+                is_used = old is not None and (old in self._touched or node in before.running)
+                if old != new and (is_used or (is_held and new not in before.disks)):
                     yield Violation("claim", f"the wipe has changed {node}, which it does not name")
             elif old and old != new and node not in self.held and old in self._installed:
                 yield Violation("claim", f"{node} has lost its VM, although no wipe held it")
