@@ -253,7 +253,9 @@ ends_healthy() {
 }
 
 stays_healthy() {
-  dcosforge status >/dev/null || { read_diagnosis && give_up 'the cluster is not healthy'; }
+  dcosforge status >"$work/out" && return
+  tail -n 8 "$work/out"
+  read_diagnosis && give_up 'the cluster is not healthy'
 }
 
 # ---- The cases: each takes NODE UNIT... ----
