@@ -15,10 +15,10 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 # The suites that try more with more DCOSFORGE_SEEDS.
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
-SWEEPS := $(SWEEPS)|[.](DriveFailure|RandomOperator|Rebuild|SimulatedReport|Snapshot)Tests
+SWEEPS := $(SWEEPS)|[.](BrokenUnit|DriveFailure|RandomOperator|Rebuild|SimulatedReport|Snapshot)Tests
 SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Undo|UnfinishedWipe|Verdict.*)Tests
 # The tests of long tables that every change must pass in full, and that `swift test` samples.
-TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|VerdictInvariant)Tests
+TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|ScriptOutput|VerdictInvariant)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \

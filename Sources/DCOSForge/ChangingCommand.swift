@@ -1,6 +1,7 @@
 import ArgumentParser
 import ForgeHealth
 import ForgeModel
+import ForgePlanning
 import ForgeSupport
 
 /// Commands that change the cluster hold its lock, show progress, and save a diagnostic bundle on
@@ -17,7 +18,7 @@ extension ChangingCommand {
   ///
   /// Unless `body` returns success, its status is thrown as the exit code.
   func change(
-    _ opened: Session, as command: String, _ confirmation: Confirmation, expected: Duration? = nil,
+    _ opened: Session, as command: Command, _ confirmation: Confirmation, expected: Duration? = nil,
     _ body: @escaping @Sendable (Session, TerminalDelegate) async throws -> ExitStatus
   ) async throws {
     let output = session.output

@@ -122,10 +122,12 @@ struct DCOSForge: AsyncParsableCommand {
   @concurrent private static func parseAndRun() async -> ExitStatus {
     do {
       let command = try parseAsRoot()
-      let options = GivenOptions.parsed.withLock { $0 }
+      var options = GivenOptions.parsed.withLock { $0 }
         .advised(variable: ProcessInfo.processInfo.environment[ClusterFileInput.variable]) {
           GivenOptions.parsed.withLock { $0.cluster }
         }
+      options.isRoot = geteuid() == 0
+      options.packageManager = Workstation.packageManager()
       return await AdvisedOptions.$current.withValue(options) { await run(command) }
     } catch {
       guard exitCode(for: error) == .validationFailure else { return report(error) }
@@ -141,6 +143,7 @@ struct DCOSForge: AsyncParsableCommand {
       } else {
         try command.run()
       }
+      ScriptOutput.finish(with: .success)
       return .success
     } catch {
       return report(error)
@@ -149,34 +152,39 @@ struct DCOSForge: AsyncParsableCommand {
 
   /// Prints the error and returns the exit status that corresponds to it.
   static func report(_ error: any Error) -> ExitStatus {
+    let (status, cause) = print(error)
+    ScriptOutput.finish(with: status, cause: cause)
+    return status
+  }
+
+  private static func print(_ error: any Error) -> (ExitStatus, cause: ForgeError?) {
     let console = Console.standard
     switch error {
     case let error as ForgeError:
       console.printError(error)
-      return error.exitStatus
+      return (error.exitStatus, error)
     case let error as MultipleErrors:
       for fault in error.errors { console.printError(fault) }
-      return error.errors.first?.exitStatus ?? .internalFault
+      return (error.errors.first?.exitStatus ?? .internalFault, error.errors.first)
     case is Interrupted:
-      return .interrupted
+      return (.interrupted, .stopped)
     case let error as InvalidConfiguration:
       console.print(error.findings)
-      return .configuration
+      return (.configuration, error.asError)
     case let code as ExitCode:
-      return ExitStatus(rawValue: code.rawValue) ?? .internalFault
+      return (ExitStatus(rawValue: code.rawValue) ?? .internalFault, nil)
     default:
-      let message = fullMessage(for: error)
-      switch exitCode(for: error) {
-      case .success:
-        console.printResult(message)
-        return .success
-      case .validationFailure:
-        console.printNote(message)
-        return .configuration
-      default:
-        console.printNote(message)
-        return .internalFault
+      guard exitCode(for: error) != .success else {
+        console.printResult(fullMessage(for: error))
+        return (.success, nil)
       }
+      console.printNote(fullMessage(for: error))
+      let isUsage = exitCode(for: error) == .validationFailure
+      let cause = ForgeError(
+        isUsage ? .configuration : .internalFault, message(for: error),
+        next: isUsage ? [.external(.changeArguments, "correct the command line")] : [],
+        disposition: .final)
+      return (cause.exitStatus, cause)
     }
   }
 }
@@ -184,4 +192,15 @@ struct DCOSForge: AsyncParsableCommand {
 /// This error is thrown when the cluster file or the DC/OS configuration fails validation.
 struct InvalidConfiguration: Error {
   var findings: [Finding]
+
+  var asError: ForgeError {
+    let errors = findings.filter { $0.severity == .error }
+    let lines = errors.map { finding in
+      (finding.position.map { "\($0.file):\($0.line):\($0.column): " } ?? "") + finding.message
+    }
+    return ForgeError(
+      .configuration, "the configuration has \(errors.count.of("error"))",
+      observed: lines.joined(separator: "\n"),
+      next: [.edit("correct the errors that \(dcosforge: "validate") lists")])
+  }
 }

@@ -117,7 +117,7 @@ struct ImportedFiles {
     throw ForgeError(
       .refused, "is missing or has errors, so the earlier import cannot be updated", on: config,
       next: [
-        .edit("pass its cluster file with -c, and fix what `dcosforge validate` reports"),
+        .edit("pass its cluster file with -c, and fix what \(dcosforge: "validate") reports"),
         .external(.moveForeignObject, "to replace all files, remove \(path)"),
       ])
   }

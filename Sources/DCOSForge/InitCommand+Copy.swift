@@ -19,7 +19,7 @@ extension InitCommand {
     guard config != "-" else {
       throw ForgeError(
         .configuration, "--from writes several files and cannot be used with -c -",
-        advice: Self.separateDirectoryAdvice)
+        next: [.external(.changeArguments, Self.separateDirectoryAdvice)])
     }
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: path, environment: environment)

@@ -20,13 +20,13 @@ extension Session {
   ///
   /// This applies the same safety checks as ``locked(_:_:policy:_:)``, but takes no lock and
   /// creates no keys.
-  func dryRun(_ command: String, as output: OutputFormat, _ body: (Session) async throws -> Plan)
+  func dryRun(_ command: Command, as output: OutputFormat, _ body: (Session) async throws -> Plan)
     async throws
   {
     var session = self
     let plan: Plan
     do {
-      if LeasePolicy(command: command).skipsUnreachable {
+      if command.leasePolicy.skipsUnreachable {
         session.unreachable = try await unreachableHosts()
       }
       try await session.checkBuiltInCluster()
@@ -36,12 +36,12 @@ extension Session {
     } catch let error as ForgeError where error.category == .refused {
       plan = Plan(refusing: error)
     }
-    try show(plan, of: command, as: output)
+    try show(plan, of: command.rawValue, as: output)
   }
 
   /// Prints the plan for a request that needs no input files, such as the image or the installer.
   func dryRun(_ request: Request, as output: OutputFormat) async throws {
-    try await dryRun(request.command.rawValue, as: output) { try await $0.plan(request) }
+    try await dryRun(request.command, as: output) { try await $0.plan(request) }
   }
 
   func plan(_ request: Request) async throws -> Plan {
@@ -57,7 +57,7 @@ extension Session {
   /// Returns the unreachable hypervisors that a run would skip, by name.
   ///
   /// If no hypervisor is reachable, the result is empty, because a run needs at least one.
-  private func unreachableHosts() async throws -> [String: ForgeError] {
+  func unreachableHosts() async throws -> [String: ForgeError] {
     guard spec.hypervisors.count > 1 else { return [:] }
     let answers = try await context().hypervisors.onEach {
       (_, hypervisor) async throws(ForgeError) in
@@ -84,7 +84,7 @@ extension Session {
     case .json:
       var record = PlanRecord(spec, plan)
       record.estimate = estimate.map(PlanRecord.Estimate.init)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
     if !plan.refusals.isEmpty { throw ExitCode(ExitStatus.refused.rawValue) }
     if !plan.unseen.isEmpty || plan.skipped != nil {

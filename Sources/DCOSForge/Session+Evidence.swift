@@ -2,6 +2,7 @@ import DCOSForgeCore
 import ForgeEvents
 import ForgeHealth
 import ForgeModel
+import ForgePlanning
 import ForgeRedaction
 import ForgeState
 
@@ -35,7 +36,7 @@ extension Session {
   /// an HTML report. After a successful `up` that changed something, it saves only the report. A
   /// failure to save either one does not change the command's result.
   func runSavingEvidence(
-    _ command: String, _ body: () async throws -> (ExitStatus, ClusterHealth?)
+    _ command: Command, _ body: () async throws -> (ExitStatus, ClusterHealth?)
   ) async throws -> ExitStatus {
     do {
       let (status, health) = try await body()
@@ -50,19 +51,19 @@ extension Session {
   /// Saves the HTML report and the diagnostic bundle concurrently, because each has to wait for
   /// unresponsive nodes.
   private func saveReportAndEvidence(
-    of command: String, _ status: ExitStatus, _ health: ClusterHealth?
+    of command: Command, _ status: ExitStatus, _ health: ClusterHealth?
   ) async {
     async let report = saveReport(of: command, status, health)
     await saveEvidence(of: command, status)
     if let note = await report { Console.standard.printNote(note) }
   }
 
-  private func saveEvidence(of command: String, _ status: ExitStatus) async {
+  private func saveEvidence(of command: Command, _ status: ExitStatus) async {
     guard status.shouldCollectEvidence else { return }
     Console.standard.printProgress("Collecting evidence (up to a minute) …")
     do throws(ForgeError) {
       let bundle = try await current.evidence(
-        occasion: "dcosforge \(command) exited with code \(status.rawValue)")
+        occasion: "dcosforge \(command.rawValue) exited with code \(status.rawValue)")
       Console.standard.printNote("Evidence: \(try await stateDirectory.keep(bundle))")
     } catch {
       Console.standard.printNote("Could not collect evidence: \(error)")

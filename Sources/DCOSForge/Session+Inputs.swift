@@ -131,7 +131,7 @@ extension Session {
     } catch is InvalidConfiguration where !isRequired {
       let error = ForgeError(
         .configuration, "the DC/OS configuration is invalid", on: spec.dcos.genconf,
-        next: [.revert(), .edit("correct the errors that `dcosforge validate` lists")])
+        next: [.revert(), .edit("correct the errors that \(dcosforge: "validate") lists")])
       wanted.setMissing(.genconf, MissingFile(error))
     }
     let site = SiteFiles(spec.site)

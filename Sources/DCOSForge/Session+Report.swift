@@ -35,11 +35,11 @@ extension Session {
   /// successful `up` that changed something.
   ///
   /// Returns a note with the report's path or the error, or nil if the run needs no report.
-  func saveReport(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
+  func saveReport(of command: Command, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {
     let hasChanged = ((try? stateDirectory.history())?.runs.last?.changes ?? 0) > 0
-    let isUpWithChanges = status == .success && command == "up" && hasChanged
+    let isUpWithChanges = status == .success && command == .up && hasChanged
     guard status.shouldCollectEvidence || isUpWithChanges else { return nil }
     // With several hypervisors, read the health again, because the run's own health check does not
     // assess the effect of losing a hypervisor.

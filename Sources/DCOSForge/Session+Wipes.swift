@@ -9,16 +9,16 @@ extension Session {
   /// Runs `body`, with a warning before it of each unfinished wipe, and after it of each that has
   /// changed.
   func reportingWipes<Value>(
-    around command: String, _ body: (Session) async throws -> Value
+    around command: Command, _ body: (Session) async throws -> Value
   ) async throws -> Value {
     // The plan of a `wipe` says which unfinished wipes it leaves alone.
-    let shown = command == "wipe" ? [] : await readWipes()?.wipes ?? []
+    let shown = command == .wipe ? [] : await readWipes()?.wipes ?? []
     warn(of: shown)
     func finish() async {
       guard let keys = try? current.keys else { return }
       try? stateDirectory.writeKnownHosts(of: spec, keys: keys)
       let hasReplaced = self.keys.hosts.contains { keys.hosts[$0]?.generation != $1.generation }
-      guard !shown.isEmpty || command == "wipe" || hasReplaced else { return }
+      guard !shown.isEmpty || command == .wipe || hasReplaced else { return }
       warn(of: await readWipes()?.wipes.filter { !shown.contains($0) } ?? [])
     }
     do {

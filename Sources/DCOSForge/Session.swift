@@ -31,6 +31,19 @@ struct Session {
   ///
   /// The run avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
+  /// The time limit of a command that only reads the hypervisors, and its connections to them.
+  var limit: (duration: Duration, hypervisors: Hypervisors)?
+
+  /// Returns the session for a command that waits at most `duration` for a hypervisor.
+  ///
+  /// All its contexts share the connections, so that a silent hypervisor costs that time only once.
+  func limited(to duration: Duration?) -> Session {
+    guard let duration, duration > .zero else { return self }
+    var session = self
+    let all = spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri, patience: duration)) }
+    session.limit = (duration, Hypervisors(all))
+    return session
+  }
 
   /// Returns a copy of the session with the keys reloaded from the state directory, because a run
   /// may have replaced them.
@@ -75,7 +88,7 @@ struct Session {
   ///
   /// A key that a node already has is never replaced.
   private func preparingKeys(
-    for command: String, _ policy: LeasePolicy
+    for command: Command, _ policy: LeasePolicy
   ) async throws(ForgeError) -> Session {
     let ownership = try await checkOwnership(for: command)
     do throws(ForgeError) {
@@ -99,14 +112,10 @@ struct Session {
   ///
   /// If the state directory has none of the VMs' keys, this also throws a refusal or prints a
   /// warning, depending on the command.
-  func checkOwnership(for command: String) async throws(ForgeError) -> ClusterOwnership {
-    let ownership = try await checkOwnership(comparingIDs: command != "adopt")
-    if ["backup", "restore"].contains(command), let error = ownership.obstacle {
-      throw error.asRefusal
-    }
-    // `up`, `repair` and `adopt` print no warning, because they refuse to run if the keys are
-    // missing.
-    if !["up", "repair", "adopt"].contains(command), let error = ownership.missingKeys {
+  func checkOwnership(for command: Command) async throws(ForgeError) -> ClusterOwnership {
+    let ownership = try await checkOwnership(comparingIDs: command.comparesClusterIDs)
+    if command.withoutKeys == .refuses, let error = ownership.obstacle { throw error.asRefusal }
+    if command.withoutKeys != .leavesItToThePlan, let error = ownership.missingKeys {
       Console.standard.printNote(
         "warning: \(spec.name) may be another user's cluster: \(error.summary)\n"
           + "  \(error.observed)")
@@ -127,21 +136,24 @@ struct Session {
   /// Before `body` is called, the keys of all VMs that are yet to be created are saved in the state
   /// directory.
   func locked<Value: Sendable>(
-    _ command: String, _ options: LockOptions, policy: LeasePolicy? = nil,
+    _ command: Command, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
     try await withInterrupts { try await holdingLocks(command, options, policy: policy, body) }
   }
 
   private func holdingLocks<Value: Sendable>(
-    _ command: String, _ options: LockOptions, policy: LeasePolicy?,
+    _ command: Command, _ options: LockOptions, policy: LeasePolicy?,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
     let clock = ContinuousSystemClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
-    let holder = LockHolder.current(command, clock: clock)
+    let holder = LockHolder.current(command.rawValue, clock: clock)
     let lock = try await ClusterLock(stateDirectory, holder: holder, until: deadline, clock: clock)
-    let policy = policy ?? LeasePolicy(command: command)
+    {
+      Console.standard.printNote($0)
+    }
+    let policy = policy ?? command.leasePolicy
     let leases = leaseStores().map { host, store in
       let lease = ClusterLease(
         spec.name, uuid: UUID().uuidString.lowercased(), holder: holder, origin: lock.origin,
@@ -183,11 +195,13 @@ struct Session {
       spec.imported != nil
       ? OpenSSHShell()
       : try SSHShell(
-        identity: identity ?? user, tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel })
+        identity: identity ?? user,
+        tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel(within: limit?.duration) })
+    let hypervisors =
+      limit?.hypervisors
+      ?? Hypervisors(spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) })
     var context = ForgeContext(
-      hypervisors: Hypervisors(
-        spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }
-      ).excluding(unreachable),
+      hypervisors: hypervisors.excluding(unreachable),
       shell: identity == nil ? checkingKeys(of: shell) : shell,
       clock: clock,
       buildSeed: { (files) async throws(ForgeError) in

@@ -33,7 +33,7 @@ struct TerminalDelegate: RunDelegate {
 
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval {
     guard !confirmation.yes else { return .preapproved }
-    Console.standard.printNote(plan.warnings.map { "warning: \($0)" }.joined(separator: "\n"))
+    view.showWarnings(of: plan)
     try await confirmation.confirm("", session.spec, acceptingYes: !plan.needsConfirmation)
     return .confirmedAtPrompt
   }

@@ -36,7 +36,10 @@ enum UnknownCommand {
     let suggestions = meant.map { "`\(path) \($0)`" }.joined(separator: " or ")
     return ForgeError(
       .configuration, "unknown command \"\(word)\"",
-      advice: meant.isEmpty ? "`\(path) --help` lists the commands" : "did you mean \(suggestions)?"
-    )
+      next: [
+        .external(
+          .changeArguments,
+          meant.isEmpty ? "`\(path) --help` lists the commands" : "did you mean \(suggestions)?")
+      ])
   }
 }

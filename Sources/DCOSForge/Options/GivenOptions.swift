@@ -30,35 +30,33 @@ struct GivenOptions {
   /// `variable` is the value of `$DCOSFORGE_CONFIG`.
   func advised(variable: String?, cluster: (@Sendable () -> ClusterSpec?)? = nil) -> AdvisedOptions
   {
-    var commands: [String: [String]] = [:]
-    for name in Self.names(below: DCOSForge.self) where !Self.withoutCluster.contains(name) {
+    var commands: [[String]: [[String]]] = [:]
+    for words in Self.names(below: DCOSForge.self) {
+      let name = words.joined(separator: " ")
+      guard !Self.withoutCluster.contains(name) else { continue }
       if Self.writers.contains(name) {
         let file = (config ?? variable).flatMap { ["", "-"].contains($0) ? nil : $0 }
-        commands[name] = Self.option("-c", file)
+        commands[words] = Self.option("-c", file)
       } else {
         let state = Self.withoutState.contains(name) ? nil : stateDir
-        commands[name] = Self.option("-c", config) + Self.option("--state-dir", state)
+        commands[words] = Self.option("-c", config) + Self.option("--state-dir", state)
       }
     }
-    return AdvisedOptions(commands.filter { !$0.value.isEmpty }, cluster: cluster)
+    return AdvisedOptions(commands, cluster: cluster)
   }
 
   /// Returns the full names of all runnable subcommands of `parent`, such as `snapshot list`.
-  private static func names(below parent: any ParsableCommand.Type) -> [String] {
-    parent.configuration.subcommands.flatMap { command -> [String] in
+  private static func names(below parent: any ParsableCommand.Type) -> [[String]] {
+    parent.configuration.subcommands.flatMap { command -> [[String]] in
       let name = command._commandName
       let children = names(below: command)
       let runs = children.isEmpty || command.configuration.defaultSubcommand != nil
-      return (runs ? [name] : []) + children.map { "\(name) \($0)" }
+      return (runs ? [[name]] : []) + children.map { [name] + $0 }
     }
   }
 
-  private static func option(_ name: String, _ path: String?) -> [String] {
-    guard var path else { return [] }
+  private static func option(_ name: String, _ path: String?) -> [[String]] {
     // The argument parser would mistake a path with a leading hyphen for an option.
-    if path.hasPrefix("-"), path != "-" { path = "./" + path }
-    let isPlain =
-      !path.isEmpty && path.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
-    return (isPlain ? path : try? ShellCommand.quoted(path)).map { ["\(name) \($0)"] } ?? []
+    path.map { [[name, $0.hasPrefix("-") && $0 != "-" ? "./" + $0 : $0]] } ?? []
   }
 }

@@ -47,7 +47,8 @@ struct NodeSelection: ParsableArguments {
     }
     guard !chosen.isEmpty else {
       throw ForgeError(
-        .configuration, "no nodes selected", advice: "specify nodes by name, --role or --all")
+        .configuration, "no nodes selected",
+        next: [.external(.changeArguments, "specify nodes by name, --role or --all")])
     }
     return chosen
   }
@@ -63,7 +64,9 @@ struct NodeSelection: ParsableArguments {
       throw ForgeError(
         .configuration, "\(command) takes exactly one node",
         on: nodes.map(\.name.description).joined(separator: ", "),
-        advice: "use `dcosforge exec` to run a command on several nodes")
+        next: [
+          .external(.changeArguments, "use \(dcosforge: "exec") to run a command on several nodes")
+        ])
     }
     return nodes[0]
   }

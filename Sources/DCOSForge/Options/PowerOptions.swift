@@ -28,7 +28,7 @@ struct PowerOptions: ParsableArguments, ChangingCommand {
     let nodes = try await nodes(of: session).map(\.name)
     let request = Request(.power(action, nodes), force: force, drains: drain)
     if dryRun.isOn { return try await session.dryRun(request, as: self.session.output) }
-    try await change(session, as: action.rawValue, confirmation) { session, delegate in
+    try await change(session, as: request.command, confirmation) { session, delegate in
       try await session.workflow(request, delegate.view.context).run(delegate: delegate).status
     }
   }

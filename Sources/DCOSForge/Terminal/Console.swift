@@ -54,8 +54,12 @@ struct Console {
   ///
   /// On a terminal, control characters are replaced with JSON-style escapes.
   func printData(_ text: String) {
+    ScriptOutput.noteData()
     write(isatty(STDOUT_FILENO) == 1 ? text.escaped : text, to: STDOUT_FILENO)
   }
+
+  /// Prints a command's only JSON document when the command ends, with any error that ends it.
+  func printDocument(_ document: some Encodable & Sendable) { ScriptOutput.hold(document) }
 
   /// Clears the screen.
   ///
@@ -71,16 +75,8 @@ struct Console {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.softReset, to: STDOUT_FILENO) }
   }
 
-  /// Prints a message written by dcosforge to standard error.
-  ///
-  /// The current `-c` and `--state-dir` options are added to any `dcosforge` command that the
-  /// message suggests.
-  func printNote(_ text: String) { printNote(TerminalText(text.advised)) }
-
-  /// Prints a message to standard error without adding the current `-c` and `--state-dir` options
-  /// to the `dcosforge` commands in it.
-  ///
-  /// Use this overload for text that quotes a node or a file.
+  /// Prints a message to standard error.
+  func printNote(_ text: String) { printNote(TerminalText(text)) }
   func printNote(_ text: TerminalText) { write(text.content, to: STDERR_FILENO) }
 
   /// Announces a slow operation, but only if standard error is a terminal.
@@ -94,6 +90,7 @@ struct Console {
 
   /// Prints an error's summary, followed by what was observed and the advice.
   func printError(_ error: ForgeError) {
+    ScriptOutput.note(error)
     let error = error.redacted
     let head = error.subject.isEmpty ? error.summary : "\(error.subject): \(error.summary)"
     printError(head, details: error.detailLines)
@@ -118,6 +115,7 @@ struct Console {
   ///
   /// An error that several nodes share is printed once.
   func printErrors(_ errors: [ForgeError], in spec: ClusterSpec) {
+    errors.forEach(ScriptOutput.note)
     for failure in SharedFailure.all(errors.map(\.redacted), in: spec) {
       printError(failure.headline, details: failure.detailLines)
     }

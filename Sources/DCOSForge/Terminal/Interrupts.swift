@@ -74,6 +74,7 @@ enum Interrupts {
 
   /// Ends the process as a kill would, which every command is built to survive.
   private static func exit() -> Never {
+    ScriptOutput.finish(with: .interrupted, cause: .stopped)
     _ = OutputQueue.standard.finish(within: 1)
     _exit(ExitStatus.interrupted.rawValue)
   }

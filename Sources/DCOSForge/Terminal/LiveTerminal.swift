@@ -18,6 +18,7 @@ final class LiveTerminal: Sendable {
     ///
     /// If it is nil, all events are printed.
     var filter: PlainFilter?
+    var reminder = WaitReminder()
     var drawn = 0
     var latest = Duration.zero
     var latestAt: Moment
@@ -31,14 +32,17 @@ final class LiveTerminal: Sendable {
   /// This is true if the progress table is redrawn in place, and false if events are printed as
   /// plain lines.
   let isLive: Bool
+  /// Whether nothing is printed but what the steps wait for, because the events go out as JSON.
+  private let isQuiet: Bool
 
   /// The progress table is redrawn at this interval, even if no event arrives.
   static let interval = Duration.milliseconds(250)
 
   init(
     _ spec: ClusterSpec, clock: any ForgeClock, expected: Duration?, isColoured: Bool,
-    isVerbose: Bool
+    isVerbose: Bool, isQuiet: Bool = false
   ) {
+    self.isQuiet = isQuiet
     text = PlainText(nodes: spec.nodes.map(\.name))
     isLive = ct_columns(2) > 0 && !isVerbose
     style = TextStyle(isColoured: isColoured && ct_columns(2) > 0)
@@ -61,6 +65,8 @@ final class LiveTerminal: Sendable {
     state.withLock { state in
       state.latest = event.elapsed
       state.latestAt = clock.now
+      state.reminder.note(event)
+      guard !isQuiet else { return }
       let isShown = state.filter?.shows(event) ?? true
       let sameAs = state.filter?.nodeThatFirstReported(event)
       guard state.board != nil else {
@@ -79,7 +85,8 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Redraws the progress table, so that its elapsed times advance.
+  /// Redraws the progress table, so that its elapsed times advance, or without a table says what
+  /// the slow steps wait for.
   ///
   /// Call this method once per ``interval``.
   ///
@@ -87,8 +94,12 @@ final class LiveTerminal: Sendable {
   func tick() {
     guard OutputQueue.standard.isEmpty else { return }
     state.withLock { state in
-      guard state.board != nil else { return }
-      draw(&state, below: [])
+      guard state.board == nil else { return draw(&state, below: []) }
+      let elapsed = state.latest + clock.now.since(state.latestAt)
+      let lines = state.reminder.due(at: elapsed).map {
+        TerminalText(text.line($0.status, of: $0.step, at: elapsed))
+      }
+      if !lines.isEmpty { Console.standard.draw(Self.text(lines)) }
     }
   }
 

@@ -7,6 +7,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeReporting
 import ForgeState
+import ForgeSupport
 
 /// Connects a run to the terminal and the journal.
 ///
@@ -18,6 +19,7 @@ struct RunView {
   private let printsResult: Bool
   private let journal: Journal
   private let terminal: LiveTerminal
+  private let warned = Locked<Set<String>>([])
   let context: ForgeContext
 
   /// Opens the journal, and creates a context whose events go to both the journal and the terminal.
@@ -31,15 +33,12 @@ struct RunView {
     let journal = try Journal(path: session.stateDirectory.journalPath)
     let terminal = LiveTerminal(
       session.spec, clock: session.clock, expected: expected,
-      isColoured: Console.standard.usesColor, isVerbose: isVerbose)
-    let printsJSON = isJSON
+      isColoured: Console.standard.usesColor, isVerbose: isVerbose, isQuiet: isJSON)
+    let printsJSON = isJSON && printsResult
     context = try session.context(identity: identity) { event in
       journal.append(event)
-      if !printsJSON {
-        terminal.receive(event)
-      } else if printsResult {
-        Console.standard.printData(EventRecord(event).json)
-      }
+      terminal.receive(event)
+      if printsJSON { Console.standard.printData(EventRecord(event).json) }
     }
     self.journal = journal
     self.terminal = terminal
@@ -63,12 +62,18 @@ struct RunView {
     return report
   }
 
+  /// Prints those of the plan's warnings that this command has not printed yet.
+  func showWarnings(of plan: Plan) {
+    let new = warned.withLock { warned in plan.warnings.filter { warned.insert($0).inserted } }
+    Console.standard.printNote(new.map { "warning: \($0)" }.joined(separator: "\n"))
+  }
+
   private func show(_ plan: Plan) {
     guard !isJSON else { return }
     let estimate = session.estimate(plan)
     let summary = [PlanText(session.spec, plan).summary] + (estimate.map { [$0.text] } ?? [])
-    let lines = plan.warnings.map { "warning: \($0)" } + (printsResult ? summary : [])
-    Console.standard.printNote(lines.joined(separator: "\n"))
+    showWarnings(of: plan)
+    if printsResult { Console.standard.printNote(summary.joined(separator: "\n")) }
     terminal.begin(session.spec, plan, expected: estimate?.likely)
   }
 }

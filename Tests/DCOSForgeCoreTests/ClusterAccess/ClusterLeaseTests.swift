@@ -31,7 +31,7 @@ import Testing
         on: cluster.hypervisor, clock: cluster.clock
       ) { _ in }
       try await ClusterLease.hold(
-        [("", lease)], LeasePolicy(command: "disks"), until: cluster.clock.now
+        [("", lease)], Command.disks.leasePolicy, until: cluster.clock.now
       ) { _ in try await body() }
     }
   }
@@ -148,7 +148,7 @@ import Testing
       let notes = try await Run.hold(cluster, waiting: .seconds(100)) {
         #expect(cluster.state.now.sinceStart < .seconds(93))
       }
-      #expect(notes.count == 1 && notes.first?.hasPrefix("waiting for alice@desk") == true)
+      #expect(notes.map { $0.hasPrefix("waiting for alice@desk") } == [true, true])
       try await other
     }
   }

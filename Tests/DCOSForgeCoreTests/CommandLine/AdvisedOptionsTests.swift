@@ -23,54 +23,56 @@ import Testing
 
   @Test(
     arguments: [
-      ("run `dcosforge up` again", "run `dcosforge up -c a --state-dir s` again"),
-      ("dcosforge exec n -- ls", "dcosforge exec -c a --state-dir s n -- ls"),
-      ("dcosforge snapshot delete x", "dcosforge snapshot delete -c a --state-dir s x"),
-      ("dcosforge disks list", "dcosforge disks list -c a --state-dir s"),
-      ("(dcosforge disks)", "(dcosforge disks -c a --state-dir s)"),
-      ("dcosforge validate && dcosforge init", "dcosforge validate -c a && dcosforge init -c a"),
-      ("dcosforge destroy -c b", "dcosforge destroy --state-dir s -c b"),
-      ("dcosforge explain x", nil), ("dcosforge waits", nil), ("/var/lib/dcosforge up", nil),
-    ] as [(String, String?)])
+      ("up", "up -c a --state-dir s"), ("exec n -- ls -c", "exec -c a --state-dir s n -- ls -c"),
+      ("snapshot delete x", "snapshot delete -c a --state-dir s x"),
+      ("disks list", "disks list -c a --state-dir s"), ("disks", "disks -c a --state-dir s"),
+      ("validate", "validate -c a"), ("init", "init -c a"),
+      ("destroy -c b", "destroy --state-dir s -c b"), ("explain x", "explain x"),
+    ] as [(ArgumentList, String)])
   func configAndStateDirOptionsAreAddedToEachSuggestedCommandThatAcceptsThem(
-    _ text: String, _ expected: String?
+    _ arguments: ArgumentList, _ expected: String
   ) {
-    #expect(with { text.advised } == expected ?? text)
+    #expect(with { "\(dcosforge: arguments)" } == "`dcosforge \(expected)`")
   }
 
   @Test func suggestedImportCommandRepeatsClusterFileFromEnvironmentUnlessItIsStandardInput() {
-    let text = "dcosforge import m; dcosforge adopt"
+    let command = AdvisedCommand.dcosforge("import m", "adopt")
     #expect(
-      with(config: nil, variable: "v") { text.advised }
-        == "dcosforge import -c v m; dcosforge adopt --state-dir s")
+      with(config: nil, variable: "v") { command.description }
+        == "dcosforge import -c v m && dcosforge adopt --state-dir s")
     #expect(
-      with(config: "-") { text.advised } == "dcosforge import m; dcosforge adopt -c - --state-dir s"
+      with(config: "-") { command.description }
+        == "dcosforge import m && dcosforge adopt -c - --state-dir s"
     )
   }
 
   @Test func suggestedCommandGetsOnlyTheOptionsListedInItsHelp() {
-    func check(_ command: any ParsableCommand.Type, _ words: String) {
+    func check(_ command: any ParsableCommand.Type, _ words: [String]) {
       let children = command.configuration.subcommands
-      for child in children { check(child, "\(words) \(child._commandName)") }
+      for child in children { check(child, words + [child._commandName]) }
       guard children.isEmpty else { return }
       let help = DCOSForge.helpMessage(for: command, columns: 200)
       let options = [("\n  -c", " -c a"), ("\n  --state-dir", " --state-dir s")]
+      let advised = AdvisedCommand.dcosforge([words])
       #expect(
-        with { words.advised } == words + options.filter { help.contains($0.0) }.map(\.1).joined())
+        with { advised.description } == advised.description
+          + options.filter { help.contains($0.0) }.map(\.1).joined())
     }
-    check(DCOSForge.self, "dcosforge")
+    check(DCOSForge.self, [])
   }
 
   /// The cluster file does not exist, so a command that parses stops before it does anything.
   @Test func commandsSuggestedForKnownFaultsParseWithInsertedOptions() async throws {
-    let commands = KnownFaults.all.flatMap { fault -> [String] in
-      let fault = fault.addressed(to: Samples.spec.nodes[1], domain: "", uri: "")
-      return fault.fix.components(separatedBy: "`") + [fault.command]
+    let commands = with(config: "it's $absent.yaml") {
+      KnownFaults.all.flatMap { fault -> [String] in
+        let fault = fault.addressed(to: Samples.spec.nodes[1], domain: "", uri: "")
+        let mentioned = fault.fix.split(separator: "`").dropFirst().map(String.init)
+        return mentioned + fault.next.map(\.line) + [fault.command?.description ?? ""]
+      }
     }.filter { $0.hasPrefix("dcosforge ") && !$0.hasPrefix("dcosforge explain") }
     #expect(Set(commands).count > 60)
     try await Executable.inDirectory { tool in
-      for command in TestSize.every(12, of: Set(commands).sorted()) {
-        let line = with(config: "it's $absent.yaml") { command.advised }
+      for line in TestSize.every(12, of: Set(commands).sorted()) {
         let output = try await tool.runScriptWithToolOnPath(in: line).standardOutput
         #expect(
           output.contains("it's $absent.yaml: the cluster file cannot be read"),
@@ -81,18 +83,18 @@ import Testing
 
   @Test func usersOptionsAreAddedToCommandsInAdviceButNotInObservedOutputOrJournal() throws {
     let text = "run `dcosforge up`"
-    let error = ForgeError(.step, "failed", observed: text, advice: text)
+    let error = ForgeError(.step, "failed", observed: text, next: [.run("up")])
     let event = Event(
       elapsed: .zero, wallMilliseconds: 0, kind: .stepFinished(StepID(.quorum), .failed(error)))
     let advised = "run `dcosforge up -c a --state-dir s`"
     let scratch = try Scratch()
     try with {
       #expect(error.detailLines == [text, "→ " + advised])
-      #expect(EventRecord(event).json.ranges(of: advised).count == 1)
+      #expect(EventRecord(event).json.ranges(of: advised).count == 2)
       try Journal(path: scratch.file("journal")).append(event)
     }
     let journal = try String(contentsOfFile: scratch.file("journal"), encoding: .utf8)
-    #expect(journal.ranges(of: text).count == 2)
+    #expect(journal.ranges(of: text).count == 3)
   }
 
   @Test func suggestedCommandsRepeatTheUsersOptionsWithShellQuoting() async throws {

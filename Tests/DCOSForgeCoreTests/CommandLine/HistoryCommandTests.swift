@@ -60,7 +60,7 @@ import Testing
       let timeline = try await tool.run("timeline", "--run", "1", "--state-dir", "s")
       #expect(timeline.standardOutput.contains("pool  cluster    2s"), "\(timeline)")
       let events = try await tool.run("events", "--run", "1", "--state-dir", "s")
-      #expect(events.standardOutput.contains("done: \u{FFFD}[2Jit"), "\(events)")
+      #expect(events.standardOutput.contains("done: it"), "\(events)")
       let killed = try await tool.run("events", "-f", "--state-dir", "s")
       #expect(killed.standardError.contains("killed"), "\(killed)")
       let missing = try await tool.run("timeline", "--run", "7", "--state-dir", "s")

@@ -38,6 +38,7 @@ import Testing
     // Bare command names are not parsed, because a message may mention a command without its
     // required arguments.
     let quoted = try SourceText.matches(of: #"`dcosforge ([^`"]+)`"#)
+      .union(SourceText.matches(of: #"dcosforge[:(] ?"([^"]+)""#, keepingInterpolations: true))
       .subtracting(names(DCOSForge.self))
     #expect(remedies.count > 10 && quoted.count > 10)
     #expect(rejected(TestSize.every(5, of: remedies.union(quoted).sorted())) == [])
@@ -48,7 +49,7 @@ import Testing
     var commands: Set<String> = []
     for known in KnownFaults.all {
       let next = known.addressed(to: Self.node, domain: "d", uri: "u").next
-      let lines = next.compactMap { if case .run(let line) = $0.action { line } else { nil } }
+      let lines = next.compactMap(\.arguments)
       #expect(next.first?.erases == "" || known.id == "activation-torn", "\(known.id)")
       #expect(!next.text.contains("NODE"), "\(known.id)")
       #expect(next.allSatisfy { $0.text.contains("dcosforge wipe") != $0.erases.isEmpty })
@@ -68,7 +69,7 @@ import Testing
   }
 
   @Test func errorListsEachSuggestedFixOnItsOwnLineWithNondestructiveFirst() {
-    let error = ForgeError(.refused, "no", next: [.wipe("a1"), .revert()], advice: "a note")
+    let error = ForgeError(.refused, "no", next: [.wipe("a1"), .revert()], note: "a note")
     #expect(
       error.detailLines == ["→ revert the change", "  or \(Remedy.wipe("a1").text)", "  a note"])
   }
@@ -86,19 +87,21 @@ import Testing
       spec.ssh.user = user
       return spec
     }
-    let options = AdvisedOptions(["exec": ["-c a"]]) { spec }
+    let options = AdvisedOptions([["exec"]: [["-c", "a"]]]) { spec }
     return AdvisedOptions.$current.withValue(options, operation: body)
   }
 
   @Test(
     arguments: [
-      ("root", "ls -l", "ls -l"), ("centos", "ls -- a", "sudo ls -- a"), (nil, "ls", "sudo ls"),
-      ("core", "'a | b'", "sudo sh -c 'a | b'"), ("core", "sudo ls", "sudo ls"),
-    ] as [(String?, String, String)])
+      ("root", "ls -l", "ls -l"), ("centos", "ls -- a", "sudo ls -- a"),
+      (nil, "ls -c", "sudo ls -c"),
+    ] as [(String?, ArgumentList, String)])
   func suggestedExecCommandUsesSudoUnlessSSHUserIsRoot(
-    _ user: String?, _ command: String, _ expected: String
+    _ user: String?, _ command: ArgumentList, _ expected: String
   ) {
-    let line = with(user: user) { "dcosforge exec --node lxb001 -- \(command)".advised }
+    let line = with(user: user) {
+      AdvisedCommand.exec(command, on: Samples.name("lxb001")).description
+    }
     #expect(line == "dcosforge exec -c a --node lxb001 -- \(expected)")
   }
 
@@ -112,10 +115,10 @@ import Testing
   @Test(arguments: ["", "a note"]) func suggestedFixesRoundTripThroughTheJournal(_ note: String) {
     let remedies: [Remedy] = [
       .repair, .retry(with: "--yes"), .revert(), .edit("e"), .fix("f", "g"), .wipe("n"),
-      .external(.startPool, "p", command: "virsh"),
+      .external(.startPool, "p", command: .virsh(["pool-start", "a b"], uri: "u")),
     ]
     for next in [remedies, []] {
-      let error = ForgeError(.step, "failed", next: next, advice: note, code: .machineOff)
+      let error = ForgeError(.step, "failed", next: next, note: note, code: .machineOff)
       let event = Event(
         elapsed: .zero, wallMilliseconds: 1000, kind: .stepFinished(StepID(.quorum), .failed(error))
       )

@@ -8,12 +8,14 @@ enum SourceText {
   ///
   /// Before matching, comment lines are dropped, concatenated literals are joined, and each
   /// interpolation is replaced with `§`.
-  static func matches(of pattern: String, in part: String = ".swift") throws -> Set<String> {
+  static func matches(
+    of pattern: String, in part: String = ".swift", keepingInterpolations: Bool = false
+  ) throws -> Set<String> {
     let root = ProjectTree.root + "/Sources/"
     let edits = try [
       (#"(?m)^ *//.*"#, ""), (#""\s+\+ "|\\\n *"#, ""),
       (#"\\\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)"#, "§"),
-    ].map { (try NSRegularExpression(pattern: $0.0), $0.1) }
+    ].dropLast(keepingInterpolations ? 1 : 0).map { (try NSRegularExpression(pattern: $0.0), $0.1) }
     let wanted = try NSRegularExpression(pattern: pattern)
     var found: Set<String> = []
     for path in try FileManager.default.subpathsOfDirectory(atPath: root)

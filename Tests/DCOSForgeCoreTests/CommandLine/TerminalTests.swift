@@ -9,7 +9,7 @@ import Testing
 /// emits.
 @Suite(.limited(.io)) struct TerminalTests {
   private static let hostile = "a\u{1B}[5mb\u{9B}5mc\u{202E}d\u{7F}"
-  private static let replaced = "a\u{FFFD}[5mb\u{FFFD}5mc\u{FFFD}d\u{FFFD}"
+  private static let replaced = "ab\u{FFFD}5mc\u{FFFD}d\u{FFFD}"
 
   @Test func errorMessageReplacesControlCharactersButKeepsItsOwnColors() async throws {
     try await Executable.inDirectory { program in

@@ -20,9 +20,8 @@ import Testing
         to: Samples.spec.nodes[1], domain: "dcos_gsi-lxzk01", uri: "qemu:///system")
       let quoted = fault.fix.split(separator: "`", omittingEmptySubsequences: false).enumerated()
         .filter { !$0.offset.isMultiple(of: 2) }.map { String($0.element) }
-      return quoted.filter { $0.hasPrefix("dcosforge ") || $0.hasPrefix("virsh ") } + [
-        fault.command
-      ]
+      return quoted.filter { $0.hasPrefix("dcosforge ") || $0.hasPrefix("virsh ") }
+        + fault.next.map(\.line) + [fault.command?.description ?? ""]
     }
   ).subtracting([""]).sorted()
 
@@ -34,7 +33,7 @@ import Testing
   }
 
   @Test func suggestedVirshCommandsUseTheHypervisorURIAndDomainName() {
-    for command in Self.commands where command.hasPrefix("virsh ") && command != "virsh uri" {
+    for command in Self.commands where command.hasPrefix("virsh ") {
       #expect(
         command.hasPrefix("virsh -c qemu:///system ") && !command.contains(" lxzk01"), "\(command)")
     }
@@ -43,7 +42,7 @@ import Testing
   @Test(arguments: [
     (
       "docker: Error response from daemon: OCI runtime create failed",
-      "logs lxzk02 --component docker"
+      "logs --role bootstrap --component docker"
     ),
     ("something unheard of", "dcosforge-generate.log"),
     ("master_list: Must be a list", "fix the DC/OS configuration"),

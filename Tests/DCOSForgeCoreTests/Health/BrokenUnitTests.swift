@@ -75,7 +75,7 @@ import Testing
 
     /// Runs an advised `exec` command.
     func run(_ remedy: Remedy) throws {
-      let words = try #require(remedy.command.wholeMatch(of: /.* --node (\S+) -- '?([^']*)'?/))
+      let words = try #require(remedy.line.wholeMatch(of: /.* --node (\S+) -- '?([^']*)'?/))
       let disk = try #require(cluster.state.node(Samples.name(String(words.1)))?.disk)
       cluster.change { $0.systemctl(String(words.2), on: disk) }
     }
@@ -103,7 +103,7 @@ import Testing
     #expect(diagnosis.health[cause]?.unit == unit, "\(diagnosis.health.summary)")
     #expect(diagnosis.health[cause]?.evidence.contains(unit) == true)
     #expect(Self.independentFailures(diagnosis.health) == [cause], "\(diagnosis.health.summary)")
-    #expect(!diagnosis.next.contains { $0.command.contains(/restart|wipe|repair|wait/) })
+    #expect(!diagnosis.next.contains { $0.line.contains(/restart|wipe|repair|wait/) })
     if !broken.kind.isStop {
       #expect(diagnosis.journal.contains { $0.message == "simulated error in \(unit)" })
       user.cluster.mend(unit, on: node)

@@ -75,7 +75,10 @@ import Testing
     node.existing = ExistingMachine(hostKey: [])
     for fault in KnownFaults.machines + KnownFaults.nodes {
       let fault = fault.addressed(to: node, domain: "d", uri: "u")
-      #expect(!(fault.fix + fault.command + fault.next.text).contains("virsh"), "\(fault.id)")
+      let command = fault.command?.description ?? ""
+      #expect(
+        !(fault.fix + command + fault.next.text).contains("virsh"),
+        "\(fault.id)")
     }
   }
 

@@ -24,8 +24,10 @@ import Testing
   }
 
   private func fault(isSilent: Bool = true, freeSpace: ByteCount? = nil) -> HostFault? {
-    HostReview(spec, on: "", network: network, pool: pool, freeSpace: freeSpace, vms: [vm])
-      .fault(of: vm, isSilent: isSilent)
+    HostReview(
+      spec, on: HypervisorSpec(), network: network, pool: pool, freeSpace: freeSpace, vms: [vm]
+    )
+    .fault(of: vm, isSilent: isSilent)
   }
 
   @Test func healthyHypervisorIsNotBlamedForAnUnresponsiveNode() { #expect(fault() == nil) }
@@ -36,18 +38,18 @@ import Testing
     #expect(fault(isSilent: false) == nil)
   }
 
-  @Test mutating func noCommandIsSuggestedForBridgeNameThatNeedsShellQuoting() {
+  @Test mutating func aBridgeNameIsQuotedInTheSuggestedCommand() {
     vm.tapDevice?.isBridgeUp = false
     vm.interfaces[0].bridge = "x;reboot"
     #expect(fault()?.code == .bridgeUnusable)
-    #expect(fault()?.remedy == nil)
+    #expect(fault()?.remedy?.line == "ip link set dev 'x;reboot' up")
   }
 
   @Test mutating func bridgeThatIsMissingDownOrWithoutAddressIsReported() {
     network.localBridge?.routes = []
-    #expect(fault()?.remedy?.command == "ip address add 10.1.1.1/24 dev br0")
+    #expect(fault()?.remedy?.line == "ip address add 10.1.1.1/24 dev br0")
     vm.tapDevice?.isBridgeUp = false
-    #expect(fault()?.remedy?.command == "ip link set br0 up")
+    #expect(fault()?.remedy?.line == "ip link set dev br0 up")
     vm.tapDevice?.isBridgeUp = nil
     #expect(fault()?.text == "bridge br0 on the host does not exist")
   }
@@ -55,9 +57,9 @@ import Testing
   @Test mutating func conflictingRouteOrDownTapDeviceGetsAnIPCommandAsRemedy() throws {
     let narrower = try #require(IPv4Network("10.1.1.0/25"))
     network.localBridge?.routes.append(.init(interface: "tun0", network: narrower))
-    #expect(fault()?.remedy?.command == "ip route delete 10.1.1.0/25 dev tun0")
+    #expect(fault()?.remedy?.line == "ip route delete 10.1.1.0/25 dev tun0")
     vm.tapDevice?.isUp = false
-    #expect(fault()?.remedy?.command == "ip link set vnet3 up")
+    #expect(fault()?.remedy?.line == "ip link set dev vnet3 up")
   }
 
   @Test mutating func disabledIPForwardingCausesAWarningOnlyOnANATNetwork() {

@@ -33,7 +33,7 @@ extension KnownFaultTests {
 
   @Test func knownFaultsAreNotMatchedAgainstDcosforgesOwnSummaryOrAdviceText() {
     let summary = "cloud-init: No space left on device, is not an SSH server"
-    #expect(KnownFaults.of(ForgeError(.step, summary, advice: summary)) == nil)
+    #expect(KnownFaults.of(ForgeError(.step, summary, note: summary)) == nil)
     let entries = Set(KnownFaults.all.compactMap(\.code))
     #expect(
       Set(FaultCode.allCases).subtracting(entries) == [

@@ -132,6 +132,8 @@ enum FaultInjection: Sendable {
     ("vm-detached", .error(ForgeError(.hypervisor, "", code: .vmDetached))),
     ("bridge-unusable", .error(ForgeError(.hypervisor, "", code: .bridgeUnusable))),
     ("forwarding-off", .error(ForgeError(.hypervisor, "", code: .forwardingOff))),
+    ("forwarding-dropped", .error(ForgeError(.hypervisor, "", code: .forwardingDropped))),
+    ("ssh-forwarding-off", .error(ForgeError(.hypervisor, "", code: .sshForwardingOff))),
     ("download-failed", local(.configuration, "returned error: 407", .downloadFailed)),
     ("temporary-directory", local(.hypervisor, "No space left on device", .temporaryDirectory)),
     ("clock-offset", .seen { $0.sleep(seconds: 28_800, isNoticed: true) }),

@@ -23,7 +23,7 @@ import Testing
     sample.answer("lxzk01", kind) { $0.status = 28 }
     #expect(sample.health.verdict == (kind == .mesosMaster ? .unknown : .degraded))
     let diagnosis = Diagnosis(health: sample.health, fault: nil, journal: [], console: [])
-    #expect(diagnosis.next.map(\.action) == [.run("diagnose --node-timeout 60s")])
+    #expect(diagnosis.next.map(\.arguments) == ["diagnose --node-timeout 60s"])
     waitLonger(&sample)
     #expect(sample.health.firstCause?.component == kind.component)
     #expect(sample.health.verdict == (kind == .mesosMaster ? .down : .degraded))

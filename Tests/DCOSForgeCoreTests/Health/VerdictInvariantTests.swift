@@ -146,9 +146,8 @@ import Testing
 
   private func isHarmful(_ remedy: Remedy) -> Bool {
     let words =
-      remedy.command.split(separator: " ") + remedy.purpose.split(separator: " ").prefix(1)
+      remedy.line.split(separator: " ") + remedy.purpose.split(separator: " ").prefix(1)
     return !remedy.erases.isEmpty
-      || remedy.purpose.contains("virsh") && remedy.purpose.contains(" reset")
       || words.contains { ["restart", "reboot", "reset", "wipe"].contains(String($0)) }
   }
 

@@ -261,7 +261,8 @@ import Testing
       return clean(EvidenceReport(result.standardOutput).parts.compactMap(\.fault))
     case .trial: return clean([try TrialReport(result, on: name).reason])
     case .releaseInstances:
-      return clean(try ResidentsReport(result, on: node).instances.map(\.releaseCommand))
+      return clean(
+        try ResidentsReport(result, on: node).instances.map(\.releaseCommand.description))
     case .callMesos(let call, _): try call.check(result, on: name)
     case .ask(let question, _): return try shown(result, question, node)
     case .fetchPackages, .upgrade: return clean([try UpgradeReport(result, on: name).summary])

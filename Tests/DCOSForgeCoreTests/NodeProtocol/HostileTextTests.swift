@@ -209,7 +209,7 @@ import Testing
 
   @Test func terminalTextReplacesEscapeCharactersAndInvalidUTF8() {
     let bytes = Array("a\u{1B}[2Jé".utf8) + [0x9B, 0x33, 0x31, 0x6D, 0xC3]
-    #expect(TerminalText(bytes: bytes).content == "a\u{FFFD}[2Jé\u{FFFD}31m\u{FFFD}")
+    #expect(TerminalText(bytes: bytes).content == "aé\u{FFFD}31m\u{FFFD}")
   }
 
   @Test func clearingLinesStartsAtTheFirstColumnSoThatEchoedKeysLeaveNoFragment() {

@@ -31,7 +31,7 @@ import Testing
     let deleted = try observed(backing: "prepared-0123456789abcdef.qcow2")
     let refusal = try #require(Samples.plan(Self.stop, on: deleted).refusals.first)
     #expect(refusal.summary.contains("backing file prepared-0123456789abcdef.qcow2"))
-    #expect(refusal.next.contains { $0.command.contains("blockpull") })
+    #expect(refusal.next.contains { $0.line.contains("blockpull") })
     let forced = Planner(Samples.wanted(), observed: deleted, Request(Self.stop, force: true))
       .plan()
     #expect(forced.losses.contains { $0.detail.contains("last copy of its backing file") })

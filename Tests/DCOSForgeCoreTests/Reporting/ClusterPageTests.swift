@@ -74,7 +74,7 @@ import Testing
     diagnosis.console = [Self.hostile]
     let id = StepID(.quorum)
     let error = ForgeError(
-      .step, Self.hostile, on: Self.hostile, observed: Self.hostile, advice: Self.hostile)
+      .step, Self.hostile, on: Self.hostile, observed: Self.hostile, note: Self.hostile)
     let kinds: [Event.Kind] = [
       .runStarted(command: Self.hostile, cluster: Self.hostile, steps: 1),
       .stepStarted(id, limit: .zero, attempt: 1), .gateOpened(id, evidence: [Self.hostile]),

@@ -107,15 +107,28 @@ import Testing
     #expect(!lines.contains { $0.contains(" more") })
   }
 
-  @Test func plainOutputLimitsProgressEventsToOnePerMinuteButShowsEveryOtherEvent() throws {
+  @Test func aSteadyWaitIsNamedOnceItIsUnusualAndThenEveryMinute() {
+    let id = StepID(.drain, Samples.name("lxb001"))
+    var reminder = WaitReminder()
+    func note(_ second: Int, _ kind: Event.Kind) {
+      reminder.note(Event(elapsed: .seconds(second), wallMilliseconds: 0, kind: kind))
+    }
+    note(10, .stepStarted(id, limit: .zero, attempt: 1))
+    note(11, .stepProgress(id, detail: "no leader"))
+    let due = (11...200).filter { reminder.due(at: .seconds($0)).map(\.status) == ["no leader"] }
+    #expect(due.count == 3 && due[0] <= 70 && due[2] - due[0] == 120)
+    note(201, .stepFinished(id, .stopped))
+    #expect(reminder.due(at: .seconds(999)).isEmpty)
+  }
+
+  @Test func plainOutputShowsEveryEventButProgress() throws {
     let id = StepID(.installMaster, Samples.name("lxzk01"))
     var filter = PlainFilter(Samples.spec)
     func shows(_ second: Int, _ kind: Event.Kind) -> Bool {
       filter.shows(Event(elapsed: .seconds(second), wallMilliseconds: 0, kind: kind))
     }
     #expect(shows(10, .stepStarted(id, limit: .zero, attempt: 1)))
-    let shown = (11...200).filter { shows($0, .stepProgress(id, detail: "PASS")) }
-    #expect(shown == [70, 130, 190])
+    #expect(!shows(199, .stepProgress(id, detail: "PASS")))
     #expect(shows(200, .stepRetrying(id, .stopped, delay: .zero)))
     #expect(shows(200, .gateOpened(id, evidence: [])) && shows(201, .stepFinished(id, .stopped)))
   }

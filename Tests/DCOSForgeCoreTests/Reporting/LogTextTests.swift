@@ -45,7 +45,7 @@ import Testing
     let hostile = "a\u{1B}[31mred\u{1B}]0;title\u{07}\rb\u{9B}2Jc\td\u{202E}e"
     let line = text().lines(entry(hostile, unit: "a\u{1B}[5m\u{202E}b.service"))[0].content
     #expect(
-      line.hasSuffix("  a\u{FFFD}[5m\u{FFFD}b        ared0;title\u{FFFD}b\u{FFFD}2Jc\td\u{FFFD}e"))
+      line.hasSuffix("  a\u{FFFD}b            aredb\u{FFFD}2Jc\td\u{FFFD}e"))
   }
 
   @Test(arguments: [

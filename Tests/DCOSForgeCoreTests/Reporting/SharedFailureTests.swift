@@ -41,16 +41,17 @@ import Testing
     #expect(told == [1, 1, 3])
     #expect(summary.contains { $0.hasPrefix("time lxb00[1-3] failed: ") })
     #expect(
-      summary.contains { $0.contains("chronyc sources`") && $0.contains("likewise for lxb00") })
+      summary.contains { $0.hasSuffix("chronyc sources") }
+        && summary.contains { $0.contains("likewise for lxb00") })
     #expect(plain.count { $0.contains("FAILED: same as on lxb00") } == 2)
     #expect(filter.repeatLines.count == 1)
   }
 
   @Test func mergedFailureKeepsTheDetailsThatDifferBetweenNodes() {
     let errors = zip(Self.agents, ["refused", "no route", "refused"]).map {
-      ForgeError(.step, "down", on: "\($0)", observed: $1, advice: "wait")
+      ForgeError(.step, "down", on: "\($0)", observed: $1, note: "wait")
     }
-    let other = ForgeError(.step, "down", on: "lxzk01", advice: "wipe it")
+    let other = ForgeError(.step, "down", on: "lxzk01", note: "wipe it")
     let failures = SharedFailure.all(errors + [other], in: Samples.spec)
     #expect(failures.map(\.headline) == ["lxb00[1-3]: down", "lxzk01: down"])
     #expect(
@@ -76,7 +77,8 @@ import Testing
     }
     #expect(
       ProblemText(Samples.spec, problems).lines.dropFirst() == [
-        "lxb00[1-3]  machine-stopped  by-hand     off", "→ start lxb001; likewise for lxb00[2-3]",
+        "lxb00[1-3]  machine-stopped  by-hand     off", "→ start lxb001",
+        "  likewise for lxb00[2-3]",
       ])
   }
 }

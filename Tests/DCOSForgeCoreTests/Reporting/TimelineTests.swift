@@ -49,7 +49,7 @@ import Testing
   @Test func everyEventKindRoundTripsThroughJSON() throws {
     let id = StepID(.pool, on: "hv1")
     let node = StepID(.machine, Samples.name("lxzk01"), on: "hv1")
-    let error = ForgeError(.step, "it broke", on: "x", observed: "\u{1B}[2J", advice: "mend it")
+    let error = ForgeError(.step, "it broke", on: "x", observed: "\u{1B}[2J", note: "mend it")
     let kinds: [Event.Kind] = [
       .runStarted(command: "up", cluster: "c", steps: 2),
       .stepStarted(node, limit: .seconds(60), attempt: 1, after: [id, StepID(.network)]),

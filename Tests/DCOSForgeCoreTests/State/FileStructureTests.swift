@@ -33,6 +33,26 @@ import Testing
     return bytes
   }
 
+  /// The compressed cluster is one stored block of deflate (RFC 1951, section 3.2.4).
+  @Test(
+    arguments: [false, true],
+    [(0xEE, 0, true), (0xEE, 0xEB, false), (0x83, 0, false)] as [(UInt8, UInt8, Bool)])
+  func anImageWithAGPTAndNoBootCodeBootsOnlyFromUEFI(
+    isCompressed: Bool, disk: (type: UInt8, code: UInt8, isUEFI: Bool)
+  ) async throws {
+    let start = isCompressed ? 4101 : 4096
+    var changes = [start: disk.code, start + 450: disk.type]
+    if isCompressed {
+      changes.merge([3072: 0x50, 4096: 1, 4098: 2, 4099: 0xFF, 4100: 0xFD]) { $1 }
+    }
+    let image = try await fetch(Self.image(changes), as: .image)
+    #expect(image.bootsOnlyFromUEFI == disk.isUEFI)
+    var spec = Samples.spec
+    #expect((image.fault(for: spec)?.summary.contains("UEFI") == true) == disk.isUEFI)
+    spec.image.kernel = "/boot/vmlinuz"
+    #expect(image.fault(for: spec) == nil)
+  }
+
   private static let manifest = [
     "manifest.json": #"[{"Config": "c.json", "RepoTags": ["docker.io/library/nginx:latest"]}]"#
   ]

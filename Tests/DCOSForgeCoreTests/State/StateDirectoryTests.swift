@@ -135,7 +135,7 @@ import Testing
     try directory(scratch).make()
     #expect(unsafe chmod(path, 0o770) == 0)
     let error = #expect(throws: ForgeError.self) { try directory(scratch) }
-    #expect(error?.advice == "chmod 700 \(path)")
+    #expect(error?.next.first?.command?.description == "chmod 700 \(path)")
     #expect(unsafe chmod(path, 0o700) == 0)
     #expect(unsafe rename(path, path + "-real") == 0 && symlink(path + "-real", path) == 0)
     #expect(throws: ForgeError.self) { try directory(scratch) }
@@ -154,7 +154,7 @@ import Testing
       _ = try directory(scratch)
     } else {
       let error = #expect(throws: ForgeError.self) { try directory(scratch) }
-      #expect(error?.advice == "chmod go-w \(scratch.path)")
+      #expect(error?.next.first?.command?.description == "chmod go-w \(scratch.path)")
     }
   }
 

@@ -42,8 +42,8 @@ import Testing
           #"printf "a\033[5mb\2335m\tc\303\251\342\200\256d\303\n"; printf "e\033[5m\n" >&2"#
         let line = "exec --state-dir s --node m1 -- '\(command)'"
         let shown = try await program.runOnTerminal(line)
-        #expect(shown.contains("m1: a\u{FFFD}[5mb\u{FFFD}5m\tcé\u{FFFD}d\u{FFFD}\n"), "\(shown)")
-        #expect(shown.contains("m1: e\u{FFFD}[5m\n"), "\(shown)")
+        #expect(shown.contains("m1: ab\u{FFFD}5m\tcé\u{FFFD}d\u{FFFD}\n"), "\(shown)")
+        #expect(shown.contains("m1: e\n"), "\(shown)")
         let kept = try await program.runInShell(line + " >raw 2>errors")
         #expect(kept.succeeded, "\(kept)")
         let raw = try Data(contentsOf: program.directory.appending(path: "raw"))

@@ -25,7 +25,15 @@ import Testing
       NodeScript(files: [PackageResources.capture_sh]).text
         + "\nexceeds /log 8 && ! exceeds /log 9 && json_file /log && echo \"$REPLY\"",
       before: "printf 'begin\(byte)end' >/log")
-    #expect(result.standardOutput.hasPrefix("\"begin?end"))
+    #expect(result.standardOutput.hasPrefix(byte == #"\0"# ? "\"begin?end" : "\"begin\u{FFFD}end"))
+  }
+
+  @Test(arguments: [1, 1000]) func nodeScriptPassesUTF8Unchanged(copies: Int) async throws {
+    let text = String(repeating: "Umsätze 東京 می‌خواهم ", count: copies)
+    let result = try await InstallSandbox().node.run(
+      NodeScript(files: [PackageResources.capture_sh]).text + "\njson_file /log; echo \"$REPLY\"",
+      before: "printf %s \(text.shellQuoted) >/log")
+    #expect(result.standardOutput.hasPrefix("\"" + text))
   }
 
   // MARK: journalctl

@@ -61,7 +61,7 @@ import Testing
 
   @Test func endlessJournalIsTruncatedAtByteLimit() async throws {
     let line = SampleOutput.entry(9, #""again""#).dropLast()
-    try journal("yes \(NodeScript.quote(String(line)))\n")
+    try journal("yes \(String(line).shellQuoted)\n")
     // The script's timeout is disabled because a busy machine would reach it before the byte limit.
     let (entries, reading) = try await read(
       LogRequest(units: ["a.service"]), before: #"timeout() { "${@:4}"; }"#)
@@ -96,7 +96,7 @@ import Testing
 
   @Test func followingJournalResumesFromCursorAndStopsAtByteLimit() async throws {
     let line = SampleOutput.entry(9, #""again""#).dropLast()
-    try journal("yes \(NodeScript.quote(String(line)))\n")
+    try journal("yes \(String(line).shellQuoted)\n")
     var request = LogRequest(units: ["a.service"])
     request.follows = true
     request.cursor = "s=1;i=2"

@@ -168,7 +168,7 @@ import Testing
     #expect(nodes.leader == "10.1.1.50" && nodes.mesosDNSFailure == nil)
     #expect(nodes.members.map(\.id) == ["S0", "M0"])
     let services = try ServicesReport(try await ask(.services, before: before), on: master)
-    #expect(services.services.map(\.name) == [#"x "y" ??"#])
+    #expect(services.services.map(\.name) == [#"x "y" é"#])
     let marathon = try MarathonReport(try await ask(.marathon, before: before), on: master)
     #expect(marathon.content.members.map(\.value) == [.null, .string("marathon")])
   }

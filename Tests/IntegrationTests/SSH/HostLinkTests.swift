@@ -27,10 +27,10 @@ extension SSHServerTests {
       try line.write(toFile: scratch.file("known"), atomically: true, encoding: .utf8)
     }
 
-    private func link(known: String = "known") throws -> HostLink {
+    private func link(known: String = "known", socket: String = "/nowhere") throws -> HostLink {
       let uri =
         "qemu+ssh://\(SSHServer.account)@127.0.0.1:\(host.port)/system"
-        + "?keyfile=\(scratch.file("key"))&known_hosts=\(scratch.file(known))"
+        + "?keyfile=\(scratch.file("key"))&known_hosts=\(scratch.file(known))&socket=\(socket)"
       return HostLink(
         to: try #require(HypervisorHost(uri: uri)), directory: scratch.file("links"),
         refusalPause: .seconds(3600))
@@ -40,7 +40,7 @@ extension SSHServerTests {
       let node = try await SSHServer(address: "127.0.0.2")
       var endpoint = try node.endpoint()
       endpoint.address = try #require(IPv4Address("127.0.0.2"))
-      let shell = try SSHShell(identity: node.user, tunnel: try link().tunnel)
+      let shell = try SSHShell(identity: node.user, tunnel: try link().tunnel())
       for _ in 1...2 {
         let connection = try await shell.open(endpoint, timeout: .seconds(60))
         let result = try await connection.run(
@@ -51,6 +51,19 @@ extension SSHServerTests {
           _ = try await connection.run(.shell("sleep 30"), timeout: .seconds(60))
         }
       }
+    }
+
+    @Test func aHostThatHasNoLibvirtSocketIsNotBlamedOnItsForwarding() async throws {
+      let link = try link(socket: scratch.file("absent"))
+      try await link.openHypervisor()
+      #expect(await link.libvirtFault() != nil)
+    }
+
+    @Test func sshsErrorsHaveNoCarriageReturn() async throws {
+      let error = await #expect(throws: ForgeError.self) {
+        try await link(known: "absent").openHypervisor()
+      }
+      #expect(error?.observed.unicodeScalars.contains("\r") == false)
     }
 
     @Test func hypervisorThatRejectsKeyIsNotRetriedForEachNode() async throws {

@@ -211,7 +211,7 @@ extension SSHServerTests {
       let scratch = try Scratch()
       for count in [0, 5, whole.count - 4, whole.count - 2, whole.count] {
         let script = String(decoding: whole.prefix(count), as: UTF8.self)
-        let line = "cd \(scratch.path) && printf %s \(NodeScript.quote(script)) | { \(runner); }"
+        let line = "cd \(scratch.path) && printf %s \(script.shellQuoted) | { \(runner); }"
         let result = try await LocalProgram.run(["/bin/sh", "-c", line])
         #expect(result.succeeded == (count == whole.count))
         let made = FileManager.default.fileExists(atPath: scratch.file("FILE"))

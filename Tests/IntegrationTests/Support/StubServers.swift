@@ -65,7 +65,7 @@ extension InstallSandbox {
   func start(_ kind: String, _ at: String, _ text: String? = nil) -> String {
     let host = at.split(separator: ":")[0]
     let port = at.split(separator: ":")[1]
-    let word = text.map { NodeScript.quote($0) } ?? ""
+    let word = text.map { $0.shellQuoted } ?? ""
     return """
       ip address add \(host)/32 dev lo 2>/dev/null
       python3 /var/stub/server.py \(kind) \(at) \(word) >/dev/null 2>&1 &

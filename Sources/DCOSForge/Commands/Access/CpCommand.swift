@@ -45,7 +45,7 @@ struct CpCommand: AsyncParsableCommand {
   var destination: String
 
   func run() async throws {
-    let session = try self.session.open()
+    let session = try self.session.open().limited(to: timeout.duration)
     let copy = Copy(session.spec, keys: session.keys, context: try session.context())
     let line = ProgressLine(clock: session.clock)
     let progress: Copy.Progress = { line.show($0, $1, of: $2) }
@@ -67,7 +67,7 @@ struct CpCommand: AsyncParsableCommand {
       guard nodes.count == 1 else {
         throw ForgeError(
           .configuration, "can only copy from one node at a time", on: set,
-          advice: "copy from each node to a separate file")
+          next: [.external(.changeArguments, "copy from each node to a separate file")])
       }
       results = [
         try await withInterrupts { [nodes, recursive] in
@@ -86,7 +86,7 @@ struct CpCommand: AsyncParsableCommand {
     case (.local, .local), (.nodes, .nodes):
       throw ForgeError(
         .configuration, "one side must be NODE:PATH, the other a local path",
-        advice: "prefix a local path that contains a colon with ./")
+        next: [.external(.changeArguments, "prefix a local path that contains a colon with ./")])
     }
     line.clear()
     try report(nodes, results, in: session.spec)
@@ -100,7 +100,7 @@ struct CpCommand: AsyncParsableCommand {
     _ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>], in spec: ClusterSpec
   ) throws {
     if session.output == .json {
-      Console.standard.printData(try CopyRecord(nodes, results).prettyJSON())
+      Console.standard.printDocument(CopyRecord(nodes, results))
     } else {
       var errors: [ForgeError] = []
       for (node, result) in zip(nodes, results) {

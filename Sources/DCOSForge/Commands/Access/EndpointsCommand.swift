@@ -48,11 +48,11 @@ struct EndpointsCommand: AsyncParsableCommand {
       try ExternalProgram.exec(["xdg-open", dashboard.url])
       throw ForgeError(
         .configuration, "xdg-open not found", on: dashboard.url,
-        advice: "open the URL in a browser; if this host has none: " + Self.forward(dashboard))
+        note: "open the URL in a browser; if this host has none: " + Self.forward(dashboard))
     }
     switch output.output {
     case .text: Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json: Console.standard.printData(try text.record(cluster: spec.name).prettyJSON())
+    case .json: Console.standard.printDocument(text.record(cluster: spec.name))
     }
     if answering == nil, !noCheck { throw ExitCode(ExitStatus.unreachable.rawValue) }
   }
@@ -75,8 +75,12 @@ struct EndpointsCommand: AsyncParsableCommand {
 
   /// Returns instructions for forwarding the dashboard to the workstation over SSH.
   private static func forward(_ dashboard: Endpoint) -> String {
-    "dcosforge ssh --config >nodes.ssh; ssh -F nodes.ssh -N -L 8000:localhost:80 "
-      + "\(dashboard.node); then open http://localhost:8000/"
+    let forward = AdvisedCommand.local([
+      "ssh", "-F", "nodes.ssh", "-N", "-L", "8000:localhost:80", "\(dashboard.node)",
+    ])
+    return
+      "\(AdvisedCommand.dcosforge("ssh --config")) >nodes.ssh; \(forward); then open "
+      + "http://localhost:8000/"
   }
 
   static func noDashboard(_ endpoints: [Endpoint], _ readings: [HTTPResult]) -> ForgeError {
@@ -84,6 +88,6 @@ struct EndpointsCommand: AsyncParsableCommand {
       .map { "\($0.node) \($0.url): \($1.observation)" }
     return ForgeError(
       .unreachable, "no dashboard responds", observed: seen.joined(separator: "\n"),
-      advice: "run `dcosforge status` to see what is unhealthy")
+      next: [.run("status", to: "see what is unhealthy")])
   }
 }

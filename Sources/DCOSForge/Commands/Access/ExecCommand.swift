@@ -65,7 +65,7 @@ struct ExecCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let session = try self.session.open()
+    let session = try self.session.open().limited(to: timeout.duration)
     let nodes = try await selection.nodes(named: node.map { [$0] } ?? [], of: session)
     let (line, input) = try commandAndInput()
     defer { withExtendedLifetime(input) {} }
@@ -79,7 +79,7 @@ struct ExecCommand: AsyncParsableCommand {
       if isJSON {
         let results = await exec.run(line, on: nodes, timeout: timeout)
         let record = ExecRecord(shown, nodes, results)
-        Console.standard.printData(try record.prettyJSON())
+        Console.standard.printDocument(record)
         return results.map { $0.map(\.status) }
       }
       return await exec.stream(line, on: nodes, timeout: timeout) { line in

@@ -38,7 +38,7 @@ struct ExportCommand: AsyncParsableCommand {
     Console.standard.printNote(copies.map { "kept a copy: \($0)" }.joined(separator: "\n"))
     if self.session.output == .json {
       let record = ExportRecord(session.spec, workloads, directory: target.path)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     } else {
       let text = ExportText(workloads, directory: target.path)
       Console.standard.printResult(text.lines.joined(separator: "\n"))

@@ -66,7 +66,9 @@ struct SSHCommand: AsyncParsableCommand {
     if config, let node, FileManager.default.fileExists(atPath: node), NodeName(node) == nil {
       throw ForgeError(
         .configuration, "is a file, not a node", on: node,
-        advice: "use -c for the cluster file; --config prints an ssh_config")
+        next: [
+          .external(.changeArguments, "use -c for the cluster file; --config prints an ssh_config")
+        ])
     }
     let isWhole = node == nil && selection.isEmpty
     let named = node.map { [$0] } ?? []
@@ -94,7 +96,7 @@ struct SSHCommand: AsyncParsableCommand {
     let words = client.arguments(for: only, command: line)
     try ExternalProgram.exec(words)
     throw ForgeError(
-      .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
+      .configuration, "ssh not found in PATH", next: [.install(.ssh)])
   }
 
   /// Makes the path absolute, because programs may read the ssh_config from another working

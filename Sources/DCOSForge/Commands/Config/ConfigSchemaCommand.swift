@@ -12,6 +12,6 @@ struct ConfigSchemaCommand: ParsableCommand {
       """)
 
   func run() throws {
-    Console.standard.printData(try ClusterFileSchema.value.prettyJSON())
+    Console.standard.printDocument(ClusterFileSchema.value)
   }
 }

@@ -27,7 +27,7 @@ struct ConfigShowCommand: ParsableCommand {
     console.print(reading.findings)
     switch output.output {
     case .text: console.printData(ClusterFileText.yaml(settings))
-    case .json: console.printData(try settings.prettyJSON())
+    case .json: console.printDocument(settings)
     }
   }
 }

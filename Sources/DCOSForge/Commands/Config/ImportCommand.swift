@@ -111,17 +111,17 @@ struct ImportCommand: AsyncParsableCommand {
     let text = ImportText(spec, cluster)
     if printing.output == .json {
       let record = ImportRecord(spec, cluster, files: paths, changes: update?.changes)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     } else {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     }
-    let next = cluster.active.record.inputs.isEmpty ? "status" : "adopt"
+    let next = AdvisedCommand.dcosforge(cluster.active.record.inputs.isEmpty ? "status" : "adopt")
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
         changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
         "\(paths[0]) holds the configuration's secrets and has mode 0600.",
       ] + Self.recoveryNote(cluster, spec) + [
-        "Nothing was changed on the nodes. Next: dcosforge \(next)"
+        "Nothing was changed on the nodes. Next: \(next)"
       ]).joined(separator: "\n"))
   }
 

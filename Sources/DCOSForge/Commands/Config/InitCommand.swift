@@ -151,7 +151,7 @@ struct InitCommand: ParsableCommand {
   /// `cluster` is nil if the cluster file already existed and was not written.
   func printNextSteps(after written: [String], for cluster: ClusterSpec?) {
     Console.standard.printNote(
-      "wrote \(written.joined(separator: ", ")); next: dcosforge validate")
+      "wrote \(written.joined(separator: ", ")); next: \(AdvisedCommand.dcosforge("validate"))")
     if let keys = cluster?.ssh.authorizedKeys {
       Console.standard.printNote(
         keys.isEmpty

@@ -71,7 +71,7 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
     progress.end()
     if self.session.output == .json {
       let record = InstallerRecord(cluster: session.spec.name, outcome)
-      return Console.standard.printData(try record.prettyJSON())
+      return Console.standard.printDocument(record)
     }
     let second = outcome.comparedWith.map { ", compared with \($0)" } ?? ""
     var notes = [

@@ -92,8 +92,8 @@ struct ValidateCommand: ParsableCommand {
     let records = FindingReport(verdict: report.verdict, findings: report.records)
     let here = FileManager.default.currentDirectoryPath
     switch output {
-    case .json: console.printData(try records.prettyJSON())
-    case .sarif: console.printData(try records.relative(to: here).sarif.prettyJSON())
+    case .json: console.printDocument(records)
+    case .sarif: console.printDocument(records.relative(to: here).sarif)
     case .github:
       console.printData(records.relative(to: here).gitHubLines.joined(separator: "\n"))
     case .text:

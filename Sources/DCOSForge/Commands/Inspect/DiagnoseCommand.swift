@@ -31,7 +31,7 @@ struct DiagnoseCommand: AsyncParsableCommand {
   @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
-    let session = try self.session.open()
+    let session = try self.session.open().limited(to: reading.nodeTimeout?.duration)
     let selection = agents.selection
     let spec = try await selection.narrowed(session)
     let context = try session.context()
@@ -63,7 +63,7 @@ struct DiagnoseCommand: AsyncParsableCommand {
     case .json:
       let record = DiagnosisRecord(
         session.spec, diagnosis, trial: results, at: session.clock.wallMilliseconds)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
     if results?.contains(where: { $0.outcome == .failed }) == true {
       diagnosis.health.verdict = .degraded

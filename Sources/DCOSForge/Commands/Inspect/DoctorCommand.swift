@@ -31,22 +31,20 @@ struct DoctorCommand: AsyncParsableCommand {
   func run() async throws {
     let spec = try session.cluster.specWithWarnings(checkingSizes: true)
     Console.standard.printProgress("Checking the input files and the hypervisor …")
+    // A connection starts the daemons whose sockets the examination looks for.
+    for local in spec.hypervisors where local.isLocal && spec.imported == nil {
+      _ = try? await LibvirtHypervisor(uri: local.uri, patience: .seconds(5)).networks()
+    }
     let doctor = Doctor(
       spec, root: try session.stateDirectory.root,
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
       clock: SystemClock(), workstation: await Workstation.examined())
-    let checks = await doctor.examine().map { check in
-      var check = check
-      check.evidence = check.evidence.advised
-      check.fix = check.fix.advised
-      check.commands = check.commands.map(\.advised)
-      return check
-    }
+    let checks = await doctor.examine()
     let text = DoctorText(cluster: spec.name, checks)
     switch session.output {
     case .json:
-      Console.standard.printData(try DoctorRecord(cluster: spec.name, checks).prettyJSON())
+      Console.standard.printDocument(DoctorRecord(cluster: spec.name, checks))
     case .text:
       Console.standard.printResult((fix ? text.script : text.lines).joined(separator: "\n"))
     }

@@ -41,16 +41,21 @@ struct ExplainCommand: ParsableCommand {
       let near = GenconfParameters.nearest(to: name) ?? KnownFaults.nearest(to: name)
       throw ForgeError(
         .configuration, "not a known ID or a parameter of DC/OS 1.11 to 2.2", on: name,
-        advice: near.map { "did you mean \($0)?" }
-          ?? "`dcosforge explain` lists the faults; see also the parameters guide (`man dcosforge`)"
-      )
+        next: [
+          .external(
+            .changeArguments,
+            near.map { "did you mean \($0)?" }
+              ?? "\(dcosforge: "explain") lists the faults; see also the parameters guide "
+              + "(`man dcosforge`)"
+          )
+        ])
     }
   }
 
-  private func show(_ record: some Encodable, _ lines: () -> [String]) throws {
+  private func show(_ record: some Encodable & Sendable, _ lines: () -> [String]) throws {
     switch output.output {
     case .text: Console.standard.printResult(lines().joined(separator: "\n"))
-    case .json: Console.standard.printData(try record.prettyJSON())
+    case .json: Console.standard.printDocument(record)
     }
   }
 }

@@ -22,7 +22,7 @@ struct HistoryCommand: ParsableCommand {
     switch session.output {
     case .text:
       Console.standard.printResult(HistoryText(history).lines.joined(separator: "\n"))
-    case .json: Console.standard.printData(try HistoryRecord(history).prettyJSON())
+    case .json: Console.standard.printDocument(HistoryRecord(history))
     }
   }
 }

@@ -118,7 +118,11 @@ struct LogsCommand: AsyncParsableCommand {
       if query.start == nil {
         throw ForgeError(
           .configuration, "not a valid time", on: since,
-          advice: "use 10m, 2h30m, \"3 days ago\", 2024-05-01, \"2024-05-01 12:30\", today")
+          next: [
+            .external(
+              .changeArguments,
+              "use 10m, 2h30m, \"3 days ago\", 2024-05-01, \"2024-05-01 12:30\", today")
+          ])
       }
     }
     query.isThisBootOnly = boot
@@ -143,7 +147,7 @@ struct LogsCommand: AsyncParsableCommand {
     } catch is Interrupted {
       return
     }
-    throw ExitCode(ExitStatus.unreachable.rawValue)
+    throw ForgeError(.unreachable, "no node's log can be followed", next: [.run("diagnose")])
   }
 
   private func writeBundle(_ session: Session, into path: String) async throws {

@@ -30,7 +30,7 @@ struct NodesCommand: AsyncParsableCommand {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
       for note in text.notes { Console.standard.printNote("note: \(note)") }
     case .json:
-      Console.standard.printData(try NodeListingRecord(session.spec, listing).prettyJSON())
+      Console.standard.printDocument(NodeListingRecord(session.spec, listing))
     }
   }
 }

@@ -25,7 +25,7 @@ struct ReportCommand: AsyncParsableCommand {
   var file: String?
 
   func run() async throws {
-    let path = try await place.open().writeReport(
+    let path = try await place.open().limited(to: reading.nodeTimeout?.duration).writeReport(
       to: file?.asPath, nodeTimeout: reading.nodeTimeout?.duration)
     Console.standard.printResult(path)
   }

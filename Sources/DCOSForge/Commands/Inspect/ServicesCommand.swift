@@ -35,7 +35,7 @@ struct ServicesCommand: AsyncParsableCommand {
     } else {
       let listing = try await masters.services()
       if isJSON {
-        Console.standard.printData(try ServiceListingRecord(session.spec, listing).prettyJSON())
+        Console.standard.printDocument(ServiceListingRecord(session.spec, listing))
       } else {
         Console.standard.printResult(ServiceListingText(listing).lines.joined(separator: "\n"))
       }

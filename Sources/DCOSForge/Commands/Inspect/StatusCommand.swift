@@ -67,7 +67,7 @@ struct StatusCommand: AsyncParsableCommand {
 
   func run() async throws {
     let watchInterval = try watchInterval()
-    var session = try place.open()
+    var session = try place.open().limited(to: reading.nodeTimeout?.duration)
     while try await report(on: session, every: watchInterval) { session = try session.current }
   }
 
@@ -108,8 +108,8 @@ struct StatusCommand: AsyncParsableCommand {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = StatusRecord(session.spec, health, at: now)
-      Console.standard.printData(
-        try watch == nil ? record.prettyJSON() : record.lineJSON())
+      guard watch != nil else { return Console.standard.printDocument(record) }
+      Console.standard.printData(try record.lineJSON())
     case .prometheus:
       Console.standard.printData(StatusMetrics(session.spec, health, at: now).text)
     }

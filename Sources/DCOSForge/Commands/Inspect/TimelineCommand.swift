@@ -36,7 +36,7 @@ struct TimelineCommand: ParsableCommand {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = TimelineRecord(history, run, comparedWith: other)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
   }
 }

@@ -45,7 +45,11 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let session = try self.session.open()
+    // The first reading ends before the wait does, so that it can name a silent hypervisor.
+    let limit = [reading.nodeTimeout?.duration ?? .zero, timeout.duration * 3 / 4].filter {
+      $0 > .zero
+    }.min()
+    let session = try self.session.open().limited(to: limit)
     let isWhole = names.isEmpty && selection.isEmpty
     let nodes = isWhole ? [] : try await selection.nodes(named: names, of: session)
     let wait = Wait(
@@ -60,7 +64,7 @@ struct WaitCommand: AsyncParsableCommand {
       Console.standard.printResult("\(names.joined(separator: ", ")): \(goal.rawValue)")
     case .json:
       let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
   }
 }

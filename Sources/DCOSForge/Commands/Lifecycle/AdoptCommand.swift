@@ -48,7 +48,7 @@ struct AdoptCommand: AsyncParsableCommand {
       try KeyPair.identity(at: path.asPath)
     }
     if dryRun.isOn {
-      return try await session.dryRun("adopt", as: self.session.output) { session in
+      return try await session.dryRun(.adopt, as: self.session.output) { session in
         let context = try session.context(identity: identity)
         guard session.spec.imported == nil else {
           return try await importer(session, context).prepare().plan
@@ -59,7 +59,7 @@ struct AdoptCommand: AsyncParsableCommand {
         ).prepare(isDryRun: true).plan
       }
     }
-    let status = try await session.locked("adopt", lock) {
+    let status = try await session.locked(.adopt, lock) {
       $0.spec.imported == nil ? try await adopt($0, as: identity) : try await adoptImported($0)
     }
     if status != .success { throw ExitCode(status.rawValue) }

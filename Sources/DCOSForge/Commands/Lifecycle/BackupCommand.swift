@@ -41,7 +41,7 @@ struct BackupCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let (archive, missing) = try await session.locked("backup", lock) { session in
+    let (archive, missing) = try await session.locked(.backup, lock) { session in
       let path = try file?.asPath ?? defaultPath(session)
       let backup = Backup(session.spec, keys: session.keys, context: try session.context())
       return try await backup.run(to: path, progress: Console.standard.printProgress)
@@ -65,13 +65,13 @@ struct BackupCommand: AsyncParsableCommand {
       Console.standard.printResult(archive.path)
     } else {
       let record = BackupRecord(cluster: session.spec.name, archive, missing: missing)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
     guard databases.isEmpty else {
       throw ForgeError(
         .step, "the backup lacks \(databases.names)", on: archive.path,
         observed: "no master could dump it; the rest can be restored",
-        next: [.repair], advice: "then take another backup")
+        next: [.repair], note: "then take another backup")
     }
   }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
+import ForgePlanning
 import ForgeReporting
 import ForgeSupport
 
@@ -35,17 +36,17 @@ struct DestroyCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     if dryRun.isOn {
-      return try await session.dryRun("destroy", as: self.session.output) { session in
+      return try await session.dryRun(.destroy, as: self.session.output) { session in
         try await destroy(session, session.context()).plan()
       }
     }
-    let removed = try await session.locked("destroy", lock) { session in
+    let removed = try await session.locked(.destroy, lock) { session in
       let delegate = try session.quietDelegate(confirmation, self.session.output)
       return try await destroy(session, delegate.view.context).run(delegate: delegate)
     }
     if self.session.output == .json {
       let record = DestroyRecord(cluster: session.spec.name, removed: removed)
-      return Console.standard.printData(try record.prettyJSON())
+      return Console.standard.printDocument(record)
     }
     Console.standard.printResult(
       "\(session.spec.name): 0 owned objects left"

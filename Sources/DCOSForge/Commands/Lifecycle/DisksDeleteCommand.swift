@@ -1,5 +1,6 @@
 import ArgumentParser
 import DCOSForgeCore
+import ForgePlanning
 
 struct DisksDeleteCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -33,12 +34,12 @@ struct DisksDeleteCommand: AsyncParsableCommand {
     let output = self.session.output
     let session = try self.session.open()
     if dryRun.isOn {
-      return try await session.dryRun("disks", as: self.session.output) { session in
+      return try await session.dryRun(.disks, as: self.session.output) { session in
         let disks = KeptDisks(session.spec, context: try session.context())
         return try await session.plan(disks.request(deleting: all ? nil : names))
       }
     }
-    try await session.locked("disks", lock) { session in
+    try await session.locked(.disks, lock) { session in
       let delegate = try session.quietDelegate(confirmation, output)
       try await KeptDisks(session.spec, context: delegate.view.context)
         .delete(all ? nil : names, keys: session.keys, delegate: delegate)

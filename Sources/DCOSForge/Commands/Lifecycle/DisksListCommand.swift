@@ -26,7 +26,7 @@ struct DisksListCommand: AsyncParsableCommand {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = KeptDisksRecord(cluster: session.spec.name, disks, layers: layers)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
   }
 }

@@ -116,14 +116,14 @@ struct RehearseCommand: AsyncParsableCommand {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = RehearsalRecord(spec, simulationRun, command: command)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
     if simulationRun.violation != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
     if let killAt, let first = simulationRun.commandRuns.first, !first.isKilled {
       throw ForgeError(
         .configuration, "nothing was killed", on: "--kill-at \(killAt)",
         observed: "the first run finished after change \(first.changes)",
-        advice: "use a number from 1 to \(first.changes)")
+        next: [.external(.changeArguments, "use a number from 1 to \(first.changes)")])
     }
   }
 
@@ -133,7 +133,7 @@ struct RehearseCommand: AsyncParsableCommand {
     else { return }
     Console.standard.printNote(
       "warning: the simulation ignores genconf/, which has errors that would stop up; "
-        + "run `\("dcosforge validate".advised)`")
+        + "run \(dcosforge: "validate")")
   }
 
   /// Simulates the scenario, replays the run on the terminal's progress display for `--watch`, and
@@ -156,7 +156,7 @@ struct RehearseCommand: AsyncParsableCommand {
   }
 
   /// This prefix starts the printed command that reproduces a simulation.
-  private var commandPrefix: String { "dcosforge rehearse".advised }
+  private var commandPrefix: String { AdvisedCommand.dcosforge("rehearse").description }
 
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {
     let commandPrefix = commandPrefix
@@ -167,7 +167,7 @@ struct RehearseCommand: AsyncParsableCommand {
       let text = SeedSummaryText(summary, command: command)
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
-      Console.standard.printData(try SeedSummaryRecord(summary, command: command).prettyJSON())
+      Console.standard.printDocument(SeedSummaryRecord(summary, command: command))
     }
     if summary.firstViolation != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
   }

@@ -62,23 +62,27 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   func run() async throws {
     let session = try self.session.open()
     if dryRun.isOn {
-      return try await session.dryRun("repair", as: self.session.output) { session in
+      return try await session.dryRun(.repair, as: self.session.output) { session in
         try await repair(session, session.context()).plan()
       }
     }
     switch mode {
     case .report:
-      let problems = try await repair(session, session.context()).problems()
-      try list(problems, of: session.spec)
+      var session = session
+      session.unreachable = try await session.unreachableHosts()
+      let (problems, skipped) = try await repair(session, session.context()).reachableProblems()
+      if skipped == nil || problems?.isEmpty == false { try list(problems, of: session.spec) }
+      if let skipped { throw skipped }
       if problems?.isEmpty == false { throw ExitCode(ExitStatus.changes.rawValue) }
     case .auto:
-      try await change(session, as: "repair", confirmation) { session, delegate in
+      try await change(session, as: .repair, confirmation) { session, delegate in
         let report = try await repair(session, delegate.view.context)
           .run(delegate: delegate) { try list($0, of: session.spec) }
         if let report, report.status == .success, report.plan.rebuildsMasters || replaceMissingDisks
         {
+          // They say what is left to do, and a rebuild has scrolled them out of sight.
           for warning in report.plan.warnings {
-            Console.standard.printNote("warning: \(warning.advised)")
+            Console.standard.printNote("Left to do: \(warning)")
           }
         }
         return report?.status ?? .success
@@ -92,7 +96,8 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
       Console.standard.printResult(ProblemText(spec, problems).lines.joined(separator: "\n"))
     case .json:
       let record = ProblemsRecord(cluster: spec.name, problems ?? [])
-      Console.standard.printData(try mode == .auto ? record.lineJSON() : record.prettyJSON())
+      guard mode == .auto else { return Console.standard.printDocument(record) }
+      Console.standard.printData(try record.lineJSON())
     }
   }
 }

@@ -59,14 +59,14 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
     Console.standard.printProgress("Verifying the backup …")
     let restoration = try restoration(of: try await BackupArchive.read(backup.asPath, only: only))
     if dryRun.isOn {
-      return try await session.dryRun("restore", as: self.session.output) { session in
+      return try await session.dryRun(.restore, as: self.session.output) { session in
         try await Restore(
           restoration, onto: session.spec, keys: session.keys, context: session.context()
         )
         .plan { Console.standard.printNote(summary(restoration, $0)) }
       }
     }
-    try await change(session, as: "restore", confirmation) { session, delegate in
+    try await change(session, as: .restore, confirmation) { session, delegate in
       let restore = Restore(
         restoration, onto: session.spec, keys: session.keys, context: delegate.view.context)
       let report = try await restore.run(delegate: delegate) {
@@ -86,7 +86,11 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
     if let absent = only.first(where: { !restoration.stores.contains($0) }) {
       throw ForgeError(
         .configuration, "does not hold \(absent.name)", on: archive.path,
-        advice: "--only takes \(restoration.stores.map(\.rawValue).joined(separator: ", ")) here")
+        next: [
+          .external(
+            .changeArguments,
+            "--only takes \(restoration.stores.map(\.rawValue).joined(separator: ", ")) here")
+        ])
     }
     if !only.isEmpty { restoration.stores.removeAll { !only.contains($0) } }
     restoration.force = force

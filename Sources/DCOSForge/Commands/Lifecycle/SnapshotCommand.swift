@@ -2,6 +2,7 @@ import ArgumentParser
 import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
+import ForgePlanning
 import ForgeReporting
 import ForgeSupport
 
@@ -59,7 +60,7 @@ struct SnapshotOptions: ParsableArguments {
     _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Void
   ) async throws {
     let limit = timeout.duration
-    let health = try await session.locked("snapshot", lock) { session in
+    let health = try await session.locked(.snapshot, lock) { session in
       let delegate = try session.quietDelegate(confirmation, output)
       let snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
       try await body(snapshots, delegate)
@@ -71,7 +72,7 @@ struct SnapshotOptions: ParsableArguments {
     case .text: Console.standard.printResult("\(session.spec.name): healthy")
     case .json:
       let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
   }
 }

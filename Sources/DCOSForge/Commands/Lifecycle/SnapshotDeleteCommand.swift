@@ -28,7 +28,7 @@ struct SnapshotDeleteCommand: AsyncParsableCommand {
         Request(.snapshot(.delete, name: name)), as: self.session.output)
     }
     let policy = LeasePolicy(freesSpace: true)
-    let left = try await session.locked("snapshot", lock, policy: policy) { session in
+    let left = try await session.locked(.snapshot, lock, policy: policy) { session in
       let delegate = try session.quietDelegate(confirmation, self.session.output)
       let snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
       try await snapshots.delete(name, delegate: delegate)

@@ -37,7 +37,7 @@ struct SnapshotListCommand: AsyncParsableCommand {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = SnapshotsRecord(cluster: session.spec.name, snapshots)
-      Console.standard.printData(try record.prettyJSON())
+      Console.standard.printDocument(record)
     }
   }
 }

@@ -65,7 +65,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
         opened, layers, risk, extent, as: self.session.output)
     }
     if let parallel { opened.spec.parallel.steps = max(1, parallel) }
-    try await change(opened, as: "up", Confirmation(yes: yes), expected: expect?.duration) {
+    try await change(opened, as: .up, Confirmation(yes: yes), expected: expect?.duration) {
       session, delegate in
       Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
       let request = risk.request(try await extent.extent(of: session), layers)

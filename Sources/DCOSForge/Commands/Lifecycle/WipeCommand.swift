@@ -93,21 +93,21 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       force: force,
       usesPreparedLayer: !layers.noLayer)
     if dryRun.isOn {
-      return try await session.dryRun("wipe", as: self.session.output) { session in
+      return try await session.dryRun(.wipe, as: self.session.output) { session in
         try await Workflow(request, session.wanted(), context: session.context()).plan()
       }
     }
     let goneAgents = Locked<[String]>([])
-    try await change(session, as: "wipe", confirmation) { session, delegate in
+    try await change(session, as: .wipe, confirmation) { session, delegate in
       let workflow = try await Workflow(request, session.wanted(), context: delegate.view.context)
       if undo {
         let report = try await workflow.undoWipe(delegate: delegate)
-        goneAgents.withLock { $0 = report.plan.goneAgentWarnings }
+        goneAgents.withLock { $0 = report.plan.goneAgents.map(Plan.warning) }
         return report.status
       }
       guard keepDataDisks else { return try await workflow.run(delegate: delegate).status }
       return try await workflow.runAgentByAgent(delegate: delegate) {
-        Console.standard.printNote("Stopped. To \($0.purpose): \($0.command)")
+        Console.standard.printNote("Stopped. To \($0.purpose): \($0.command?.description ?? "")")
       }?.status ?? .success
     }
     if case let refused = goneAgents.withLock(\.self), !refused.isEmpty {
@@ -116,9 +116,10 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       }
     } else if undo {
       // A node whose VM was started again needs some time to rejoin.
-      Console.standard.printNote("The wipe is undone. Next: dcosforge status --watch")
+      Console.standard.printNote(
+        "The wipe is undone. Next: \(AdvisedCommand.dcosforge("status --watch"))")
     } else if !rejoin, !keepDataDisks {
-      Console.standard.printNote("Next: dcosforge up")
+      Console.standard.printNote("Next: \(AdvisedCommand.dcosforge("up"))")
     }
   }
 }

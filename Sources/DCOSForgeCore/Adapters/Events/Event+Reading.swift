@@ -92,11 +92,12 @@ extension EventRecord.Failure {
     // Separate the suggested commands from the advice text in the journal. That text starts with
     // them only if the error itself carried them, and not if they came from the catalog of known
     // faults.
-    let remedies = nextRemedies?.compactMap(\.remedy) ?? []
-    let areOwn = !remedies.isEmpty && (advice + "; ").hasPrefix(remedies.text + "; ")
+    var own = nextRemedies ?? []
+    var text: String { own.map(\.text).asAlternatives }
+    while !own.isEmpty, !(advice + "; ").hasPrefix(text + "; ") { own.removeLast() }
     return ForgeError(
-      category, summary, on: subject, observed: observed, next: areOwn ? remedies : [],
-      advice: areOwn ? String(advice.dropFirst(remedies.text.count + 2)) : advice,
+      category, summary, on: subject, observed: observed, next: own.compactMap(\.remedy),
+      note: own.isEmpty ? advice : String(advice.dropFirst(text.count + 2)),
       disposition: disposition,
       code: code.flatMap { FaultCode(rawValue: $0) })
   }

@@ -68,7 +68,8 @@ package struct EventRecord: Codable, Hashable, Sendable {
   /// This is the time from the start of the run to the event.
   package var elapsedMilliseconds: Int64
   /// The event type is one of `run-started`, `step-started`, `step-progress`, `step-retrying`,
-  /// `step-finished`, `gate-opened`, `interrupted` and `run-finished`.
+  /// `step-finished`, `gate-opened`, `interrupted` and `run-finished`, or outside the journal
+  /// `command-failed`.
   package var event: String
   package var command: String?
   package var cluster: String?
@@ -139,7 +140,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
       summary = error.summary
       subject = error.subject
       observed = error.observed
-      advice = error.advice.advised
+      advice = error.advice
       code = error.code?.rawValue
       knownFault = KnownFaults.of(error)?.id
       nextRemedies = RemedyRecord.all(of: error)
@@ -199,7 +200,16 @@ package struct EventRecord: Codable, Hashable, Sendable {
     }
   }
 
-  /// This is the `detail` of an `interrupted` record when the interrupt cancels the running steps.
+  /// Creates the last line of a command that ends in an error, at a time in Unix milliseconds.
+  package init(ending error: ForgeError, _ status: ExitStatus, at milliseconds: Int64) {
+    time = Self.iso(milliseconds)
+    elapsedMilliseconds = 0
+    event = "command-failed"
+    self.error = Failure(error)
+    exit = status.rawValue
+  }
+
+  /// The `detail` of an `interrupted` record when the interrupt cancels the running steps.
   static let atOnce = "at once"
 
   private mutating func name(_ id: StepID) {

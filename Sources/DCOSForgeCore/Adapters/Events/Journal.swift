@@ -22,7 +22,7 @@ package final class Journal: Sendable {
     guard let (file, size) = try PrivateFile.open(path, for: .appending) else {
       throw ForgeError(
         .configuration, "the journal cannot be created", on: path,
-        advice: "choose another directory with --state-dir")
+        next: [.external(.changeArguments, "choose another directory with --state-dir")])
     }
     self.init(file, path: path)
     do {
@@ -39,7 +39,11 @@ package final class Journal: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "the journal cannot be opened", on: path, observed: "\(error)",
-        advice: "check the directory's permissions, or choose another with --state-dir")
+        next: [
+          .external(
+            .changeArguments,
+            "check the directory's permissions, or choose another with --state-dir")
+        ])
     }
   }
 

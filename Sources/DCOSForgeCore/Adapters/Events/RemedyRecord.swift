@@ -14,6 +14,8 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
   package var id: String?
   /// This is a shell command line that carries out the remedy.
   package var command: String?
+  /// The same command as data, without the options that select the cluster.
+  package var invocation: AdvisedCommand?
   /// For a `retry` remedy, these options must be added to the command line.
   package var options: String?
   package var purpose: String?
@@ -22,62 +24,68 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
   package var text: String
 
   package init(_ remedy: Remedy) {
-    func present(_ text: String) -> String? { text.isEmpty ? nil : text.advised }
-    text = remedy.text.advised
-    switch remedy.action {
-    case .run: action = "run"
-    case .retry(let added):
-      action = "retry"
-      options = present(added)
-    case .revert: action = "revert"
-    case .edit: action = "edit"
-    case .external(let external, _):
-      action = "external"
-      id = external.rawValue
-    case .fix(let fault):
-      action = "fix"
-      id = fault
-    }
-    command = present(remedy.command)
+    func present(_ text: String) -> String? { text.isEmpty ? nil : text }
+    (action, id) =
+      switch remedy.action {
+      case .run: ("run", nil)
+      case .retry: ("retry", nil)
+      case .revert: ("revert", nil)
+      case .edit: ("edit", nil)
+      case .external(let external): ("external", external.rawValue)
+      case .fix(let fault): ("fix", fault)
+      }
+    command = remedy.command?.description
+    invocation = remedy.command
+    options = present(remedy.options)
     purpose = present(remedy.purpose)
     erases = present(remedy.erases)
+    text = remedy.text
   }
 
-  /// Returns the error's own remedies.
+  /// Returns the error's own remedies, and then those of its known fault.
   ///
-  /// If it has none, returns those of the matching entry in the catalog of known faults.
+  /// The latter are left out if the error is a refusal, or advises a dcosforge command other than
+  /// `logs`, because it then knows better.
   package static func all(of error: ForgeError) -> [RemedyRecord] {
-    guard error.next.isEmpty, let fault = KnownFaults.of(error) else {
-      return error.next.map(RemedyRecord.init)
+    let knowsBetter = error.next.contains {
+      ![nil, "logs"].contains($0.command?.subcommand) || error.category == .refused
     }
-    guard let spec = AdvisedOptions.current.cluster?(),
+    guard !knowsBetter, let fault = KnownFaults.of(error) else {
+      return error.next.possible.map(RemedyRecord.init)
+    }
+    var known = fault.nextWithoutNode
+    if let spec = AdvisedOptions.current.cluster?(),
       let node = NodeName(error.subject).flatMap(spec.node)
-    else { return fault.nextWithoutNode.map(RemedyRecord.init) }
-    // The libvirt URI in the suggested commands is a placeholder, because only `diagnose` looks up
-    // the node's hypervisor.
-    return fault.addressed(
-      to: node, domain: ClusterIdentity(spec).domainName(node.name), uri: "URI"
-    )
-    .next.map(RemedyRecord.init)
+    {
+      let domain = ClusterIdentity(spec).domainName(node.name)
+      known = fault.addressed(to: node, domain: domain, uri: spec.uri(of: node.hypervisor)).next
+    }
+    known.removeAll { remedy in
+      error.next.contains {
+        $0.action == remedy.action && (remedy.action != .run || $0.command == remedy.command)
+      }
+    }
+    return (error.next + known).possible.map(RemedyRecord.init)
   }
 
   /// Decodes the remedy.
   ///
   /// Returns nil for an unknown action, which a later release may have written.
   var remedy: Remedy? {
-    let command = command ?? ""
+    let command = invocation ?? command.map(AdvisedCommand.recorded)
     let purpose = purpose ?? ""
     let erases = erases ?? ""
+    let options = (options ?? "").split(separator: " ").map(String.init)
     return switch action {
-    case "run": .run(String(command.trimmingPrefix("dcosforge ")), to: purpose, erasing: erases)
-    case "retry": .retry(purpose, with: options ?? "", erasing: erases)
+    case "run": command.map { .run($0, to: purpose, erasing: erases) }
+    case "retry": .retry(purpose, with: [options], erasing: erases)
     case "revert": .revert(purpose)
     case "edit": .edit(purpose)
     case "external":
       ExternalAction(rawValue: id ?? "").map {
         .external($0, purpose, command: command, erasing: erases)
       }
-    case "fix": id.map { .fix($0, purpose) }
+    case "fix": id.map { .fix($0, purpose, command: command) }
     default: nil
     }
   }

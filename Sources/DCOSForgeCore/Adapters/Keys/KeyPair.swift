@@ -84,12 +84,14 @@ package struct KeyPair: Sendable {
   /// Throws a `configuration` error unless the text is an unencrypted Ed25519 key in OpenSSH
   /// format. `name` identifies the file in that error.
   package init(privateKeyFile text: String, name: String = "") throws(ForgeError) {
-    func refuse(_ observed: String, _ advice: String) -> ForgeError {
+    func refuse(_ observed: String, _ remedy: Remedy) -> ForgeError {
       ForgeError(
         .configuration, "the SSH private key cannot be used", on: name, observed: observed,
-        advice: advice)
+        next: [remedy])
     }
-    let makeOne = "generate one with: ssh-keygen -t ed25519 -N '' -f FILE"
+    let makeOne = Remedy.external(
+      .provideFile, "generate one",
+      command: .local(["ssh-keygen", "-t", "ed25519", "-N", "", "-f", "FILE"]))
     let lines = text.split(whereSeparator: \.isNewline).map { line in
       String(line.drop { $0 == " " || $0 == "\t" }.prefix { $0 != " " && $0 != "\t" && $0 != "\r" })
     }
@@ -105,7 +107,9 @@ package struct KeyPair: Sendable {
     case .encrypted(let cipher):
       throw refuse(
         "protected by a passphrase (\(cipher))",
-        "remove the passphrase: ssh-keygen -p -f FILE")
+        .external(
+          .provideFile, "remove the passphrase",
+          command: .local(["ssh-keygen", "-p", "-f", name.isEmpty ? "FILE" : name])))
     case .otherAlgorithm(let algorithm):
       throw refuse("key type is \(algorithm), not \(HostKey.algorithm)", makeOne)
     case .damaged: throw refuse("corrupt key data", makeOne)

@@ -27,7 +27,7 @@ package enum PrivateFile {
       throw ForgeError(
         .configuration, "a private file cannot be written", on: path,
         observed: Errno(rawValue: code).description,
-        advice: "check that the directory exists and is writable")
+        next: [.external(.changeArguments, "check that the directory exists and is writable")])
     }
   }
 
@@ -132,27 +132,27 @@ package enum PrivateFile {
     if let full = diskFull(code, "\(what) cannot be used", path) {
       return full.addingAdvice("--state-dir selects another directory")
     }
-    let (observed, advice): (String, String) =
+    func fix(_ purposes: String...) -> [Remedy] { purposes.map { .external(.provideFile, $0) } }
+    let elsewhere = Remedy.retry("choose another directory", with: "--state-dir")
+    let chmod = AdvisedCommand.local(["chmod", mode, path.hasPrefix("-") ? "./" + path : path])
+    let (observed, next): (String, [Remedy]) =
       switch code {
       case Int32(CKEYS_OTHER_KIND):
-        ("symlink or wrong file type", "move it aside, or choose another path")
+        ("symlink or wrong file type", fix("move it aside, or choose another path"))
       case Int32(CKEYS_OTHER_OWNER):
-        ("owned by another user: \(owner(of: path))", "run dcosforge as that user")
+        ("owned by another user: \(owner(of: path))", fix("run dcosforge as that user"))
       case EACCES:
         (
           Errno(rawValue: code).description,
-          "run dcosforge as the user who owns it; or check its permissions; or choose another "
-            + "directory with --state-dir"
+          fix("run dcosforge as the user who owns it", "check its permissions") + [elsewhere]
         )
-      case Int32(CKEYS_OPEN_TO_OTHERS): ("\(others) by other users", "chmod \(mode) \(path)")
+      case Int32(CKEYS_OPEN_TO_OTHERS):
+        ("\(others) by other users", [.external(.provideFile, "make it private", command: chmod)])
       default:
-        (
-          Errno(rawValue: code).description,
-          "check permissions and free space, or choose another directory with --state-dir"
-        )
+        (Errno(rawValue: code).description, fix("check permissions and free space") + [elsewhere])
       }
     return ForgeError(
-      .configuration, "\(what) cannot be used", on: path, observed: observed, advice: advice,
+      .configuration, "\(what) cannot be used", on: path, observed: observed, next: next,
       code: code == Int32(CKEYS_OPEN_TO_OTHERS) ? .openPermissions : nil)
   }
 
@@ -232,9 +232,8 @@ extension KeyPair {
       return try KeyPair(privateKeyFile: String(decoding: bytes, as: UTF8.self), name: path)
     } catch {
       var error = error
-      error.advice =
-        "use an Ed25519 key without a passphrase; ssh-copy-id can authorize one using a key "
-        + "that already works"
+      error.next = [.external(.provideFile, "use an Ed25519 key without a passphrase")]
+      error.note = "ssh-copy-id can authorize one using a key that already works"
       throw error
     }
   }

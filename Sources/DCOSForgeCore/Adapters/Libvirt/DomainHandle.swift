@@ -221,7 +221,7 @@ struct DomainHandle: ~Copyable {
         VIR_ERR_NO_SUPPORT, VIR_ERR_INTERNAL_ERROR, VIR_ERR_ARGUMENT_UNSUPPORTED,
         VIR_ERR_OPERATION_UNSUPPORTED,
         VIR_ERR_OPERATION_FAILED,
-      ].contains(error.code)
+      ].contains(error.code) && !error.isLostConnection
     {
     }
     return addresses

@@ -28,6 +28,7 @@ package actor HostLink {
   /// See ``SSHPenalty``.
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
   private let refusalPause: Duration
+  private var hostCheck: Task<String?, Never>?
   /// This many more `ssh` processes may start.
   ///
   /// When it is zero, callers queue in `waiting`.
@@ -65,9 +66,58 @@ package actor HostLink {
 
   /// Returns a closure that provides the path of a local socket that is forwarded to a node's sshd.
   ///
-  /// The closure throws an `unreachable` error if the hypervisor cannot be reached.
-  package nonisolated var tunnel: @Sendable (NodeEndpoint) async throws(ForgeError) -> String {
-    { (endpoint) async throws(ForgeError) in try await self.socket(to: endpoint) }
+  /// The closure throws an `unreachable` error if the hypervisor cannot be reached within `limit`.
+  package nonisolated func tunnel(within limit: Duration? = nil)
+    -> @Sendable (NodeEndpoint) async throws(ForgeError) -> String
+  {
+    { (endpoint) async throws(ForgeError) in
+      guard let limit else { return try await self.socket(to: endpoint) }
+      let result = await runWithTimeout(to: limit, abandonsOnCancel: true) {
+        () async -> Result<String, ForgeError> in
+        do throws(ForgeError) {
+          return .success(try await self.socket(to: endpoint))
+        } catch { return .failure(error) }
+      }
+      guard let result else { throw self.unreachable("no answer within \(limit.brief)") }
+      return try result.get()
+    }
+  }
+
+  /// Asks the host itself why libvirt does not answer through the link.
+  ///
+  /// Returns nil if it answers there, so that sshd must have refused the forwarding, and an empty
+  /// string if the host cannot tell.
+  func libvirtFault() async -> String? {
+    let check = hostCheck ?? Task { await askHost() }
+    hostCheck = check
+    return await check.value
+  }
+
+  /// Makes the next use log in again, because a login keeps its groups and its right to forward.
+  func endLogin() async {
+    _ = try? await ssh(["-F", "none", "-O", "stop", "--", host.destination])
+  }
+
+  private func askHost() async -> String? {
+    let script = "LC_ALL=C virsh -c \("qemu+unix:///system?socket=\(host.socket)".shellQuoted) uri"
+    let words = ["-F", "none", "-o", "BatchMode=yes", "-o", "ProxyCommand=false", "--"]
+    let answer = try? await ssh(words + [host.destination, "sh -c " + script.shellQuoted])
+    guard answer?.isSuccess != true else { return nil }
+    let lines = answer?.error.split(whereSeparator: \.isNewline) ?? []
+    return String(lines.last { $0.hasPrefix("error: ") }?.dropFirst("error: ".count) ?? "")
+  }
+
+  nonisolated func forwardingError(at uri: String) -> ForgeError {
+    ForgeError(
+      .hypervisor, "the host's sshd refuses to forward libvirt's socket", on: uri,
+      observed: "the login works, and \(host.socket) accepts that user",
+      next: [
+        .external(
+          .startHypervisor,
+          "set AllowTcpForwarding and AllowStreamLocalForwarding to yes in its sshd_config, and "
+            + "reload sshd")
+      ], note: "DisableForwarding, PermitOpen and a key's option restrict also forbid it",
+      code: .sshForwardingOff)
   }
 
   func socket(to endpoint: NodeEndpoint) async throws(ForgeError) -> String {
@@ -160,14 +210,14 @@ package actor HostLink {
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
         .hypervisor, "ssh is not installed (needed to reach the hypervisor)", on: host.name,
-        advice: "apt-get install openssh-client")
+        next: [.install(.ssh)])
     } catch {
       throw unreachable("\(error)")
     }
   }
 
-  private func unreachable(_ observed: String) -> ForgeError {
-    let login = (["ssh"] + host.options + [host.destination]).joined(separator: " ")
+  private nonisolated func unreachable(_ said: String) -> ForgeError {
+    let observed = said.split(whereSeparator: \.isNewline).joined(separator: "\n")
     // Without `-v`, ssh reports only that the connection ended, and not why.
     let isConnectionDrop = observed.split(whereSeparator: \.isNewline).allSatisfy { line in
       ["kex_exchange_identification", "Connection closed by", "Connection reset by"]
@@ -175,10 +225,13 @@ package actor HostLink {
     }
     let error = ForgeError(
       .unreachable, "cannot connect to the hypervisor host over SSH", on: host.name,
-      observed: observed, next: [.startHypervisor],
-      advice:
-        "`\(login) true` must succeed without prompting; for a new host, log in once and verify "
-        + "its host key",
+      observed: observed,
+      next: [
+        .startHypervisor,
+        .external(
+          .startHypervisor, "make this succeed without prompting",
+          command: .local(["ssh", host.login, "true"])),
+      ], note: "for a new host, log in once and verify its host key",
       disposition: .retry)
     return isConnectionDrop && !observed.isEmpty ? error.addingAdvice(SSHPenalty.advice) : error
   }

@@ -11,6 +11,8 @@ actor LibvirtConnection {
   private let executor = QueueExecutor()
   private var connection: ConnectHandle?
   private let daemon: DaemonHistory
+  /// The value of ``DaemonHistory/restarts`` when the connection was opened.
+  private var restarts = 0
   /// This is the stream of a domain's serial console, and is set only if the connection is
   /// dedicated to that console.
   private var console: StreamHandle?
@@ -46,7 +48,12 @@ actor LibvirtConnection {
       } catch let error as ForgeError {
         throw error
       } catch let fault as LibvirtError {
-        throw fault.evaluated(action: action, on: subject, connectionBroke: !handle.isAlive)
+        // A daemon that is down is waited for only once it is known to restart.
+        let lostDriver =
+          handle.isAlive && (fault.isLostConnection || fault.isDaemonDown && restarts > 0)
+        if lostDriver { daemon.noteRestart(after: restarts) }
+        throw fault.evaluated(
+          action: action, on: subject, at: uri, connectionBroke: lostDriver || !handle.isAlive)
       } catch {
         throw ForgeError(
           .internalFault, "cannot \(action)", on: subject, observed: "\(error)",
@@ -59,28 +66,48 @@ actor LibvirtConnection {
 
   private var isAlive: Bool {
     switch connection {
-    case .some(let connection): connection.isAlive
+    case .some(let connection): connection.isAlive && restarts == daemon.restarts
     case .none: false
     }
   }
 
   private func open() async throws(ForgeError) {
+    var answersOnHost = false
     while !isAlive {
       try await link?.openHypervisor()
       // Another call may have opened the connection during the suspension.
       guard !isAlive else { return }
       do {
         connection = nil
+        restarts = daemon.restarts
         connection = try ConnectHandle(uri: link?.uri ?? uri)
         return daemon.noteConnection()
       } catch {
         if daemon.mayBeRestarting(), (try? await Task.sleep(for: .milliseconds(200))) != nil {
           continue
         }
+        var observed = error.message
+        // The tunnel ends every connection in the same way, whatever the host has against it.
+        var note = "the URI must be correct, and you must be root or in the libvirt group"
+        if let link, !daemon.hasResponded, error.isFromTransport {
+          let cause = await link.libvirtFault()
+          // The daemon may have started in between, so a second attempt must fail too.
+          if cause == nil, !answersOnHost {
+            answersOnHost = true
+            continue
+          }
+          await link.endLogin()
+          guard let cause else { throw link.forwardingError(at: uri) }
+          if cause.isEmpty {
+            note += "; the host's sshd must allow forwarding"
+          } else {
+            observed = cause
+          }
+        }
         throw ForgeError(
-          .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
+          .hypervisor, "cannot connect to libvirt", on: uri, observed: observed,
           next: [.startHypervisor],
-          advice: "the URI must be correct, and you must be root or in the libvirt group",
+          note: note,
           disposition: daemon.hasResponded ? .retry : .afterFix, code: .libvirtOutOfReach)
       }
     }
@@ -98,6 +125,16 @@ final class DaemonHistory: Sendable {
     (false, nil))
 
   var hasResponded: Bool { state.withLock(\.hasResponded) }
+
+  /// How often one of the modular daemons behind this one was found to have restarted.
+  ///
+  /// virtqemud opens a connection to virtstoraged or virtnetworkd for each client, and never again
+  /// (`remoteOpenConn` in libvirt's remote_daemon_dispatch.c), so every client must reconnect.
+  var restarts: Int { restartCount.withLock(\.self) }
+  private let restartCount = Locked(0)
+
+  /// Notes a restart, unless another connection has noted one since `known` were counted.
+  func noteRestart(after known: Int) { restartCount.withLock { $0 = max($0, known + 1) } }
 
   func noteConnection() { state.withLock { $0 = (true, nil) } }
 
@@ -204,6 +241,6 @@ extension LibvirtConnection: SerialConsole {
 
   private func evaluated(_ fault: LibvirtError, _ action: String, on subject: String) -> ForgeError
   {
-    fault.evaluated(action: action, on: subject, connectionBroke: !isAlive)
+    fault.evaluated(action: action, on: subject, at: uri, connectionBroke: !isAlive)
   }
 }

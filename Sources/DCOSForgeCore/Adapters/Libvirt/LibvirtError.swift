@@ -45,16 +45,28 @@ struct LibvirtError: Error {
     ].contains(code)
   }
 
-  /// This is true if the object is in the wrong state for the call, such as stopped instead of
-  /// running.
+  /// Whether a connection has failed, which may be one between two of libvirt's daemons.
+  var isFromTransport: Bool {
+    domain == VIR_FROM_RPC && [VIR_ERR_INTERNAL_ERROR, VIR_ERR_SYSTEM_ERROR].contains(code)
+  }
+
+  /// Whether a daemon's socket is missing, dead or forbidden.
+  var isDaemonDown: Bool {
+    isFromTransport && code == VIR_ERR_SYSTEM_ERROR
+      && [ENOENT, ECONNREFUSED, EACCES].contains(number)
+  }
+
+  var isLostConnection: Bool { isFromTransport && !isDaemonDown }
+
+  /// Whether the object is in the wrong state for the call, such as stopped instead of running.
   var isWrongState: Bool { code == VIR_ERR_OPERATION_INVALID }
 
   /// This is true if a file or directory does not exist on the hypervisor.
-  var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT }
+  var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT && !isFromTransport }
 
   /// This is true if a pool cannot start because there is no directory at its path.
   var isMissingDirectory: Bool {
-    code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number)
+    code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number) && !isFromTransport
   }
 
   /// Detects a full disk.
@@ -100,7 +112,9 @@ struct LibvirtError: Error {
   ///
   /// `action` completes the error message "cannot …", and `subject` names the libvirt object. Pass
   /// true for `connectionBroke` if the connection was lost during the call.
-  func evaluated(action: String, on subject: String, connectionBroke: Bool) -> ForgeError {
+  func evaluated(action: String, on subject: String, at uri: String, connectionBroke: Bool)
+    -> ForgeError
+  {
     let action = part ?? action
     if connectionBroke {
       return ForgeError(
@@ -115,11 +129,13 @@ struct LibvirtError: Error {
     if isNameTaken {
       return ForgeError(
         .hypervisor, "cannot \(action): the name is already in use", on: subject, observed: message,
-        advice: "choose another name, or remove the other object yourself", disposition: .final,
+        next: [
+          .external(.moveForeignObject, "choose another name, or remove the other object yourself")
+        ], disposition: .final,
         code: .machineForeign)
     }
     let error = ForgeError(
-      .hypervisor, "cannot \(action)", on: subject, observed: message, advice: advice,
+      .hypervisor, "cannot \(action)", on: subject, observed: message, next: [remedy(at: uri)],
       disposition: disposition, code: isBridgeMissing ? .bridgeMissing : nil)
     guard error.code == nil, isTranslated else { return error }
     return error.addingAdvice(
@@ -136,16 +152,20 @@ struct LibvirtError: Error {
     }
   }
 
-  private var advice: String {
+  private func remedy(at uri: String) -> Remedy {
     switch code {
     case VIR_ERR_AUTH_FAILED, VIR_ERR_AUTH_CANCELLED, VIR_ERR_AUTH_UNAVAILABLE,
       VIR_ERR_ACCESS_DENIED:
-      "run as root, or join the libvirt group and log in again"
+      .external(.configureHost, "run as root, or join the libvirt group and log in again")
     case VIR_ERR_XML_INVALID_SCHEMA, VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_NO_SUPPORT:
-      "this libvirt or QEMU version lacks a required feature; try a newer version"
+      .external(
+        .configureHost, "this libvirt or QEMU version lacks a required feature; try a newer version"
+      )
     case VIR_ERR_SYSTEM_ERROR where [ENOTDIR, EROFS].contains(number) || part == Self.buildingPool:
-      "make that path a writable directory; a new cluster can use another hypervisor.pool_path"
-    default: "check the libvirt log on the hypervisor host: journalctl -u libvirtd -u 'virt*d'"
+      .external(
+        .configureHost,
+        "make that path a writable directory; a new cluster can use another hypervisor.pool_path")
+    default: .readLibvirtLog(at: uri)
     }
   }
 }

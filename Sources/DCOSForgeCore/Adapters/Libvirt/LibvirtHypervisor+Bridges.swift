@@ -8,7 +8,9 @@ extension LibvirtHypervisor {
   ///
   /// For a local hypervisor, this reads the kernel's state. For a remote one, it checks whether
   /// libvirt still lists the VM's network port.
-  func markDetached(among vms: inout [DomainRecord], _ connection: borrowing ConnectHandle) {
+  func markDetached(among vms: inout [DomainRecord], _ connection: borrowing ConnectHandle)
+    throws(LibvirtError)
+  {
     var remote: [(index: Int, portID: String)] = []
     for (index, vm) in vms.enumerated() where vm.metadata != nil && vm.state.isOn {
       guard let interface = vm.interfaces.first else { continue }
@@ -22,12 +24,16 @@ extension LibvirtHypervisor {
         remote.append((index, portID))
       }
     }
-    guard !remote.isEmpty,
-      let lists = try? connection.networks({ (network) throws(LibvirtError) in
-        try network.portIDs()
-      })
-    else { return }
-    let ports = Set(lists.joined())
+    guard !remote.isEmpty else { return }
+    let ports: Set<String>
+    do throws(LibvirtError) {
+      ports = Set(
+        try connection.networks { (network) throws(LibvirtError) in try network.portIDs() }.joined()
+      )
+    } catch {
+      if error.isLostConnection { throw error }
+      return
+    }
     for (index, portID) in remote where !ports.contains(portID) { vms[index].isDetached = true }
   }
 

@@ -42,9 +42,9 @@ extension LibvirtHypervisor {
       }
       var resolved: [DomainRecord] = []
       for case let record? in records {
-        resolved.append(Self.resolvingVolumes(of: record, connection))
+        resolved.append(try Self.resolvingVolumes(of: record, connection))
       }
-      self.markDetached(among: &resolved, connection)
+      try self.markDetached(among: &resolved, connection)
       return resolved.sorted { $0.name < $1.name }
     }
   }
@@ -52,13 +52,15 @@ extension LibvirtHypervisor {
   /// Returns the record with each disk of the form `POOL/NAME` resolved to its path.
   private static func resolvingVolumes(
     of record: DomainRecord, _ connection: borrowing ConnectHandle
-  ) -> DomainRecord {
+  ) throws -> DomainRecord {
     var record = record
     for (index, disk) in record.disks.enumerated() where !disk.path.hasPrefix("/") {
-      guard let pool = try? directory(of: String(disk.path.prefix { $0 != "/" }), connection) else {
-        continue
+      do {
+        let pool = try directory(of: String(disk.path.prefix { $0 != "/" }), connection)
+        record.disks[index].path = "\(pool)/\(disk.path.fileName)"
+      } catch {
+        if (error as? LibvirtError)?.isLostConnection == true { throw error }
       }
-      record.disks[index].path = "\(pool)/\(disk.path.fileName)"
     }
     return record
   }
@@ -90,8 +92,7 @@ extension LibvirtHypervisor {
       guard let new = DomainXML.resized(old, to: definition, parts: parts, data: data) else {
         throw ForgeError(
           .hypervisor, "cannot edit the domain's definition", on: subject,
-          advice:
-            "check that it has its metadata, a free disk target and no NUMA cells: virsh edit",
+          note: "it must have its metadata, a free disk target and no NUMA cells",
           disposition: .final)
       }
       _ = try connection.defineDomain(new)
@@ -121,7 +122,7 @@ extension LibvirtHypervisor {
     try await perform("start the domain", on: subject) { connection in
       guard let domain = try connection.domain(uuid: uuid) else {
         throw ForgeError(
-          .hypervisor, "domain not found", on: subject, advice: "define it first")
+          .hypervisor, "domain not found", on: subject, note: "define it first")
       }
       switch try domain.state() {
       case .running: return
@@ -181,7 +182,7 @@ extension LibvirtHypervisor {
       guard try [.shutoff, .crashed].contains(domain.state()) else {
         throw ForgeError(
           .hypervisor, "cannot undefine a running domain", on: subject,
-          advice: "stop it first")
+          note: "stop it first")
       }
       try Self.consoleVolume(of: domain, connection)?.delete()
       // A run that was killed while reattaching the domain may have left its transient network

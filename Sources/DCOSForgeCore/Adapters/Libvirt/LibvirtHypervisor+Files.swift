@@ -32,7 +32,7 @@ extension LibvirtHypervisor {
     } catch {
       // Ignore the error unless the connection broke, because an unrelated storage pool may have an
       // outdated listing or unreadable files.
-      guard connection.isAlive else { throw error }
+      guard connection.isAlive, !error.isFromTransport else { throw error }
       return nil
     }
   }

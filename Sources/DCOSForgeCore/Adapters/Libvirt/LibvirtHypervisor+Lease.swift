@@ -27,7 +27,7 @@ extension LibvirtHypervisor {
       guard let machine = LeaseXML.Machine(try connection.capabilities()) else {
         throw ForgeError(
           .hypervisor, "the hypervisor supports no guest types", on: subject,
-          advice: "QEMU may not be installed on the hypervisor host")
+          note: "QEMU may not be installed on the hypervisor host")
       }
       _ = try connection.defineDomain(LeaseXML.render(lease, on: machine))
     }

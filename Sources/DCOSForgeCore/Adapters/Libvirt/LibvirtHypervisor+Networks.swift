@@ -57,7 +57,7 @@ extension LibvirtHypervisor {
         observed: "\(running.mode?.rawValue ?? "unknown mode") "
           + "\(running.cidr?.description ?? "no subnet"), gateway "
           + (running.gateway?.description ?? "none"),
-        advice: "these cannot be changed while VMs are running; destroy the cluster first")
+        note: "these cannot be changed while VMs are running; destroy the cluster first")
     }
   }
 

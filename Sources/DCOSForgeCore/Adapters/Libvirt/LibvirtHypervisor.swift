@@ -29,6 +29,10 @@ package final class LibvirtHypervisor: Hypervisor {
   /// workstation.
   let kernel: LocalKernel?
   private let callLimit: Duration
+  /// Whether the caller only reads, and would rather have no answer than wait for one.
+  private let isImpatient: Bool
+  /// The number of calls that have timed out, and have still not returned.
+  private let overdueCalls = Locked(0)
 
   /// Creates a hypervisor client.
   ///
@@ -43,9 +47,10 @@ package final class LibvirtHypervisor: Hypervisor {
   /// whose storage hangs still responds to keepalives.
   package init(
     uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
-    callLimit: Duration = .seconds(120)
+    callLimit: Duration = .seconds(120), patience: Duration? = nil
   ) {
-    self.callLimit = callLimit
+    self.callLimit = min(callLimit, patience ?? callLimit)
+    isImpatient = patience != nil
     self.uri = uri
     let link = HypervisorHost(uri: uri).map { HostLink(to: $0) }
     self.link = link
@@ -98,25 +103,52 @@ package final class LibvirtHypervisor: Hypervisor {
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T,
     atEnd: @escaping @Sendable () -> Void = {}
   ) async throws(ForgeError) -> T {
-    let isAwaited = Locked(true)
-    let result: Result<T, ForgeError>? = await runWithTimeout(to: limit) {
-      defer { atEnd() }
+    if isImpatient, overdueCalls.withLock(\.self) > 0 {
+      atEnd()
+      throw silence(action, on: subject, for: limit)
+    }
+    let call = Locked((isAwaited: true, hasEnded: false))
+    let result: Result<T, ForgeError>? = await runWithTimeout(
+      to: limit, abandonsOnCancel: isImpatient
+    ) {
+      defer {
+        atEnd()
+        let wasAwaited = call.withLock { call in
+          call.hasEnded = true
+          return call.isAwaited
+        }
+        if !wasAwaited { self.overdueCalls.withLock { $0 -= 1 } }
+      }
       do throws(ForgeError) {
         return .success(
           try await connection.perform(action, on: subject) { handle in
-            guard isAwaited.withLock(\.self) else { throw ForgeError.stopped }
+            guard call.withLock(\.isAwaited) else { throw ForgeError.stopped }
             return try body(handle)
           })
       } catch { return .failure(error) }
     }
-    if let result { return try result.get() }
-    isAwaited.withLock { $0 = false }
-    // A call that timed out is not retried, because it may still take effect.
-    throw ForgeError(
+    guard let result else {
+      call.withLock { call in
+        call.isAwaited = false
+        if !call.hasEnded { overdueCalls.withLock { $0 += 1 } }
+      }
+      throw isImpatient && Task.isCancelled ? .stopped : silence(action, on: subject, for: limit)
+    }
+    return try result.mapError { error in
+      var error = error
+      error.hypervisorURI = uri
+      return error
+    }.get()
+  }
+
+  /// Returns the error for a call that timed out. It is not retried, as it may still take effect.
+  private func silence(_ action: String, on subject: String, for limit: Duration) -> ForgeError {
+    var error = ForgeError(
       .hypervisor, "cannot \(action)", on: subject,
-      observed: "\(uri) did not respond within \(limit.brief)", next: [.startHypervisor],
-      advice: "check the libvirt log on that host: journalctl -u libvirtd -u 'virt*d'",
-      disposition: .afterFix)
+      observed: "\(uri) did not respond within \(limit.brief)",
+      next: [.startHypervisor, .readLibvirtLog(at: uri)])
+    error.hypervisorURI = uri
+    return error
   }
 
   /// Runs a long call on a dedicated connection.

@@ -64,7 +64,7 @@ package enum SeedImage {
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
         .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",
-        advice: "install it: apt-get install xorriso (or dnf install xorriso)")
+        next: [.install(.xorriso)])
     }
     guard case .exited(0) = result.terminationStatus else {
       throw unwritable(FilePath(scratch).removingLastComponent().string, result.standardError)

@@ -119,7 +119,7 @@ extension ForgeError {
     ForgeError(
       .step, "a command printed more than \(limit >> 10) KiB", on: node.description,
       observed: "sent SIGHUP and discarded the remaining output",
-      advice: "a healthy node does not print this much; log in and inspect it")
+      next: [.external(.fixNode, "a healthy node does not print this much; log in and inspect it")])
   }
 }
 

@@ -112,7 +112,7 @@ extension CommandChannel {
     throw ForgeError(
       .step, "\(path) cannot be written", on: endpoint.node.description,
       observed: said.isEmpty ? "\(outcome.status)" : SSHErrors.oneLine(said),
-      advice: NodeReport.sudoAdvice(said),
+      next: [.external(.fixNode, NodeReport.sudoAdvice(said))],
       disposition: outcome.status == .exited(Transfer.ExitCode.damaged) ? .retry : .afterFix,
       code: outcome.status == .exited(Transfer.ExitCode.directory) ? .isDirectory : nil)
   }
@@ -130,7 +130,7 @@ extension CommandChannel {
     ) -> ForgeError {
       ForgeError(
         .step, "\(path) cannot be read", on: endpoint.node.description, observed: observed,
-        advice: NodeReport.sudoAdvice(observed), disposition: disposition)
+        next: [.external(.fixNode, NodeReport.sudoAdvice(observed))], disposition: disposition)
     }
     let incoming = Locked(IncomingFile())
     let outcome = try await perform(

@@ -27,7 +27,7 @@ package enum RemoteCommand {
       throw ForgeError(
         .configuration, "a command line is too long for a node's shell",
         observed: "\(line.utf8.count) bytes, limit \(lengthLimit)",
-        advice: "send it on standard input",
+        note: "send it on standard input",
         disposition: .final)
     }
     return line
@@ -55,7 +55,7 @@ package enum RemoteCommand {
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
     guard !script.utf8.contains(0) else {
       throw ForgeError(
-        .internalFault, "a script contains a NUL character", advice: "a shell cannot run it",
+        .internalFault, "a script contains a NUL character", note: "a shell cannot run it",
         disposition: .final)
     }
     // For one short line, the shell's byte-by-byte `read` is faster than starting `head`.

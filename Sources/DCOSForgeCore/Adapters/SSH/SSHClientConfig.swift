@@ -28,7 +28,9 @@ package struct SSHClientConfig: Sendable {
     guard !path.contains(where: \.isNewline), !path.contains("${"), !path.utf8.contains(0) else {
       throw ForgeError(
         .configuration, "this path cannot be used in ssh_config", on: path,
-        advice: "use --state-dir to choose a path without newlines or ${")
+        next: [
+          .external(.changeArguments, "use --state-dir to choose a path without newlines or ${")
+        ])
     }
     let text = path.map { character in
       switch character {

@@ -5,11 +5,12 @@ import Glibc
 /// Creates all errors of the SSH layer, so that their wording stays consistent.
 package enum SSHErrors {
   static func unreachable(
-    _ node: NodeName, _ summary: String, observed: String = "", advice: String = "",
+    _ node: NodeName, _ summary: String, observed: String = "", fix: String = "", note: String = "",
     disposition: ForgeError.Disposition = .retry, code: FaultCode? = nil
   ) -> ForgeError {
     ForgeError(
-      .unreachable, summary, on: node.description, observed: observed, advice: advice,
+      .unreachable, summary, on: node.description, observed: observed,
+      next: [.external(.fixNode, fix)], note: note,
       disposition: disposition, code: code)
   }
 
@@ -19,12 +20,14 @@ package enum SSHErrors {
       return ForgeError(
         .internalFault, "out of file descriptors for a connection to \(endpoint.place)",
         on: endpoint.node.description, observed: fault.text,
-        advice: "raise the open file limit (ulimit -Hn), or reduce parallelism",
+        next: [
+          .external(.configureHost, "raise the open file limit (ulimit -Hn), or reduce parallelism")
+        ],
         disposition: .retry)
     }
     return unreachable(
       endpoint.node, "cannot connect to \(endpoint.place)", observed: fault.text,
-      advice: "check that the node is running, sshd is listening, and no firewall blocks the port",
+      fix: "check that the node is running, sshd is listening, and no firewall blocks the port",
       code: fault.code == ECONNREFUSED ? .sshdStopped : .nodeSilent)
   }
 
@@ -34,16 +37,18 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "SSH connection to \(endpoint.place) timed out after \(timeout.brief)",
       observed: "still \(stage)",
-      advice:
+      fix:
         "check that the node is running and not overloaded; its console log shows boot progress",
       code: .nodeSilent)
   }
 
   static func loginTimedOut(_ endpoint: NodeEndpoint, _ timeout: Duration) -> ForgeError {
     var error = connectTimedOut(endpoint, timeout, during: "logging in")
-    error.advice =
-      "sshd may be waiting for DNS: check network.resolvers, or set UseDNS no in its sshd_config; "
-      + "raise limits.answer to allow slower logins"
+    error.next = [
+      .external(.fixNode, "check network.resolvers, or set UseDNS no in its sshd_config"),
+      .edit("raise limits.answer to allow slower logins"),
+    ]
+    error.note = "sshd may be waiting for DNS"
     error.code = .loginSlow
     return error
   }
@@ -53,8 +58,8 @@ package enum SSHErrors {
       endpoint.node, "the host key of \(endpoint.place) does not match the expected key",
       observed: "got \(HostKey.fingerprint(of: shown)), "
         + "expected \(HostKey.fingerprint(of: endpoint.hostKey))",
-      advice:
-        "this may be the wrong state directory, which `dcosforge diagnose` checks; if not, "
+      note:
+        "this may be the wrong state directory, which \(dcosforge: "diagnose") checks; if not, "
         + "another machine has this address, or the node's host key was changed",
       disposition: .final, code: .hostKeyChanged)
   }
@@ -63,8 +68,8 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "login as \(endpoint.user) at \(endpoint.place) was refused",
       observed: "key \(fingerprint)",
-      advice: "cloud-init may not have installed the key yet, and an existing machine needs "
-        + "`dcosforge adopt --identity FILE` first; otherwise check ssh.user and the node's "
+      fix: "cloud-init may not have installed the key yet, and an existing machine needs "
+        + "\(dcosforge: "adopt --identity FILE") first; otherwise check ssh.user and the node's "
         + "authorized_keys", code: .loginRefused)
   }
 
@@ -72,7 +77,7 @@ package enum SSHErrors {
     let place = endpoint.place + (orItsJumpHost ? " or its jump host" : "")
     return unreachable(
       endpoint.node, "sshd at \(place) temporarily refuses connections",
-      observed: "received: \(SSHPenalty.notice)", advice: SSHPenalty.advice, code: .sshThrottled)
+      observed: "received: \(SSHPenalty.notice)", fix: SSHPenalty.advice, code: .sshThrottled)
   }
 
   /// Returns the error for a failed key exchange.
@@ -93,7 +98,7 @@ package enum SSHErrors {
       if let mismatch = offer.mismatch {
         return unreachable(
           endpoint.node, "no common algorithms with \(endpoint.place)", observed: mismatch.observed,
-          advice: mismatch.advice, disposition: .afterFix, code: .sshAlgorithms)
+          fix: mismatch.advice, disposition: .afterFix, code: .sshAlgorithms)
       }
       return unreachable(
         endpoint.node, "the SSH key exchange with \(endpoint.place) failed",
@@ -102,13 +107,13 @@ package enum SSHErrors {
       return unreachable(
         endpoint.node, "the SSH key exchange with \(endpoint.place) failed",
         observed: "\(words); \(banner)",
-        advice: "sshd may be starting, or refusing new connections (MaxStartups)")
+        note: "sshd may be starting, or refusing new connections (MaxStartups)")
     case .other(SSHPenalty.notice): return throttled(endpoint)
     case .other(let text):
       return unreachable(
         endpoint.node, "the service at \(endpoint.place) is not an SSH server",
         observed: text.isEmpty ? words : "received: \(text)",
-        advice: "check ssh.port and that the address is the node's", code: .notSSH)
+        fix: "check ssh.port and that the address is the node's", code: .notSSH)
     }
   }
 
@@ -116,14 +121,14 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: fault.text.isEmpty ? "libssh2 error \(fault.code)" : fault.text,
-      advice: "the node may be rebooting; try again", code: .nodeSilent)
+      note: "the node may be rebooting; try again", code: .nodeSilent)
   }
 
   static func silent(_ endpoint: NodeEndpoint, _ limit: Duration) -> ForgeError {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: "nothing received for \(limit.brief)",
-      advice: "the node is hung, lost its network, or was stopped", code: .nodeSilent)
+      note: "the node is hung, lost its network, or was stopped", code: .nodeSilent)
   }
 
   static func closed(_ endpoint: NodeEndpoint) -> ForgeError {
@@ -133,13 +138,13 @@ package enum SSHErrors {
   static func missingExitStatus(_ endpoint: NodeEndpoint, observed: String) -> ForgeError {
     unreachable(
       endpoint.node, "a command ended without reporting its exit status", observed: observed,
-      advice: "the node may be shutting down; the account's login shell must be a POSIX shell")
+      note: "the node may be shutting down; the account's login shell must be a POSIX shell")
   }
 
   static func commandRefused(_ endpoint: NodeEndpoint, _ fault: SSHLibraryError) -> ForgeError {
     unreachable(
       endpoint.node, "sshd refused to run a command", observed: fault.text,
-      advice: "check MaxSessions and ForceCommand in the node's sshd_config")
+      fix: "check MaxSessions and ForceCommand in the node's sshd_config")
   }
 
   static func timedOut(
@@ -148,7 +153,7 @@ package enum SSHErrors {
     ForgeError(
       .timeout, "a command timed out after \(timeout.brief)", on: endpoint.node.description,
       observed: tail.isEmpty ? "no output" : "last output: \(tail)",
-      advice: "the command was sent SIGHUP", disposition: .retry)
+      note: "the command was sent SIGHUP", disposition: .retry)
   }
 
   static func cancelled(_ endpoint: NodeEndpoint) -> ForgeError {

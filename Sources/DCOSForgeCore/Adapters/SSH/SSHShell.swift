@@ -33,7 +33,9 @@ package final class SSHShell: RemoteShell {
     } catch {
       throw ForgeError(
         .internalFault, "the SSH layer cannot be started", observed: error.text,
-        advice: "check the process and open file limits (ulimit -u, ulimit -n)")
+        next: [
+          .external(.configureHost, "check the process and open file limits (ulimit -u, ulimit -n)")
+        ])
     }
   }
 

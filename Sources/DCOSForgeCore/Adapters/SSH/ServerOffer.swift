@@ -1,5 +1,6 @@
 import ForgeKeys
 import ForgeModel
+import ForgeSupport
 
 /// Contains the banner and the KEXINIT algorithm lists that an SSH server sends before encryption
 /// begins (RFC 4253 sections 4.2 and 7.1).
@@ -55,8 +56,8 @@ package struct ServerOffer: Equatable {
   }
 
   private static func printable(_ bytes: some Sequence<UInt8>) -> String {
-    let text = bytes.map { (0x20...0x7E).contains($0) ? $0 : UInt8(ascii: " ") }
-    return String(decoding: text, as: UTF8.self).split(separator: " ").joined(separator: " ")
+    String(decoding: Array(bytes), as: UTF8.self).cleaned
+      .split { $0.isWhitespace || $0 == "\u{FFFD}" }.joined(separator: " ")
   }
 
   /// Describes the first kind of algorithm for which the server and dcosforge have nothing in

@@ -85,6 +85,9 @@ package struct Artifacts: Sendable {
         local.tags = archive.tags
         local.damage = archive.fault(artifact.name, on: source.place)
       }
+      if artifact == .image, local.damage == nil {
+        local.bootsOnlyFromUEFI = await Self.bootSector(at: path)?.bootsOnlyFromUEFI ?? false
+      }
       // Discard a damaged download only if it has no checksum. If its checksum matched, downloading
       // it again would give the same file.
       if source.isRemote, source.sha256 == nil, let damage = local.damage { throw damage }
@@ -111,6 +114,15 @@ package struct Artifacts: Sendable {
         disposition: .final, code: .imageChecksum)
     }
     return local
+  }
+
+  private static func bootSector(at path: String) -> BootSector? {
+    guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
+    else { return nil }
+    defer { try? file.close() }
+    return (try? head(of: file, path, what: Artifact.image.name)).flatMap {
+      FileStructure(file: file, size: .max, head: $0).bootSector
+    }
   }
 
   /// Returns the file system path of a local source, which may be a `file://` URL.

@@ -118,6 +118,9 @@ package final class AtomicFile: Sendable {
   private static func fault(_ path: String, _ observed: String) -> ForgeError {
     ForgeError(
       .configuration, "cannot be written", on: path, observed: observed,
-      advice: "check that the directory exists, is writable and has free space")
+      next: [
+        .external(
+          .changeArguments, "check that the directory exists, is writable and has free space")
+      ])
   }
 }

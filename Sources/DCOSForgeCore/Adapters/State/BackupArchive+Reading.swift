@@ -30,7 +30,8 @@ extension BackupArchive {
       guard !names.contains(where: { $0.wholeMatch(of: /.*[0-9]T[0-9]+Z(\.tar(\.gz)?)?/) != nil })
       else {
         throw ForgeError(
-          .configuration, "holds several backups", on: path, advice: "name one of them")
+          .configuration, "holds several backups", on: path,
+          next: [.external(.changeArguments, "name one of them")])
       }
     }
     var found: BackupArchive?
@@ -49,15 +50,19 @@ extension BackupArchive {
         throw ForgeError(
           .configuration, "holds several backups", on: path,
           observed: "\(found.path.fileName) and \(candidate.fileName) both hold ZooKeeper's data",
-          advice: "name one of them")
+          next: [.external(.changeArguments, "name one of them")])
       }
       found = archive
     }
     if let found { return found }
     throw ForgeError(
       .configuration, "holds no ZooKeeper data", on: path,
-      advice: "pass an archive as `dcosforge backup` wrote it (not unpacked or repacked), or the "
-        + "whole directory of an upgrade's backup")
+      next: [
+        .external(
+          .provideFile,
+          "pass an archive as \(dcosforge: "backup") wrote it (not unpacked or repacked), or the "
+            + "whole directory of an upgrade's backup")
+      ])
   }
 
   private static func size(ofFile path: String) -> Int64? {
@@ -79,7 +84,11 @@ extension BackupArchive {
     guard manifest != nil || !tarball.isPlain else {
       throw ForgeError(
         .configuration, "is uncompressed and has no checksums", on: path,
-        advice: "use the original .tar.gz, or compress it with gzip if you know it is complete")
+        next: [
+          .external(
+            .provideFile,
+            "use the original .tar.gz, or compress it with gzip if you know it is complete")
+        ])
     }
     if let absent = ZooKeeperData.directories.first(where: { !contents.has(directory: $0) }) {
       throw tarball.corrupt("\(absent) is missing")
@@ -129,7 +138,7 @@ extension BackupArchive {
     guard manifest.format == 1 else {
       throw ForgeError(
         .configuration, "unsupported backup format \(manifest.format)", on: tarball.path,
-        advice: "use the version of dcosforge that wrote it")
+        next: [.external(.useOtherTool, "use the version of dcosforge that wrote it")])
     }
     var listed = ["SHA256SUMS": own]
     for line in contents.text(of: "SHA256SUMS").split(separator: "\n") {

@@ -66,7 +66,7 @@ final class BackupContents {
     throw ForgeError(
       .configuration, "exceeds the limits of a backup", on: archive.path,
       observed: "member \(members.count), \(name), has \(ByteCount(bytes: member.size).rounded)",
-      advice: "a backup has at most \(Self.memberLimit) members, \(Self.fileLimit.rounded) in one, "
+      note: "a backup has at most \(Self.memberLimit) members, \(Self.fileLimit.rounded) in one, "
         + "and \(Self.totalLimit.rounded) in all; nothing was changed", disposition: .final)
   }
 

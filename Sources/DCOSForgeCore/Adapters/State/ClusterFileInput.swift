@@ -42,7 +42,7 @@ package struct ClusterFileInput: Sendable {
       if let other = near.first {
         throw ForgeError(
           .configuration, "is ignored: the cluster file must be named \(name)", on: other,
-          advice: "rename it, or pass it with -c")
+          next: [.external(.changeArguments, "rename it, or pass it with -c")])
       }
       return ClusterFileInput(
         name: name, bytes: ClusterFileReader.emptyFile, baseDirectory: directory, isBuiltIn: true)
@@ -107,7 +107,7 @@ package struct ClusterFileInput: Sendable {
           .provideFile,
           SimilarFiles.advice(
             for: name,
-            else: "create one with `dcosforge init`, or select one with -c or \(variable)"))
+            else: "create one with \(dcosforge: "init"), or select one with -c or \(variable)"))
       ])
   }
 }

@@ -27,13 +27,19 @@ package struct ClusterLock: ~Copyable {
   ///
   /// After that, throws a `locked` error that names the holder.
   package init(
-    _ directory: StateDirectory, holder: LockHolder, until deadline: Moment, clock: any ForgeClock
+    _ directory: StateDirectory, holder: LockHolder, until deadline: Moment, clock: any ForgeClock,
+    report: (String) -> Void = { _ in }
   ) async throws(ForgeError) {
     try directory.make()
     let path = directory.path + "/lock"
     guard let (file, _) = try PrivateFile.open(path, for: .updating) else {
       throw ForgeError(.configuration, "the lock file cannot be created", on: path)
     }
+    var other: String {
+      let text = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+      return text.split(whereSeparator: \.isNewline).joined()
+    }
+    var nextReport = clock.now.advanced(by: .seconds(1))
     while flock(file.rawValue, LOCK_EX | LOCK_NB) != 0 {
       let cause = errno
       guard cause == EWOULDBLOCK || cause == EINTR else {
@@ -41,9 +47,12 @@ package struct ClusterLock: ~Copyable {
         throw Self.unsupported(cause, on: path)
       }
       guard clock.now < deadline, (try? await clock.sleep(for: .milliseconds(200))) != nil else {
-        let other = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
         try? file.close()
-        throw .locked(by: other.split(whereSeparator: \.isNewline).joined(), on: directory.path)
+        throw .locked(by: other, on: directory.path)
+      }
+      if clock.now >= nextReport {
+        report("waiting for \(other.isEmpty ? "another run" : other) …")
+        nextReport = clock.now.advanced(by: .seconds(60))
       }
     }
     self.file = file

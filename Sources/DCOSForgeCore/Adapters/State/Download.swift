@@ -68,7 +68,7 @@ struct Download: Sendable {
     case let error as SubprocessError where error.code == .executableNotFound:
       throw ForgeError(
         .configuration, "\(what) cannot be downloaded", on: source.place,
-        observed: "curl is not installed", advice: "apt-get install curl")
+        observed: "curl is not installed", next: [.install(.curl)])
     case let error?: throw saveError("\(error)")
     }
   }
@@ -119,7 +119,10 @@ struct Download: Sendable {
           isTransient && size(of: file) > 0 && (validator != nil || source.sha256 != nil)
         throw ForgeError(
           .configuration, "\(what) cannot be downloaded", on: source.place, observed: message,
-          advice: resumes ? "run the command again to resume the download" : advice,
+          next: [
+            .external(
+              .provideFile, resumes ? "run the command again to resume the download" : advice)
+          ],
           disposition: .retry, code: .downloadFailed)
       }
       try await clock.sleep(for: .seconds(attemptsWithoutProgress))
@@ -161,9 +164,13 @@ struct Download: Sendable {
     return ForgeError(
       .configuration, "the download of \(what) cannot be saved", on: partial,
       observed: isFull ? "the local disk is full" : observed,
-      advice: isFull
-        ? "free up space on that file system, then run the command again"
-        : "check the directory's owner and free space")
+      next: [
+        .external(
+          .changeArguments,
+          isFull
+            ? "free up space on that file system, then run the command again"
+            : "check the directory's owner and free space")
+      ])
   }
 
   /// Returns curl's arguments for downloading from `offset`.

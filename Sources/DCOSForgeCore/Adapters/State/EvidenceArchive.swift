@@ -55,7 +55,11 @@ package enum EvidenceArchive {
   private static func fault(_ path: String, _ observed: String) -> ForgeError {
     ForgeError(
       .configuration, "the evidence cannot be written", on: path, observed: observed,
-      advice: "check the directory and its free space; tar and gzip must be installed")
+      next: [
+        .external(
+          .changeArguments, "check the directory and its free space; tar and gzip must be installed"
+        )
+      ])
   }
 }
 

@@ -36,7 +36,7 @@ package enum Artifact: Sendable {
     switch self {
     case .image: "; the pool directory of an existing cluster has a copy, base-*.qcow2"
     case .installer:
-      "; `dcosforge recover-installer` rebuilds it from a cluster that runs this version"
+      "; \(dcosforge: "recover-installer") rebuilds it from a cluster that runs this version"
     case .nginxArchive: ""
     }
   }

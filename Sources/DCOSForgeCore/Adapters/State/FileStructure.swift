@@ -87,6 +87,21 @@ struct FileStructure {
     return features & 2 != 0 ? .corrupt : nil
   }
 
+  /// The image's first sector, or nil if it is not stored in a way that is known here.
+  var bootSector: BootSector? {
+    guard head.count >= 105, case let bits = bigEndian(head[20..<24]), (9...21).contains(bits),
+      let top = table(8, at: bigEndian(head[40..<48])).first, top & Self.offsetMask != 0,
+      let entry = table(8, at: top & Self.offsetMask).first
+    else { return nil }
+    guard entry & (1 << 62) != 0 else {
+      let offset = entry & Self.offsetMask
+      return offset == 0 || entry & 1 != 0 ? nil : .plain(read(512, at: offset))
+    }
+    let offset = entry & ((1 << (70 - bits)) - 1)
+    let cluster = read(Self.lastNeededByte(of: entry, clusterBits: bits) + 512 - offset, at: offset)
+    return features & 8 != 0 && head[104] == 1 ? .zstd(cluster) : .deflated(cluster)
+  }
+
   private var isImageTruncated: Bool {
     let bits = bigEndian(head[20..<24])
     guard (9...21).contains(bits) else { return false }

@@ -175,7 +175,7 @@ package struct GenconfDirectory: Sendable {
         .external(
           .provideFile,
           similarNames.first { !exists($0.wanted) }.map { "rename \($0.name) to \($0.wanted)" }
-            ?? "set dcos.genconf in the cluster file, or create genconf/ with `dcosforge init`")
+            ?? "set dcos.genconf in the cluster file, or create genconf/ with \(dcosforge: "init")")
       ]
     )
   }
@@ -225,7 +225,10 @@ package struct GenconfDirectory: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "cannot be read", on: path + "/" + name, observed: "\(error)",
-        advice: "it must be a regular file of at most \(Self.sizeLimit >> 20) MiB")
+        next: [
+          .external(
+            .provideFile, "it must be a regular file of at most \(Self.sizeLimit >> 20) MiB")
+        ])
     }
   }
 }

@@ -78,7 +78,7 @@ package final class InstallerParts: Sendable {
     throw ForgeError(
       .configuration, "not enough space for the installer", on: path,
       observed: "about \(needed.rounded) needed, \(free.rounded) free",
-      advice: "free up space, or name a file on another file system")
+      next: [.external(.changeArguments, "free up space, or name a file on another file system")])
   }
 
   /// Compresses and stores the tar archive that `read` writes, and returns the checksum of the
@@ -171,11 +171,16 @@ package final class InstallerParts: Sendable {
     case let error as ForgeError: error
     case is CancellationError: .stopped
     case let error as SubprocessError where error.code == .executableNotFound:
-      ForgeError(.configuration, "xz and GNU tar are required", advice: "install xz-utils and tar")
+      ForgeError(
+        .configuration, "xz and GNU tar are required",
+        next: [.external(.configureHost, "install xz-utils and tar")])
     default:
       ForgeError(
         .configuration, "cannot be written", on: path, observed: "\(cause)",
-        advice: "check that the directory exists, is writable and has free space")
+        next: [
+          .external(
+            .changeArguments, "check that the directory exists, is writable and has free space")
+        ])
     }
   }
 }

@@ -31,7 +31,11 @@ package enum NumberedCopy {
     } catch {
       throw ForgeError(
         .configuration, "cannot keep a copy before replacing it", on: path, observed: "\(error)",
-        advice: "check that the directory is writable and has free space, or move the file away")
+        next: [
+          .external(
+            .changeArguments,
+            "check that the directory is writable and has free space, or move the file away")
+        ])
     }
     return copy
   }

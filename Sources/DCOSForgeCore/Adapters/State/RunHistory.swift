@@ -43,7 +43,7 @@ package struct RunHistory: Sendable {
       throw ForgeError(
         .configuration, "not found", on: "run \(number)",
         observed: "the journal has runs 1 to \(runs.count)",
-        advice: "list them with `dcosforge history`")
+        next: [.run("history", to: "list them")])
     }
     return runs[number - 1]
   }

@@ -34,7 +34,7 @@ package struct SiteFiles: Sendable {
       + expiries.filter { $0.seconds < now / 1000 }.map {
         ForgeError(
           .configuration, "the CA certificate has expired", on: $0.path,
-          advice: "export the current one")
+          next: [.external(.provideFile, "export the current one")])
       }
   }
 
@@ -42,11 +42,14 @@ package struct SiteFiles: Sendable {
     let bytes = try Self.bytes(at: path, "the script")
     guard let text = Self.text(bytes), !text.contains("\0") else {
       throw ForgeError(
-        .configuration, "the script is not UTF-8 text", on: path, advice: "save it as UTF-8")
+        .configuration, "the script is not UTF-8 text", on: path,
+        next: [.external(.provideFile, "save it as UTF-8")])
     }
     if let hidden = Self.hiddenCharacter(in: text, where: \.isInvisibleOrSpace) {
       contentWarnings.append(
-        ForgeError(.configuration, hidden, on: path, advice: "remove it, unless it is intended"))
+        ForgeError(
+          .configuration, hidden, on: path,
+          next: [.external(.provideFile, "remove it, unless it is intended")]))
     }
     return text
   }
@@ -55,7 +58,9 @@ package struct SiteFiles: Sendable {
   /// nodes.
   private mutating func certificates(at path: String) throws(ForgeError) -> String {
     func fault(_ summary: String, _ cause: Cause) -> ForgeError {
-      ForgeError(.configuration, summary, on: path, observed: cause.text, advice: cause.advice)
+      ForgeError(
+        .configuration, summary, on: path, observed: cause.text,
+        next: [.external(.provideFile, cause.advice)])
     }
     let begin = "-----BEGIN CERTIFICATE-----"
     let end = "-----END CERTIFICATE-----"
@@ -166,11 +171,16 @@ package struct SiteFiles: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "\(what) cannot be read", on: path, observed: "\(error)",
-        advice: SimilarFiles.advice(for: path, else: "it must be a regular file of at most 1 MiB"))
+        next: [
+          .external(
+            .provideFile,
+            SimilarFiles.advice(for: path, else: "it must be a regular file of at most 1 MiB"))
+        ])
     }
     if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw ForgeError(
-        .configuration, "\(what) is saved as \(encoding)", on: path, advice: "save it as UTF-8")
+        .configuration, "\(what) is saved as \(encoding)", on: path,
+        next: [.external(.provideFile, "save it as UTF-8")])
     }
     return bytes
   }

@@ -72,6 +72,6 @@ package final class Spool: Sendable {
   private static func fault(_ observed: String, _ place: String = "") -> ForgeError {
     ForgeError(
       .configuration, "a temporary file cannot be written", on: place, observed: observed,
-      advice: "set TMPDIR to a directory with more free space")
+      next: [.external(.changeArguments, "set TMPDIR to a directory with more free space")])
   }
 }

@@ -90,7 +90,7 @@ extension StateDirectory {
     }
     let keptUser = try key(
       at: userKeyPath,
-      advice: "move it aside, then give the nodes a new key: dcosforge adopt --identity FILE")
+      remedy: .run("adopt --identity FILE", to: "move it aside, then give the nodes a new key"))
     let user = if let keptUser { keptUser } else { try missing(userKeyPath, of: nil) }
     var all = ClusterKeys(userPublicLine: user.publicLine, hosts: [:])
     all.directory = path
@@ -264,20 +264,20 @@ extension StateDirectory {
   }
 
   private func key(
-    at path: String, advice: String = remedy
+    at path: String, remedy: Remedy = recovery
   ) throws(ForgeError) -> KeyPair? {
     guard let text = try text(of: path) else { return nil }
     guard let pair = try? KeyPair(privateKeyFile: text) else {
-      throw Self.corruptFileError(path, advice: advice)
+      throw Self.corruptFileError(path, remedy: remedy)
     }
     return pair
   }
 
-  private static let remedy = "recover it from the node: dcosforge adopt"
+  private static let recovery = Remedy.run("adopt", to: "recover it from the node")
 
-  private static func corruptFileError(_ path: String, advice: String = remedy) -> ForgeError {
+  private static func corruptFileError(_ path: String, remedy: Remedy = recovery) -> ForgeError {
     ForgeError(
-      .configuration, "a file in the state directory is corrupt", on: path, advice: advice)
+      .configuration, "a file in the state directory is corrupt", on: path, next: [remedy])
   }
 
   private func text(of path: String) throws(ForgeError) -> String? {

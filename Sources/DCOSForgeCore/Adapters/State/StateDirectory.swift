@@ -25,7 +25,7 @@ package struct StateDirectory: Sendable {
     guard !root.isEmpty else {
       throw ForgeError(
         .configuration, "the state directory path is empty",
-        advice: "pass a directory to --state-dir, or omit the option")
+        next: [.external(.changeArguments, "pass a directory to --state-dir, or omit the option")])
     }
     path = root + "/" + cluster
     try PrivateFile.checkDirectory(path)
@@ -46,7 +46,11 @@ package struct StateDirectory: Sendable {
     if let obstacle = directory.obstacleToWriting(.mebibytes(1)) {
       throw ForgeError(
         .configuration, "cannot be written", on: path, observed: obstacle,
-        advice: "correct that, run as its owner, or choose another directory with --state-dir")
+        next: [
+          .external(
+            .changeArguments,
+            "correct that, run as its owner, or choose another directory with --state-dir")
+        ])
     }
     try PrivateFile.checkParent(directory.nearest)
     // Test `flock` on the SSH key file if it exists, because NFS grants a lock on a directory
@@ -67,7 +71,7 @@ package struct StateDirectory: Sendable {
     guard let home = environment["HOME"], home.hasPrefix("/") else {
       throw ForgeError(
         .configuration, "cannot determine the state directory", observed: "HOME is not set",
-        advice: "specify a directory with --state-dir")
+        next: [.external(.changeArguments, "specify a directory with --state-dir")])
     }
     return home + "/.local/state/dcosforge"
   }

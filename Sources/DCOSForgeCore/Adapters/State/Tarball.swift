@@ -119,13 +119,17 @@ struct Tarball {
   private func unreadable(_ observed: String) -> ForgeError {
     ForgeError(
       .configuration, "cannot be verified", on: path, observed: observed,
-      advice: "the file must be readable, and GNU tar and gzip must be installed")
+      next: [
+        .external(
+          .configureHost, "the file must be readable, and GNU tar and gzip must be installed")
+      ])
   }
 
   func corrupt(_ observed: String) -> ForgeError {
     ForgeError(
       .configuration, "the backup is truncated or corrupt", on: path, observed: observed,
-      advice: "use another copy or an earlier backup; nothing was changed", disposition: .final,
+      next: [.external(.provideFile, "use another copy or an earlier backup; nothing was changed")],
+      disposition: .final,
       code: .backupCorrupt)
   }
 }

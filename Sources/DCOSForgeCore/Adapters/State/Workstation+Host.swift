@@ -1,4 +1,4 @@
-import ForgeModel
+package import ForgeModel
 internal import FoundationEssentials
 internal import Glibc
 
@@ -29,6 +29,20 @@ extension Workstation {
     return interfaces
   }
 
+  /// Returns the program that installs packages here, or apt if none is found.
+  package static func packageManager(below root: String = "") -> PackageManager {
+    func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: root + path) }
+    let release = (try? String(contentsOfFile: root + "/etc/os-release", encoding: .utf8)) ?? ""
+    let names = release.split(separator: "\n").filter {
+      $0.hasPrefix("ID=") || $0.hasPrefix("ID_LIKE=")
+    }
+    .flatMap { $0.split { !$0.isLetter } }
+    if names.contains("suse") { return .zypper }
+    if names.contains("arch") { return .pacman }
+    guard names.contains("fedora") || names.contains("rhel") else { return .apt }
+    return exists("/usr/bin/yum") && !exists("/usr/bin/dnf") ? .yum : .dnf
+  }
+
   /// Detects missing programs, missing devices and occupied ports that would break a local libvirt
   /// daemon.
   ///
@@ -57,11 +71,15 @@ extension Workstation {
     }
     // This is usually nil for users other than root, who cannot read qemu.conf.
     let logsToFiles = text("/etc/libvirt/qemu.conf")?.contains(/(?m)^\s*stdio_handler\s*=\s*.file/)
+    let backend = text("/etc/libvirt/network.conf")?
+      .firstMatch(of: /(?m)^\s*firewall_backend\s*=\s*.(\w+)/)?.1
     let found: [HostDefect: Bool] = [
       .noQEMUImg: lacks("qemu-img"), .noDnsmasq: lacks("dnsmasq"),
       .noIptables: lacks("iptables"), .noNft: lacks("nft"),
       .noTun: status("/dev/net/tun").st_rdev != tunDevice,
       .noVirtlogd: logsToFiles == false && status("/run/libvirt/virtlogd-sock").st_mode == 0,
+      .ufwEnabled: text("/etc/ufw/ufw.conf")?.contains(/(?m)^ENABLED=yes/) == true,
+      .usesIptables: backend == "iptables", .usesNftables: backend == "nftables",
       .dnsPortTaken: listens("tcp", 53),
       .dnsPortBound: ["udp", "tcp6", "udp6"].contains { listens($0, 53) },
       .dhcpPortBound: listens("udp", 67),

@@ -26,8 +26,7 @@ extension Workstation {
   package static func examined() async -> Workstation {
     var workstation = await current()
     workstation.hostDefects = hostDefects()
-    workstation.isRoot = geteuid() == 0
-    workstation.natRules = await natRules()
+    workstation.firewall = await firewallRules().map(Firewall.init)
     return await workstation.withClock()
   }
 
@@ -43,11 +42,14 @@ extension Workstation {
     }
   }
 
-  /// Returns the iptables and nftables NAT rules.
+  /// Returns the rules of iptables and nftables.
   ///
   /// Returns nil unless the process runs as root, because only root can list them.
-  private static func natRules() async -> String? {
-    let listings = [["iptables", "-w", "-t", "nat", "-S"], ["nft", "-t", "list", "ruleset"]]
+  private static func firewallRules() async -> String? {
+    let listings = [
+      ["iptables", "-w", "-t", "nat", "-S"], ["iptables", "-w", "-S"],
+      ["nft", "-t", "list", "ruleset"],
+    ]
     var rules: String?
     for words in listings where geteuid() == 0 {
       let answer = try? await Subprocess.run(

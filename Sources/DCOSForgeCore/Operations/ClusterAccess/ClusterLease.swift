@@ -168,6 +168,7 @@ package struct ClusterLease: Sendable {
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
     var isHolderRunning = false
+    var announced = clock.now
     // Measure how long the lease has gone unrenewed up to when each query was sent, because a
     // delayed response says nothing about the time after that.
     var asked = clock.now
@@ -183,7 +184,10 @@ package struct ClusterLease: Sendable {
         let wasSeen = seen != nil
         isHolderRunning = wasSeen || looksFresh(found)
         seen = (found, clock.now)
-        if !wasSeen { announce(found, runs: isHolderRunning, waits: clock.now < deadline) }
+        if !wasSeen || clock.now.since(announced) >= .seconds(60) {
+          announce(found, runs: isHolderRunning, waits: clock.now < deadline)
+          announced = clock.now
+        }
       }
       if isHolderRunning && clock.now >= deadline {
         throw .locked(by: describe(found), on: mine.cluster)
@@ -327,7 +331,7 @@ package struct ClusterLease: Sendable {
       .locked, "lost the lease to another run", on: mine.cluster,
       observed: other.map(describe) ?? "the lease was removed",
       next: [.retry("when the other run has finished, run the command again to resume")],
-      advice: "no further steps were started",
+      note: "no further steps were started",
       disposition: .final)
   }
 
@@ -345,7 +349,7 @@ package struct ClusterLease: Sendable {
           observed: "for \(clock.now.since(renewal.at).brief)"
             + (renewal.failure.map { ": \($0)" } ?? ""),
           next: (renewal.failure?.next ?? []) + [.retry("run the command again to resume")],
-          advice: "no further steps were started",
+          note: "no further steps were started",
           disposition: .retry)
       }
       let late = renewal.at.advanced(by: Self.overdueThreshold)

@@ -199,7 +199,7 @@ package struct HealthReader: Sendable {
     ForgeError(
       .unreachable, "may take no tasks", on: "\(agent)",
       observed: "a run has drained it, and has not returned it to service",
-      next: [.run("up \(agent)", to: "if that run has ended, return it")], disposition: .final)
+      next: [.run(["up", agent], to: "if that run has ended, return it")], disposition: .final)
   }
 
   // MARK: nodes
@@ -317,7 +317,8 @@ package struct HealthReader: Sendable {
         }
       }
       return HostReview(
-        spec.network, on: name, network: network, pool: pool, freeSpace: freeSpace, vms: vms)
+        spec.network, on: spec.hypervisors.first { $0.name == name } ?? HypervisorSpec(),
+        network: network, pool: pool, freeSpace: freeSpace, vms: vms)
     }.compactMapValues { try? $0.get() }
   }
 

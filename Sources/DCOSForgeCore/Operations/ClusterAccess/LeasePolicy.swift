@@ -1,3 +1,5 @@
+package import ForgePlanning
+
 /// Specifies when a dcosforge command may run without holding the cluster's lock (lease) on every
 /// hypervisor.
 package struct LeasePolicy: Sendable {
@@ -12,16 +14,19 @@ package struct LeasePolicy: Sendable {
     self.skipsUnreachable = skipsUnreachable
     self.freesSpace = freesSpace
   }
+}
 
-  /// Creates the policy that says how the named dcosforge command locks the cluster on its
-  /// hypervisors.
+extension Command {
+  /// How the command locks the cluster on its hypervisors.
   ///
   /// `repair` can safely skip unreachable hypervisors, because anything that it creates is planned
   /// from `Observer.observe`, which requires every hypervisor.
-  package init(command: String) {
-    self.init(
-      skipsUnreachable: ["start", "stop", "restart", "backup", "restore", "disks", "repair"]
-        .contains(command),
-      freesSpace: ["stop", "disks", "destroy"].contains(command))
+  package var leasePolicy: LeasePolicy {
+    switch self {
+    case .up, .wipe, .snapshot, .adopt: LeasePolicy()
+    case .start, .restart, .backup, .restore, .repair: LeasePolicy(skipsUnreachable: true)
+    case .stop, .disks: LeasePolicy(skipsUnreachable: true, freesSpace: true)
+    case .destroy: LeasePolicy(freesSpace: true)
+    }
   }
 }

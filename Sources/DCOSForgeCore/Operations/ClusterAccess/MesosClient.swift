@@ -144,7 +144,7 @@ package struct MesosClient: Sendable {
     return ForgeError(
       mostInformative?.category ?? .internalFault, "the query failed on every master",
       observed: errors.map(\.description).sorted().joined(separator: "\n"),
-      advice: mostInformative?.advice ?? "", disposition: .retry)
+      next: mostInformative?.next ?? [], note: mostInformative?.note ?? "", disposition: .retry)
   }
 
   // MARK: agents

@@ -34,7 +34,7 @@ package struct NodeBackup: Sendable {
     throw ForgeError(
       .refused, "no master's ZooKeeper is \(failures.isEmpty ? "" : "known to be ")serving",
       on: spec.name, observed: failures.joined(separator: "\n"),
-      next: [.repair], advice: "a backup needs the quorum", disposition: .retry)
+      next: [.repair], note: "a backup needs the quorum", disposition: .retry)
   }
 
   /// Verifies a downloaded archive by reading it.
@@ -50,7 +50,7 @@ package struct NodeBackup: Sendable {
       let kept = unsafe rename(path, renamedPath) == 0 ? renamedPath : path
       throw ForgeError(
         .step, "the backup is corrupt", on: "\(master)", observed: error.observed,
-        advice: "it is kept as \(kept); run the command again", disposition: .retry,
+        next: [.retry()], note: "it is kept as \(kept)", disposition: .retry,
         code: error.code)
     } catch {
       throw error.addingAdvice("the archive is kept, but is not verified")
@@ -168,7 +168,8 @@ package struct NodeBackup: Sendable {
     guard let free = DirectoryInfo(path: path).room, free < size else { return }
     throw ForgeError(
       .configuration, "not enough space for the backup", on: path,
-      observed: "\(size.rounded) needed, \(free.rounded) free", advice: "choose another path")
+      observed: "\(size.rounded) needed, \(free.rounded) free",
+      next: [.external(.changeArguments, "choose another path")])
   }
 
   private func download(

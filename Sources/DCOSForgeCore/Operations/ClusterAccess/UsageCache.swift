@@ -40,7 +40,8 @@ struct UsageCache: Sendable {
   func readDisks(on host: String, forRemoval: Bool) async throws(ForgeError) -> DiskUsage {
     let found = try await context.hypervisors.named(host).storage(
       as: host, of: identity, forRemoval: forRemoval)
-    return DiskUsage(identity, domains: found.domains, pools: found.pools, files: found.files)
+    return DiskUsage(
+      identity, on: host, domains: found.domains, pools: found.pools, files: found.files)
   }
 
   private func check<Usage>(

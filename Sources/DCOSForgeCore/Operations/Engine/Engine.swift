@@ -132,7 +132,10 @@ package struct Engine: Sendable {
   private static func expired(_ step: PlannedStep) -> ForgeError {
     ForgeError(
       .timeout, "timed out after \(step.limit.brief)", on: step.id.description,
-      advice: "check the node, or increase the timeout under limits in the cluster file",
+      next: [
+        .external(
+          .fixNode, "check the node, or increase the timeout under limits in the cluster file")
+      ],
       disposition: .final)
   }
 }

@@ -1,6 +1,8 @@
 package import ForgeEvents
+package import ForgeModel
 package import ForgePlanning
 package import ForgePorts
+import ForgeSupport
 
 /// Bundles the dependencies through which an operation reaches the outside world, such as
 /// hypervisors, SSH and the clock.
@@ -23,7 +25,12 @@ package struct ForgeContext: Sendable {
   /// Downloads an input file once a plan is known to need that file.
   package var download: InputFile.Downloader?
   /// The elapsed time of every event is measured from this moment, at which the run started.
-  package var start: Moment
+  package var start: Moment {
+    get { origin.withLock(\.self) }
+    set { origin = Locked(newValue) }
+  }
+  /// All copies of the context share it, so that they agree after ``skipping(_:)``.
+  private var origin: Locked<Moment>
 
   /// Creates a context, and takes the clock's current time as the start of the dcosforge run.
   package init(
@@ -39,7 +46,16 @@ package struct ForgeContext: Sendable {
     self.stop = stop
     self.jitterSeed = jitterSeed
     self.backups = backups
-    self.start = clock.now
+    origin = Locked(clock.now)
+  }
+
+  /// Runs `wait`, such as a question to the operator, whose time is no part of the run.
+  package func skipping<Value>(_ wait: () async throws(ForgeError) -> Value)
+    async throws(ForgeError) -> Value
+  {
+    let began = clock.now
+    defer { origin.withLock { $0 = $0.advanced(by: clock.now.since(began)) } }
+    return try await wait()
   }
 
   /// A copy that only a second Ctrl-C stops, for putting back what a stopped run has taken down.

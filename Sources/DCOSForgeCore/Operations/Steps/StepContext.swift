@@ -131,7 +131,7 @@ struct StepContext: Sendable {
       var error = error
       error.code = fault.code
       error.observed = "\(node.name): \(fault.text)\n\(error.observed)"
-      error.advice = ""
+      error.note = ""
       error.next = [.run("up", to: "bring the VM back and continue")]
       return error
     }

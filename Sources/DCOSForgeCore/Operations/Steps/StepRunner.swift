@@ -86,7 +86,7 @@ package struct StepRunner: Sendable {
       // Advise reinstalling the machine by hand instead of suggesting a command, because dcosforge
       // cannot wipe a machine that it did not create.
       if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
-        error.next = error.next.filter { $0.command.isEmpty } + [.reimageMachine]
+        error.next = error.next.filter { $0.action != .run } + [.reimageMachine]
       }
       if id.kind == .installAgent { error.next = error.next.keepingDataDisks(of: node) }
       throw Self.addingHostFirewall(to: error, of: node, spec.network.mode, in: id.kind)
@@ -111,8 +111,8 @@ package struct StepRunner: Sendable {
       isBetweenVMs || outbound.contains(KnownFaults.of(error)?.id ?? "")
     else { return error }
     return error.addingAdvice(
-      "if no VM gets out, check the hypervisor host's firewall: Docker there makes it drop "
-        + "forwarded packets (`iptables -S FORWARD`)")
+      "if no VM gets out, check the hypervisor host's firewall: Docker or ufw there makes it drop "
+        + "forwarded packets; see \(dcosforge: "explain forwarding-dropped")")
   }
 
   func step(for planned: PlannedStep) throws(ForgeError) -> any Step {

@@ -47,7 +47,7 @@ package struct ClusterFileReader: Sendable {
     guard !yaml.documents.isEmpty else {
       let empty = Finding(
         id: "missing-key", "the cluster file is empty; it requires the key \"version\"",
-        hint: "`dcosforge init --force` writes one", at: start)
+        hint: "\(dcosforge: "init --force") writes one", at: start)
       return finish(nil, [empty], bytes, file)
     }
     if let second = yaml.documents.dropFirst().first {

@@ -50,14 +50,18 @@ package struct NodeLookup: Sendable {
         // nodes refuse it.
         guard !isErasing else {
           throw ForgeError(
-            .configuration, "matches every master", on: word, advice: "name the nodes to erase")
+            .configuration, "matches every master", on: word,
+            next: [.external(.changeArguments, "name the nodes to erase")])
         }
         found.formUnion(spec.nodes(.master).map(\.name))
       } else if let matches = aliases[host] {
         guard matches.count == 1 else {
           throw ForgeError(
             .configuration, "matches several nodes", on: word,
-            advice: "use a name: " + matches.sorted().map(\.description).brief)
+            next: [
+              .external(
+                .changeArguments, "use a name: " + matches.sorted().map(\.description).brief)
+            ])
         }
         found.formUnion(matches)
       } else if word != "and" || index == 0 {
@@ -79,7 +83,11 @@ package struct NodeLookup: Sendable {
     let all = spec.nodes.map(\.name.description).joined(separator: ", ")
     throw ForgeError(
       .configuration, "not in the cluster file", on: word, observed: observed,
-      advice: near.map { "did you mean \($0.name)?" } ?? "the cluster's nodes are \(all)")
+      next: [
+        .external(
+          .changeArguments,
+          near.map { "did you mean \($0.name)?" } ?? "the cluster's nodes are \(all)")
+      ])
   }
 
   /// Splits a list into lowercase items, and expands any node sets among them.
@@ -100,7 +108,7 @@ package struct NodeLookup: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "invalid node name or node set", on: text, observed: error.reason,
-        advice: "use a name, an address, or a set such as lxb00[1-3]")
+        next: [.external(.changeArguments, "use a name, an address, or a set such as lxb00[1-3]")])
     }
     return words
   }

@@ -163,7 +163,8 @@ package struct Starter: Sendable {
 
   private static func invalid(_ option: String, _ wanted: String, _ why: String = "") -> ForgeError
   {
-    ForgeError(.configuration, "\(option) must be \(wanted)", advice: why)
+    ForgeError(
+      .configuration, "\(option) must be \(wanted)", next: [.external(.changeArguments, why)])
   }
 
   /// Renders the cluster file.

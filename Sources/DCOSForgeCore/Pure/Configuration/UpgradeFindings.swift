@@ -54,7 +54,8 @@ package struct UpgradeFindings: Sendable {
     "downgrades are not supported: restore a snapshot, or rebuild the cluster; "
     + "see the upgrading guide (`man dcosforge`)"
   private static let noPathHint =
-    "no documented upgrade path reaches this version; `dcosforge up --accept-risk` upgrades anyway"
+    "no documented upgrade path reaches this version; \(dcosforge: "up --accept-risk") "
+    + "upgrades anyway"
 
   private func warnings(_ path: [DCOSVersion], at place: SourcePosition?) -> [Finding] {
     zip(path, path.dropFirst()).flatMap { from, to in

@@ -12,7 +12,7 @@ extension ClusterSpec {
     return ForgeError(
       .refused, "DC/OS \(dcos.version) is not supported (only \(DCOSVersion.supported))", on: name,
       next: [.external(.useOtherTool, "make changes with the tools that installed the cluster")],
-      advice: "ssh, exec, cp, logs, nodes, services and export work; status and diagnose may "
+      note: "ssh, exec, cp, logs, nodes, services and export work; status and diagnose may "
         + "expect components that this version lacks; adopt, up, backup and restore are refused",
       disposition: .final)
   }
@@ -28,7 +28,7 @@ extension ClusterSpec {
       return ForgeError(
         .refused, "DC/OS Enterprise is not supported", on: name,
         next: [.external(.useOtherTool, "make changes with the tools that installed the cluster")],
-        advice: "ssh, exec, cp and logs work; status, diagnose, nodes, services and export cannot "
+        note: "ssh, exec, cp and logs work; status, diagnose, nodes, services and export cannot "
           + "read components that require authentication; adopt, up, backup and restore are "
           + "refused", disposition: .final)
     }
@@ -36,7 +36,7 @@ extension ClusterSpec {
     return ForgeError(
       .refused, "a cluster from the \(provider.excerpt) cloud template is not supported", on: name,
       next: [.external(.useOtherTool, "make changes with the tools that installed the cluster")],
-      advice: "the template holds parameters that genconf/ lacks; the read-only commands and "
+      note: "the template holds parameters that genconf/ lacks; the read-only commands and "
         + "backup work; adopt, up and restore are refused", disposition: .final)
   }
 }

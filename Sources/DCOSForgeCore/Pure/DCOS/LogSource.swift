@@ -99,7 +99,11 @@ package struct LogSource: Hashable, Sendable {
       .configuration, "not a component or a unit of DC/OS \(version)", on: name,
       observed: (near.map { "did you mean \($0)?\n" } ?? "")
         + "components: \(names.joined(separator: ", "))\nunits: \(units.joined(separator: ", "))",
-      advice: "specify one of these, or any unit with its suffix, such as sshd.service")
+      next: [
+        .external(
+          .changeArguments,
+          "specify one of these, or any unit with its suffix, such as sshd.service")
+      ])
   }
 
   // MARK: units by role

@@ -51,7 +51,7 @@ extension UpgradePaths {
       ],
       text: "agents may fail to start tasks because Telegraf's directories get the wrong owner: "
         + "press Ctrl-C while the first agent is upgrading, start a task on it, then run "
-        + "`dcosforge up` again"),
+        + "\(dcosforge: "up") again"),
     KnownProblem(
       targets: [
         DCOSVersion(1, 13, 9)...DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 4)...DCOSVersion(2, 0, 4),

@@ -29,7 +29,7 @@ package struct PracticeCopy: Sendable {
     else {
       throw ForgeError(
         .configuration, "the DC/OS configuration cannot be parsed", on: file,
-        advice: "run `dcosforge validate -c ORIGINAL` to see why")
+        next: [.run("validate -c ORIGINAL", to: "see why")])
     }
     let given = GenconfTexts(pairs).texts
     let clusterSpecific = Self.clusterSpecific(
@@ -180,7 +180,8 @@ package struct PracticeCopy: Sendable {
       }
     }
     throw ForgeError(
-      .configuration, "no free subnet found for the copy", advice: "choose one with --cidr")
+      .configuration, "no free subnet found for the copy",
+      next: [.external(.changeArguments, "choose one with --cidr")])
   }
 
   /// Throws an error of category `configuration` if the network proposed for the practice cluster
@@ -189,6 +190,7 @@ package struct PracticeCopy: Sendable {
     guard let found = reservedRange(in: network) else { return }
     throw ForgeError(
       .configuration, "--cidr \(network) overlaps \(found.name)",
-      advice: "choose another subnet, or omit --cidr to get a free one")
+      next: [.external(.changeArguments, "choose another subnet, or omit --cidr to get a free one")]
+    )
   }
 }

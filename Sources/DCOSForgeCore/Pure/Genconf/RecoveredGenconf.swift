@@ -43,7 +43,7 @@ package struct RecoveredGenconf: Sendable {
     let unreadable = ForgeError(
       .step, "cannot read the DC/OS configuration", on: node,
       observed: "/opt/mesosphere/etc/user.config.full.yaml is missing or not as DC/OS writes it",
-      advice: "try another node", disposition: .final)
+      next: [.external(.changeArguments, "try another node")], disposition: .final)
     guard case .mapping(let pairs)? = reading.documents.first?.content, reading.fault == nil else {
       throw unreadable
     }

@@ -40,7 +40,9 @@ package struct NodeReport: Sendable {
     guard report.lines.last?.record == "end" else {
       throw ForgeError(
         .step, "\(action) was interrupted", on: node, observed: Self.tail(result),
-        advice: "retry; if the problem persists, log in to the node and investigate",
+        next: [
+          .external(.fixNode, "retry; if the problem persists, log in to the node and investigate")
+        ],
         disposition: .retry)
     }
     self = report
@@ -117,7 +119,7 @@ package struct NodeReport: Sendable {
     case .exited(let status):
       ForgeError(
         .step, "\(action) failed with status \(status)", on: node, observed: tail(result),
-        advice: sudoAdvice(tail(result)))
+        next: [.external(.fixNode, sudoAdvice(tail(result)))])
     case .signalled(let name):
       ForgeError(
         .step, "\(action) was killed by signal \(name)", on: node, observed: tail(result),

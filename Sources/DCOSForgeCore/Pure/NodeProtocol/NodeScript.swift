@@ -1,3 +1,5 @@
+import ForgeModel
+
 /// A script for a node, assembled from variable assignments, the shared prelude, and the task's own
 /// script files.
 package struct NodeScript {
@@ -50,20 +52,9 @@ package struct NodeScript {
   static func assignments(_ variables: [(name: String, value: Value)]) -> [String] {
     variables.map { name, value in
       switch value {
-      case .text(let text): "\(name)=\(quote(text))"
-      case .list(let words): "\(name)=(\(words.map(quote).joined(separator: " ")))"
+      case .text(let text): "\(name)=\(text.shellQuoted)"
+      case .list(let words): "\(name)=(\(words.map(\.shellQuoted).joined(separator: " ")))"
       }
     }
-  }
-
-  /// Quotes arbitrary text as a single shell word.
-  ///
-  /// NUL bytes are dropped, because a shell word cannot contain them.
-  static func quote(_ text: String) -> String {
-    var word = "'"
-    for scalar in text.unicodeScalars where scalar != "\0" {
-      if scalar == "'" { word += #"'\''"# } else { word.unicodeScalars.append(scalar) }
-    }
-    return word + "'"
   }
 }

@@ -22,27 +22,9 @@ package enum ReportText {
     String(decoding: text.utf8.suffix(tailLimit), as: UTF8.self)
   }
 
-  /// Removes carriage returns and terminal escape sequences, such as colors and cursor movements.
-  package static func plain(_ text: String) -> String {
-    var plain = String.UnicodeScalarView()
-    var scalars = text.unicodeScalars.makeIterator()
-    while let scalar = scalars.next() {
-      switch scalar {
-      case "\r": continue
-      case "\u{1B}":
-        // A CSI sequence is ESC, "[", parameters and a final byte. Any other sequence is ESC and
-        // one more character.
-        guard scalars.next() == "[" else { continue }
-        while let next = scalars.next(), !("@"..."~").contains(next) {}
-      default: plain.append(scalar)
-      }
-    }
-    return String(plain)
-  }
-
   /// Returns the last nonblank lines, each shortened to a readable length.
   package static func tail(_ text: String, lines limit: Int = 6) -> String {
-    lines(plain(end(of: text)))
+    lines(end(of: text).cleaned)
       .filter { line in line.contains { !$0.isWhitespace } }
       .suffix(limit)
       .map { $0.shortened(to: 300) }
@@ -52,7 +34,7 @@ package enum ReportText {
   /// Returns the last line that has text, without escape sequences; a carriage return ends a line.
   package static func lastLine(of output: [UInt8]) -> String? {
     String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline).reversed().lazy
-      .map { plain(String($0)) }.first { !$0.isEmpty }
+      .map { String($0).cleaned }.first { !$0.isEmpty }
   }
 
   /// Joins the last lines of an error into one line, for use in a table or list.

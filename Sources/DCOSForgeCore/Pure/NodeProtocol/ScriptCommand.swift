@@ -24,12 +24,18 @@ extension ShellCommand {
     guard !head.contains(0) else {
       throw ForgeError(
         .configuration, "is not a script", on: name,
-        advice: "copy a binary to the nodes with `dcosforge cp`, then run it there")
+        next: [
+          .external(
+            .provideFile, "copy a binary to the nodes with \(dcosforge: "cp"), then run it there")
+        ])
     }
     guard head.last != 0x0D else {
       throw ForgeError(
         .configuration, "has Windows (CRLF) line endings", on: name,
-        advice: "sed -i 's/\\r$//' \(name)")
+        next: [
+          .external(
+            .provideFile, "convert them", command: .local(["sed", "-i", #"s/\r$//"#, "--", name]))
+        ])
     }
     var interpreter = ["sh"]
     if head.starts(with: Array("#!".utf8)) {

@@ -9,9 +9,9 @@ package enum ShellCommand {
     guard !word.utf8.contains(0) else {
       throw ForgeError(
         .internalFault, "a command argument contains a NUL character", observed: "",
-        advice: "a shell argument cannot contain NUL; pass the data in a file", disposition: .final)
+        note: "a shell argument cannot contain NUL; pass the data in a file", disposition: .final)
     }
-    return NodeScript.quote(word)
+    return word.shellQuoted
   }
 
   package static func line(_ words: [String]) throws(ForgeError) -> String {

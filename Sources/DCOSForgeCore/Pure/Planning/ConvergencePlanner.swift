@@ -102,7 +102,7 @@ struct ConvergencePlanner {
     plan.rebuildsMasters = recovery.rebuild != nil
     plan.warnings += files.warnings + recovery.warnings + plan.blockedKeysWarnings
     plan.warnings += observed.uninspected.subtracting(request.extent.uninspected(of: spec)).sorted()
-      .map { "\($0) has an unfinished wipe, and is left alone; see `dcosforge status`" }
+      .map { "\($0) has an unfinished wipe, and is left alone; see \(dcosforge: "status")" }
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
@@ -255,7 +255,8 @@ struct ConvergencePlanner {
         .refused, "a restore was interrupted", on: spec.name,
         observed: "it keeps ZooKeeper stopped on \(fenced.map(\.node.name).nodeSet)",
         next: [
-          .fix("restore-interrupted", "repeat the restore; `dcosforge history` shows its command")
+          .fix(
+            "restore-interrupted", "repeat the restore; \(dcosforge: "history") shows its command")
         ], disposition: .final)
     ]
   }
@@ -265,7 +266,7 @@ struct ConvergencePlanner {
       nodes.filter(\.replacesDisks).flatMap { MissingDiskReview($0, inventory).warnings },
       nodes.filter { !$0.transition.createsVM }.compactMap {
         MissingDiskReview($0, inventory).lastCopyError
-      }.map { "\($0.subject): \($0.summary); see `dcosforge repair`" },
+      }.map { "\($0.subject): \($0.summary); see \(dcosforge: "repair")" },
       upgrades.warnings, upgrades.drift.warnings, existing(nodes).cloneWarnings,
       restarts.resizeWarnings(nodes), images(nodes).warnings,
       KeptDiskReview(inventory: inventory).unappliedChangeWarnings(nodes),

@@ -89,6 +89,8 @@ package struct Plan: Hashable, Sendable {
   /// Once the steps have succeeded, `wipe --undo` sets each node's wipe counter (its generation)
   /// back to the value given here.
   package var restoredGenerations: [NodeName: Int] = [:]
+  /// The agents that an undo returns to their disks, but that cannot rejoin.
+  package var goneAgents: [NodeName] = []
   /// This error says that the plan skips some of the selected nodes, and is nil if it skips none.
   ///
   /// The run ends with this error even if all its steps succeed.

@@ -54,21 +54,45 @@ extension Unicode.Scalar {
     guard value < 0x20 || value > 0x7E, self != "\t", self != "\n" else { return false }
     return switch properties.generalCategory {
     case .control, .lineSeparator, .paragraphSeparator: true
-    // The zero-width joiner of an emoji sequence is harmless, unlike bidirectional marks.
-    case .format: self != "\u{200D}"
+    // Persian and emoji are written with joiners and tags, which reorder and hide nothing.
+    case .format: ![0x200C...0x200D, 0xE0020...0xE007F].contains { $0.contains(value) }
     default: false
     }
   }
 }
 
+extension Substring.UnicodeScalarView {
+  /// Removes what follows an ESC (ECMA-48, sections 5.3 to 5.6), but never a line feed.
+  fileprivate mutating func dropEscapeSequence() {
+    // A title or link ends with BEL, or with an ESC and a backslash, which is a sequence itself.
+    guard first != "]" else {
+      self = drop { $0 >= " " }
+      if first == "\u{07}" { removeFirst() }
+      return
+    }
+    self = first == "[" ? dropFirst().drop { " "..."?" ~= $0 } : drop { " "..."/" ~= $0 }
+    if let final = first, "0"..."~" ~= final { removeFirst() }
+  }
+}
+
 extension String {
-  /// This copy has U+FFFD in place of each character that could control a terminal, except for tabs
-  /// and line feeds.
-  fileprivate var cleaned: String {
+  /// The text as it may be shown, whatever its source.
+  ///
+  /// Escape sequences, such as colors, and carriage returns are removed. Any other character that
+  /// could control a terminal becomes U+FFFD, except for tabs and line feeds.
+  package var cleaned: String {
     let isPlain = utf8.allSatisfy { 0x20...0x7E ~= $0 || $0 == 0x0A || $0 == 0x09 }
     if isPlain { return self }
-    return String(
-      String.UnicodeScalarView(unicodeScalars.map { $0.controlsTerminal ? "\u{FFFD}" : $0 }))
+    var text = String.UnicodeScalarView()
+    var rest = unicodeScalars[...]
+    while let scalar = rest.popFirst() {
+      if scalar == "\u{1B}" {
+        rest.dropEscapeSequence()
+      } else if scalar != "\r" {
+        text.append(scalar.controlsTerminal ? "\u{FFFD}" : scalar)
+      }
+    }
+    return String(text)
   }
 
   /// This single-line copy can safely be truncated or padded to a width.

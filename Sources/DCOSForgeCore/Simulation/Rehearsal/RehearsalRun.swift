@@ -2,6 +2,7 @@ import ForgeClusterAccess
 import ForgeEngine
 import ForgeEvents
 import ForgeModel
+import ForgePlanning
 import ForgePorts
 import ForgeSimulation
 import ForgeSupport
@@ -87,7 +88,8 @@ final class RunRecorder: Sendable {
       ) { _ in }
       return (host: hypervisor, lease: lease)
     }
-    let policy = LeasePolicy(command: String(command.prefix { $0 != " " }))
+    let policy =
+      Command(rawValue: String(command.prefix { $0 != " " }))?.leasePolicy ?? LeasePolicy()
     return try await ClusterLease.hold(leases, policy, until: cluster.clock.now) { [self] skipped in
       try await body(
         ForgeContext(

@@ -185,7 +185,7 @@ import Testing
         + #""TASK_RUNNING":9223372036854775807,"TASK_STAGING":5,"used_resources":{"cpus":1e300}}"#)
     let lines = ServiceListingText(listing).lines
     #expect(lines.count == 2)
-    #expect(lines[1].hasPrefix("\u{FFFD}[31mred\u{FFFD}root\u{FFFD}  h h"), "\(lines[1])")
+    #expect(lines[1].hasPrefix("red\u{FFFD}root\u{FFFD}  h h"), "\(lines[1])")
     #expect(lines[1].split(separator: " ").suffix(5) == ["?", "?", "0.0", "0.0", "a"])
   }
 

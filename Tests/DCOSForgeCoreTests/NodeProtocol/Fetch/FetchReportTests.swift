@@ -61,7 +61,7 @@ import Testing
       $0.status = 22
       $0.http = 403
     }
-    #expect(forbidden.advice.contains("chmod") && forbidden.disposition == .afterFix)
+    #expect(forbidden.advice.contains("world-readable") && forbidden.disposition == .afterFix)
     let silent = try fault(0) {
       $0.status = 28
       $0.http = 0

@@ -41,9 +41,9 @@ import Testing
     (
       "no-container", "Bind for 0.0.0.0:8080 failed: port is already allocated", "another dcos.port"
     ),
-    ("no-container", "no space left", "journalctl -u docker"),
-    ("no-answer", "HTTP 403 ", "chmod"), ("no-answer", "HTTP 000 refused", "docker logs"),
-    ("of no known kind", "", "docker logs"),
+    ("no-container", "no space left", "--component docker"),
+    ("no-answer", "HTTP 403 ", "chmod"), ("no-answer", "HTTP 000 refused", "--component serve"),
+    ("of no known kind", "", "--component serve"),
   ])
   func eachFailureToServeTheInstallerGetsSpecificAdvice(
     _ state: String, _ detail: String, _ advice: String

@@ -383,9 +383,11 @@ import Testing
     let wanted = try wanted()
     try adopt(wanted.spec)
     introduceDrift()
-    let text = PlanText(wanted.spec, try plan(wanted))
-    let options = AdvisedOptions(["import": ["-c a"], "adopt": ["-c a"], "up": ["-c a"]])
-    let lines = AdvisedOptions.$current.withValue(options) { text.refusalLines }
+    let file = [["-c", "a"]]
+    let options = AdvisedOptions([["import"]: file, ["adopt"]: file, ["up"]: file])
+    let lines = try AdvisedOptions.$current.withValue(options) {
+      PlanText(wanted.spec, try plan(wanted)).refusalLines
+    }
     #expect(lines.joined().ranges(of: " -c a").count == 3)
   }
 

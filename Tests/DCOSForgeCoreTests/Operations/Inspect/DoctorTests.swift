@@ -402,7 +402,7 @@ import Testing
     let check = Doctor.confinement(of: "/home/u/.a", module).first
     #expect(check?.state == (module == .selinux ? .warn : .fail))
     #expect(
-      check?.commands.map { $0.contains("virt_image_t") } == (module == .selinux ? [true] : []))
+      check?.command?.description.contains("virt_image_t") == (module == .selinux ? true : nil))
     #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }
 
@@ -421,17 +421,31 @@ import Testing
     if isActive { #expect(checks.first { $0.name == "pool-path" }?.subject == pool.path) }
   }
 
-  @Test(arguments: [true, false]) func kernelThatQEMUCannotReadFailsAndSuggestsSetfacl(isRoot: Bool)
-    throws
-  {
+  @Test(
+    arguments: [
+      ("table ip libvirt_network {\n}\n-P FORWARD DROP", "9.0.0", .fail),
+      ("-P FORWARD DROP", "11.3.0", .warn), (nil, "11.3.0", .warn), (nil, "9.0.0", nil),
+      ("-P FORWARD DROP\n-N LIBVIRT_FWO", "11.3.0", nil), ("-P FORWARD DROP", "9.0.0", nil),
+    ] as [(String?, String, HealthState?)])
+  func dockerIsReportedOnlyBesideLibvirtsNftablesBackend(
+    rules: String?, version: String, state: HealthState?
+  ) throws {
+    var surroundings = try DoctorEnvironment()
+    surroundings.host.version = "QEMU 9.0.0, libvirt \(version)"
+    surroundings.workstation.firewall = rules.map(Firewall.init)
+    surroundings.workstation.interfaces["docker0"] = .init(isUp: true)
+    let check = try surroundings.examine().first { $0.knownFault == "forwarding-dropped" }
+    #expect(check?.state == state && check?.fix.contains("firewall_backend") != false)
+  }
+
+  @Test func kernelThatQEMUCannotReadFailsAndSuggestsSetfacl() throws {
     var surroundings = try DoctorEnvironment()
     try surroundings.write(Data("kernel".utf8), to: "closed/kernel")
     surroundings.spec.image.kernel = surroundings.scratch.file("closed/kernel")
     surroundings.host.emulator = .init(user: 64055, group: 1)
-    surroundings.workstation.isRoot = isRoot
     let check = try #require(surroundings.examine().first { $0.name == "image" && $0.state != .ok })
     #expect(check.state == .fail && check.subject == surroundings.scratch.file("closed"))
-    #expect(check.commands.map { $0.hasPrefix(isRoot ? "setfacl" : "sudo setfacl") } == [true])
+    #expect(check.command?.steps[0][0] == "setfacl" && check.command?.needsRoot == true)
   }
 
   @Test func failedClockProbeShowsItsErrorMessage() throws {

@@ -107,6 +107,18 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
+  @Test func drainStopsWaitingForAMarathonThatWasReplaced() throws {
+    let bench = try cluster()
+    bench.cluster.plant(.schedulerReplaced)
+    let report = try bench.wipe(["lxb001"])
+    let record = try #require(report.records.first { $0.failure != nil })
+    #expect(record.ended - record.started < .seconds(60))
+    #expect(
+      record.failure?.next.first?.command?.steps.first?.prefix(3) == [
+        "dcos", "service", "shutdown",
+      ])
+  }
+
   @Test func wipeErrorSaysTheAgentIsDeactivatedIfMesosLosesItsLeaderDuringTheDrain() throws {
     let bench = try cluster()
     bench.cluster.plant(.schedulerDisconnected)

@@ -64,7 +64,7 @@ import Testing
     let bootstrap = try #require(bench.spec.bootstrap).name
     bench.cluster.powerOff(bootstrap)
     let error = try refusal(wiping: "lxb001", rejoins: true, bench)
-    #expect(error.next.first?.action == .run("start \(bootstrap)"))
+    #expect(error.next.first?.arguments == "start \(bootstrap)")
   }
 
   @Test func planRefusesANewImageChecksumInTheClusterFileWhileTheImageFileIsMissing() throws {

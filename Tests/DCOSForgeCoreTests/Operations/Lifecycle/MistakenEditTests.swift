@@ -40,7 +40,7 @@ import Testing
     var bench = try Bench.installed(Self.fiveMasters, until: .machines)
     bench.spec = Samples.spec
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
-    #expect(error?.next.first?.action == .run("up"))
+    #expect(error?.next.first?.arguments == "up")
     #expect(try bench.up().status == .success)
     #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
   }

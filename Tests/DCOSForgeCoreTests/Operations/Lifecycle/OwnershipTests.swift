@@ -134,7 +134,7 @@ import Testing
   @Test func diagnoseAdvisesUpWhenTheClusterDoesNotExistYet() throws {
     let bench = Bench(seed: 74)
     let diagnosis = try diagnose(bench.wanted, on: bench)
-    #expect(diagnosis.health.verdict == .down && diagnosis.next.map(\.command) == ["dcosforge up"])
+    #expect(diagnosis.health.verdict == .down && diagnosis.next.map(\.line) == ["dcosforge up"])
     #expect(StatusText(bench.spec, diagnosis.health).lines.count == 2)
   }
 

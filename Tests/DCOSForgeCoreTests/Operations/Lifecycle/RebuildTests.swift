@@ -62,7 +62,7 @@ import Testing
       #expect(throws: ForgeError.self) { try bench.wipe(["a1"]) },
     ]
     let remedy = keepingDomain ? Remedy.replaceMissingDisks : .repair
-    for refusal in refusals { #expect(refusal?.next.last?.action == remedy.action) }
+    for refusal in refusals { #expect(refusal?.next.last?.command == remedy.command) }
     if keepingDomain { #expect(throws: ForgeError.self) { try repair(bench) } }
     let report = try repair(bench, replacing: keepingDomain)
     try report.check()
@@ -86,7 +86,7 @@ import Testing
       bench.cluster.plant(.connectionRefused(Samples.name(name), times: 99))
     }
     let refusal = #expect(throws: ForgeError.self) { try repair(bench) }
-    #expect(refusal?.next.map(\.action) == [.run("diagnose")])
+    #expect(refusal?.next.map(\.arguments) == ["diagnose"])
   }
 
   @Test func upReplacesALostMinorityOfMasters() throws {

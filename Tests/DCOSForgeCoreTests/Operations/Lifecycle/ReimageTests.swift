@@ -104,7 +104,7 @@ import Testing
   @Test func systemDiskReplacementStopsAtTheFirstAgentThatDoesNotReregisterWithMesos() throws {
     bench.cluster.plant(.neverRegisters(first))
     #expect(try reimage(["lxb001", "lxb002"]) == .timeout)
-    #expect(advice.withLock { $0?.action } == .run("wipe lxb001 lxb002 --keep-data-disks"))
+    #expect(advice.withLock { $0?.arguments } == "wipe lxb001 lxb002 --keep-data-disks")
     #expect(try reimage(["lxb002", "lxb001"]) == .timeout)
     #expect(erased.allSatisfy { $0.contains("lxb001") })
     bench.cluster.removeFaults()

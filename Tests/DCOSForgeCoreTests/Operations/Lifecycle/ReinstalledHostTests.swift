@@ -57,7 +57,7 @@ import Testing
     var bench = try reinstalled(spec)
     bench.spec = Samples.spec
     bench.cluster.plantForeign(pool: PoolDefinition(name: name, uuid: "f", path: Self.oldDefault))
-    #expect(try bench.plan().refusals.first?.next.first?.command.contains("pool-undefine") == true)
+    #expect(try bench.plan().refusals.first?.next.first?.line.contains("pool-undefine") == true)
     bench.cluster.change { $0.pools["f"] = nil }
     try expectUpRestoresCluster(bench)
   }
@@ -72,7 +72,7 @@ import Testing
     try bench.up()
     bench.cluster.reinstallHypervisor("")
     bench.cluster.change { $0.undefinePool("f") }
-    #expect(try bench.plan().refusals.first?.next.first?.command.contains("pool-define-as") == true)
+    #expect(try bench.plan().refusals.first?.next.first?.line.contains("pool-define-as") == true)
     bench.cluster.change { $0.pools["f"] = $0.undefinedPools.removeValue(forKey: "/ssd") }
     try expectUpRestoresCluster(bench)
   }

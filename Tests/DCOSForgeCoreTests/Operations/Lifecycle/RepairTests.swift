@@ -74,7 +74,7 @@ import Testing
     bench.cluster.takeDown(unit, on: Samples.name("lxb001"), as: .stopped)
     let found = try problems(bench)
     #expect(found.map(\.resolution) == [.byHand])
-    #expect(found.first?.next.first == .run("exec --node lxb001 -- systemctl start \(unit)"))
+    #expect(found.first?.next.first?.arguments == "exec --node lxb001 -- systemctl start \(unit)")
   }
 
   @Test func repairFixesAPausedVMADownedLinkAndAWrongClock() throws {

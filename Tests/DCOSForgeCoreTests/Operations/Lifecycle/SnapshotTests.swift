@@ -86,7 +86,7 @@ import Testing
     }
     if name.contains("@") {
       let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.delete("v1.2") } }
-      #expect(error?.next.map(\.action) == [.run("stop")])
+      #expect(error?.next.map(\.arguments) == ["stop"])
       for node in bench.spec.nodes { bench.cluster.powerOff(node.name) }
     }
     try on(bench) { try await $0.delete("v1.2") }
@@ -126,8 +126,8 @@ import Testing
     #expect(try isHealthy(bench))
     bench.commitWipe(Samples.name("lxb001"))
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
-    #expect(error?.next.first?.command == "dcosforge status")
-    #expect(try bench.keptData().wipes.first?.undo?.command == "dcosforge wipe lxb001 --undo")
+    #expect(error?.next.first?.line == "dcosforge status")
+    #expect(try bench.keptData().wipes.first?.undo?.line == "dcosforge wipe lxb001 --undo")
     try bench.undoWipe(["lxb001"]).check()
     try on(bench) { try await $0.restore("old") }
     #expect(try isHealthy(bench))

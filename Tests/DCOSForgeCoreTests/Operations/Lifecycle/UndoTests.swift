@@ -34,7 +34,7 @@ import Testing
 
   private func advice() throws -> [String] {
     let kept = try bench.keptData()
-    return (kept.wipes.map(\.error) + kept.notes).flatMap(\.next).map(\.command)
+    return (kept.wipes.map(\.error) + kept.notes).flatMap(\.next).map(\.line)
   }
 
   private func refusal(_ names: String..., force: Bool = false) throws -> ForgeError {

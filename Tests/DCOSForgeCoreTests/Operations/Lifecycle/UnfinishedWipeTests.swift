@@ -232,7 +232,7 @@ import Testing
       bench.cluster.loseDisks(of: Samples.name(name), keepingDomain: true)
     }
     let error = try #require(throws: ForgeError.self) { try bench.up() }
-    #expect(error.next.map(\.command) == ["dcosforge wipe lxzk01 --undo"])
+    #expect(error.next.map(\.line) == ["dcosforge wipe lxzk01 --undo"])
   }
 
   @Test func statusExplainsTheHostKeyOfAnOldVMThatAWipeHasLeftRunning() throws {

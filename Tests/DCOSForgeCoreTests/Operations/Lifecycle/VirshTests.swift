@@ -132,7 +132,9 @@ import Testing
     var bench = try running()
     virsh(.snapshot, bench)
     bench.spec.nodes[2].size.dataDisks[0].size = .gibibytes(2)
-    try expectRefusal("virsh blockcommit dcos_gsi-a1 vdc --base", bench) { try bench.up() }
+    try expectRefusal("virsh -c qemu:///system blockcommit dcos_gsi-a1 vdc --base", bench) {
+      try bench.up()
+    }
   }
 
   @Test(arguments: [false, true]) func wipeAndDestroyEraseExternalSnapshotsWithTheirVM(
@@ -175,11 +177,11 @@ import Testing
     }
     files["/p/top"]?.backing = "/p//disk"
     files["/p//disk"] = files["/p/disk"]
-    let usage = DiskUsage(Self.identity, domains: [vm], pools: [], files: files)
+    let usage = DiskUsage(Self.identity, on: "", domains: [vm], pools: [], files: files)
     #expect((usage.refusal(writing: "/p/disk", by: "u", of: nil) != nil) == isRefused)
   }
 
-  @Test(arguments: [(1, "commit -b /p/disk /p/top`"), (9, "is newer: move mid, top out")])
+  @Test(arguments: [(1, "commit -b /p/disk /p/top"), (9, "is newer: move mid, top out")])
   func adviceIsToCommitQcow2OverlaysOnlyIfTheyAreNewerThanTheDisk(written: Int64, advice: String) {
     let size = ByteCount.mebibytes(1)
     var files = ["/p/disk": written, "/p/mid": 2, "/p/top": 3].mapValues {
@@ -187,7 +189,7 @@ import Testing
     }
     files["/p/mid"]?.backing = "/p/disk"
     files["/p/top"]?.backing = "/p/mid"
-    let usage = DiskUsage(Self.identity, domains: [], pools: [], files: files)
+    let usage = DiskUsage(Self.identity, on: "", domains: [], pools: [], files: files)
     #expect(usage.refusal(writing: "/p/disk", by: "u", of: nil)?.advice.contains(advice) == true)
   }
 
@@ -195,7 +197,7 @@ import Testing
     let size = ByteCount.mebibytes(1)
     var top = VolumeRecord(name: "top", capacity: size, allocation: size, modified: 1)
     top.backing = "/link/" + Self.volumes.disk
-    let usage = DiskUsage(Self.identity, domains: [], pools: [], files: ["/p/top": top])
+    let usage = DiskUsage(Self.identity, on: "", domains: [], pools: [], files: ["/p/top": top])
     #expect(usage.overlays(of: "/p/" + Self.volumes.disk) == ["/p/top"])
   }
 

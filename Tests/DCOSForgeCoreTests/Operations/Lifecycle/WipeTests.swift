@@ -1,11 +1,13 @@
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
+@testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
@@ -131,6 +133,33 @@ import Testing
     }
 
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
+  }
+
+  @Test func theTimeAtTheQuestionIsNoPartOfTheRun() throws {
+    func elapsed(answeringAfter delay: Duration) throws -> Duration {
+      let bench = try Bench.installed()
+      let node = Samples.name("lxb001")
+      let request = Request(.wipe([node], .machines(of: [node])))
+      return try Simulation.run(on: bench.cluster) {
+        [wanted = bench.wanted, ring = bench.ring] cluster in
+        let delegate = UnattendedDelegate(
+          ring: ring, answering: { try? await cluster.clock.sleep(for: delay) })
+        return try await Workflow(request, wanted, context: cluster.context()).run(
+          delegate: delegate
+        ).elapsed
+      }.value
+    }
+    #expect(
+      try elapsed(answeringAfter: .seconds(3600)) < elapsed(answeringAfter: .zero) + .seconds(60))
+  }
+
+  @Test func aSummaryCallsNoNodeDoneWhileTheClusterIsNotHealthy() throws {
+    let bench = try Bench.installed()
+    bench.cluster.plant(.componentFails(Samples.name("lxzk01"), .marathon))
+    let lines = RunSummary(bench.spec, try bench.up()).lines
+    #expect(
+      lines.contains { $0.contains("not confirmed healthy") }
+        && !lines.contains { $0.contains("done,") })
   }
 
   @Test func wipeWithoutAPromptConnectsToOtherAgentsOnlyOnce() throws {

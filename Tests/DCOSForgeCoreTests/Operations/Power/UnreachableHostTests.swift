@@ -57,6 +57,19 @@ import Testing
     #expect(plan.steps.count == 10 && plan.refusals.isEmpty)
   }
 
+  @Test func plainRepairListsTheStoppedVMsOnReachableHypervisorsAndNamesTheOther() throws {
+    try bench.power(.stop, ["lxb002"])
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    let (problems, skipped) = try run { [wanted = bench.wanted] in
+      try await Repair(wanted, context: $0).reachableProblems()
+    }
+    #expect(
+      problems?.map { "\($0.kind.rawValue) \($0.node?.description ?? "")" } == [
+        "machine-stopped lxb002"
+      ])
+    #expect(skipped?.needs(.startHypervisor) == true)
+  }
+
   @Test func stopIsRefusedIfItWouldLeaveNodesOnAnUnreachableHypervisorWithoutAQuorum() throws {
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let error = #expect(throws: ForgeError.self) {
@@ -129,7 +142,7 @@ import Testing
     let wanted = bench.wanted
     let cluster = bench.cluster
     let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "repair", since: 0)
-    func hold(as command: String) throws -> [String: ForgeError] {
+    func hold(as command: Command) throws -> [String: ForgeError] {
       try run { context in
         let leases = try context.hypervisors.names.map { name in
           let lease = ClusterLease(
@@ -139,13 +152,13 @@ import Testing
           return (host: name, lease: lease)
         }
         return try await ClusterLease.hold(
-          leases, LeasePolicy(command: command), until: cluster.clock.now
+          leases, command.leasePolicy, until: cluster.clock.now
         ) { $0 }
       }
     }
     cluster.plant(.hypervisorSilent("hv1"))
-    #expect(throws: ForgeError.self) { try hold(as: "up") }
-    let skipped = try hold(as: "repair")
+    #expect(throws: ForgeError.self) { try hold(as: .up) }
+    let skipped = try hold(as: .repair)
     #expect(Array(skipped.keys) == ["hv1"])
     cluster.removeFaults()
     let backup = BackupArchive(

@@ -120,7 +120,7 @@ import Testing
     }
     let changes = user.cluster.state.changes
     for command in ["up", "repair --auto"] {
-      #expect(try user.run(command)?.last?.action == Remedy.replaceMissingDisks.action)
+      #expect(try user.run(command)?.last?.command == Remedy.replaceMissingDisks.command)
     }
     #expect(user.cluster.state.changes == changes)
   }

@@ -124,11 +124,11 @@ struct Incident: Sendable, CustomStringConvertible {
       id == (node.role == .master ? "mesos-master-down" : "agent-down")
     case (.portsBlocked, .fix(let id)):
       ["ports-silent", "filter-rule", "no-zookeeper-leader"].contains(id)
-    case (.filesDeleted, .external(.provideFile, _)), (.hostDown, .external(.startHypervisor, _)),
-      (.hostFull, .external(.freeSpace, _)), (.unmountedPool, .external(.mountPool, _)),
-      (.missingVolume, .external(.restoreVolume, _)), (.overlay, .external(.mergeOverlay, _)),
-      (.migration, .external(.undefineDomain, _)), (.clone, .external(.stopDomain, _)),
-      (.clone, .external(.undefineDomain, _)):
+    case (.filesDeleted, .external(.provideFile)), (.hostDown, .external(.startHypervisor)),
+      (.hostFull, .external(.freeSpace)), (.unmountedPool, .external(.mountPool)),
+      (.missingVolume, .external(.restoreVolume)), (.overlay, .external(.mergeOverlay)),
+      (.migration, .external(.undefineDomain)), (.clone, .external(.stopDomain)),
+      (.clone, .external(.undefineDomain)):
       true
     default: false
     }

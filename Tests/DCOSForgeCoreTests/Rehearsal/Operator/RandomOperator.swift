@@ -9,6 +9,7 @@
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeTestSamples
 
 /// An operator who makes any ``Move`` on a simulated cluster, and has each command judged.
 struct RandomOperator {
@@ -288,11 +289,11 @@ struct RandomOperator {
     // The operator knows that disks which are only out of sight are not lost for good.
     if open.contains(where: \.incident.kind.hidesDisks) {
       remedies.removeAll {
-        $0.action == Remedy.replaceMissingDisks.action || $0.command.contains("wipe --all")
+        $0.command == Remedy.replaceMissingDisks.command || $0.line.contains("wipe --all")
       }
     }
     let lines = remedies.compactMap { remedy -> (String, erases: Bool)? in
-      guard case .run(let line) = remedy.action, parse(line).isSimulated else { return nil }
+      guard let line = remedy.arguments, parse(line).isSimulated else { return nil }
       return (line, !remedy.erases.isEmpty)
     }
     guard !lines.isEmpty else { return }
@@ -369,7 +370,7 @@ struct RandomOperator {
           world.dropAgentID(agent.disk)
           world.startAgent(agent.disk)
         }
-      } else if case .external(.removeCopy, _) = remedy.action {
+      } else if case .external(.removeCopy) = remedy.action {
         cluster.change { world in
           for (key, pool) in world.pools {
             world.pools[key]?.volumes = pool.volumes.filter { !$0.value.isOutdated }
@@ -377,7 +378,7 @@ struct RandomOperator {
         }
       } else if remedy.action == Self.repeatRestore {
         command = "restore BACKUP"
-      } else if case .run(let line) = remedy.action {
+      } else if let line = remedy.arguments {
         command = line
       }
     }
@@ -387,10 +388,10 @@ struct RandomOperator {
   private func isPossible(_ remedy: Remedy) -> Bool {
     if open.contains(where: { $0.incident.isResolved(by: remedy) }) { return true }
     return switch remedy.action {
-    case .run(let line): parse(line).isSimulated
-    case .retry(let options): options.isEmpty
+    case .run: parse(remedy.arguments ?? "").isSimulated
+    case .retry: remedy.options.isEmpty
     case .revert: !edits.isEmpty
-    case Self.repeatRestore, .external(.removeCopy, _): true
+    case Self.repeatRestore, .external(.removeCopy): true
     default: goneAgent(savedBy: remedy) != nil
     }
   }

@@ -14,6 +14,7 @@ final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
   private let beforeRun: @Sendable () async throws -> Void
+  private let answering: @Sendable () async -> Void
   private let ring: (any KeyStore)?
   private let invariants: Invariants?
 
@@ -23,8 +24,10 @@ final class UnattendedDelegate: RunDelegate {
   /// new VM. `beforeRun` is called after the plan is confirmed and before its first step.
   init(
     yes: Bool = true, ring: (any KeyStore)? = nil, telling invariants: Invariants? = nil,
-    beforeRun: @escaping @Sendable () async throws -> Void = {}
+    beforeRun: @escaping @Sendable () async throws -> Void = {},
+    answering: @escaping @Sendable () async -> Void = {}
   ) {
+    self.answering = answering
     canConfirm = yes
     self.beforeRun = beforeRun
     self.ring = ring
@@ -49,7 +52,8 @@ final class UnattendedDelegate: RunDelegate {
     invariants?.agree(to: losses)
   }
 
-  func confirm(_ plan: Plan) throws(ForgeError) -> Approval {
+  func confirm(_ plan: Plan) async throws(ForgeError) -> Approval {
+    await answering()
     guard canConfirm else {
       // The issue is recorded so that a test that expects a refusal for safety reasons cannot pass
       // merely because `--yes` is missing.

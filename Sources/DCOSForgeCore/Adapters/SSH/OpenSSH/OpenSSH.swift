@@ -128,7 +128,7 @@ package enum OpenSSH {
       return ForgeError(.internalFault, "cannot run ssh", observed: "\(error)", disposition: .retry)
     }
     return ForgeError(
-      .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
+      .configuration, "ssh not found in PATH", next: [.install(.ssh)])
   }
 
   /// Returns true if the error output of `ssh` shows that the connection ended before the node
@@ -169,7 +169,9 @@ package enum OpenSSH {
       return SSHErrors.lost(endpoint, SSHLibraryError(code: 0, text: "ssh exited"))
     }
     let words = (endpoint.login?.arguments ?? []).filter { $0 != "--" }
-    let ssh = "`ssh \(words.joined(separator: " ")) true`"
+    func logIn(_ purpose: String) -> [Remedy] {
+      [.external(.fixNode, purpose, command: .local(["ssh", words, "true"]))]
+    }
     let causes = causes(in: said)
     // If the connection was dropped before the node responded, the error message must name the jump
     // host instead of the node.
@@ -177,23 +179,23 @@ package enum OpenSSH {
     var error = SSHErrors.unreachable(
       endpoint.node, "cannot connect to \(endpoint.place)",
       observed: SSHErrors.oneLine(causes.isEmpty ? said : causes.joined(separator: "\n")),
-      advice: "\(ssh) must succeed without prompting",
       code: said.contains("Connection refused") ? .sshdStopped : .nodeSilent)
+    error.next = logIn("this must succeed without prompting")
     if said.contains("HOST IDENTIFICATION HAS CHANGED") {
       error.summary = "the host key of \(place) does not match known_hosts"
-      error.advice = "find out why it changed before you continue; \(ssh) shows both keys"
+      error.next = logIn("find out why it changed before you continue; this shows both keys")
       error.code = .hostKeyChanged
       error.disposition = .final
     } else if said.contains("Host key verification failed") {
       error.summary = "the host key of \(place) is not known"
-      error.advice = "run \(ssh) and verify the fingerprint"
+      error.next = logIn("log in once, and verify the fingerprint")
       error.code = .hostKeyUnknown
       error.disposition = .final
     } else if said.contains("Permission denied") || said.contains("authentication failures") {
       error.summary = "login at \(place) was refused"
-      error.advice += "; a key with a passphrase needs ssh-add"
+      error.note = "a key with a passphrase needs ssh-add"
       if isConnectionDrop(said) {
-        error.advice += ", and so does a key given with -i, for a jump host"
+        error.note += ", and so does a key given with -i, for a jump host"
       }
       error.code = .loginRefused
     }

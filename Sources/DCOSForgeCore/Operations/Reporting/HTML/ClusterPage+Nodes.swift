@@ -24,7 +24,7 @@ extension ClusterPage {
   private var omittedNodesNote: [HTML] {
     let count = diagnosis.health.nodes.count - shownNodes.count
     guard count > 0 else { return [] }
-    let words = "\(count.of("more node")) not shown; see dcosforge status".advised
+    let words = "\(count.of("more node")) not shown; see \(AdvisedCommand.dcosforge("status"))"
     return [HTML.tag("p", ["class": "quiet"], [text(words)])]
   }
 

@@ -59,7 +59,7 @@ package struct DiagnosisRecord: Codable, Sendable {
     fault = diagnosis.fault.map {
       Fault(
         id: $0.id, title: $0.title, cause: $0.cause, fix: $0.fix,
-        command: $0.command.isEmpty ? nil : $0.command)
+        command: $0.command?.description)
     }
     journal = diagnosis.journal.map(\.message)
     console = diagnosis.console
@@ -101,7 +101,7 @@ package struct KnownFaultsRecord: Encodable, Sendable {
       Fault(
         id: fault.id, title: fault.title, signs: fault.recognition,
         cause: fault.cause, fix: fault.fix,
-        command: fault.command.isEmpty ? nil : fault.command.advised,
+        command: fault.command?.description,
         source: fault.source, nextRemedies: fault.next.map(RemedyRecord.init))
     }
   }

@@ -1,5 +1,6 @@
 package import DCOSForgeCore
 import ForgeHealth
+import ForgeModel
 
 /// Describes the results of `doctor`, for JSON output.
 package struct DoctorRecord: Codable, Sendable {
@@ -37,7 +38,8 @@ package struct DoctorRecord: Codable, Sendable {
     self.checks = checks.map {
       Check(
         check: $0.name, on: $0.subject, state: $0.state.rawValue.lowercased(),
-        evidence: $0.evidence, fix: $0.fix, commands: $0.commands, knownFault: $0.knownFault)
+        evidence: $0.evidence, fix: $0.fix, commands: $0.command.map { [$0.description] } ?? [],
+        knownFault: $0.knownFault)
     }
   }
 }

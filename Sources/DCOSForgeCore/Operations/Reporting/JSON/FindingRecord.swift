@@ -59,7 +59,7 @@ package struct FindingRecord: Encodable, Sendable {
     self.line = place?.line ?? 0
     self.column = place?.column ?? 0
     self.message = message
-    self.fix = fix.advised
+    self.fix = fix
     self.source = source
   }
 }

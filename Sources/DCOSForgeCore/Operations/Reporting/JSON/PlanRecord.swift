@@ -106,7 +106,7 @@ package struct PlanRecord: Codable, Sendable {
     }
     kept = plan.keptDisks.map(KeptDisksRecord.Disk.init)
     refusals = plan.refusals.map(EventRecord.Failure.init)
-    warnings = plan.warnings.map(\.advised)
+    warnings = plan.warnings
     if let placed = plan.placement, spec.hypervisors.count > 1 {
       placement = Dictionary(
         uniqueKeysWithValues: spec.nodes.map { ($0.name.description, placed[$0.name]) })

@@ -34,7 +34,7 @@ package struct ProblemsRecord: Codable, Sendable {
     self.problems = problems.map {
       Problem(
         problem: $0.kind.rawValue, node: $0.node?.description, seen: $0.seen,
-        resolution: $0.resolution.rawValue, advice: $0.advice.advised,
+        resolution: $0.resolution.rawValue, advice: $0.advice,
         nextRemedies: $0.next.map(RemedyRecord.init))
     }
   }

@@ -50,7 +50,7 @@ package struct DiagnosisText: Sendable {
       }
     }
     if let failed = trial.first(where: { $0.outcome == .failed }) {
-      lines.append("  next: \(failed.next.text.advised)")
+      lines += failed.next.map(\.text).alternatives(after: "  next: ")
     }
     return lines + [""]
   }
@@ -67,7 +67,7 @@ package struct DiagnosisText: Sendable {
       let waiting = bad.filter { $0.1.waitsOn != nil }
       let own = bad.filter { $0.1.waitsOn == nil }
       let state = own.map(\.1.state).max() ?? (waiting.isEmpty ? .ok : nil)
-      let seen = spec.folded(own.map { ($0.0, $0.1.words) })
+      let seen = spec.folded(own.map { ($0.0, $0.1.evidence) })
       var words = seen.prefix(3).map { "\($0.nodes.nodeSet): \($0.text)" }
       if seen.count > 3 {
         words.append("and \(seen.dropFirst(3).flatMap(\.nodes).count) more")
@@ -92,14 +92,14 @@ package struct DiagnosisText: Sendable {
   private var explanation: [String] {
     guard let cause = diagnosis.health.firstCause else {
       return diagnosis.next.isEmpty
-        ? [] : diagnosis.next.text.advised.alternatives(after: "next: ") + [""]
+        ? [] : diagnosis.next.map(\.text).alternatives(after: "next: ") + [""]
     }
     var lines = ["cause: \(cause): \(diagnosis.health[cause]?.evidence ?? "")"]
     if let fault = diagnosis.fault {
       lines += [
         "known fault \(fault.id): \(fault.title)", "  why: \(fault.cause)",
       ]
-      lines += fault.fix.alternatives(after: "  fix: ")
+      lines += fault.fixes.alternatives(after: "  fix: ")
     }
     lines += ["  next: \(next(cause))"]
     if !diagnosis.journal.isEmpty {
@@ -111,7 +111,7 @@ package struct DiagnosisText: Sendable {
     if let error = diagnosis.journalError { lines.append("journal unavailable: \(error)") }
     if !diagnosis.console.isEmpty {
       lines.append("console of \(cause.node):")
-      lines += diagnosis.console.map { "  " + ReportText.plain($0) }
+      lines += diagnosis.console.map { "  " + $0.cleaned }
     }
     return lines + [""]
   }
@@ -119,15 +119,10 @@ package struct DiagnosisText: Sendable {
   /// Returns the command that fixes the root cause or, if there is none, a command that helps to
   /// investigate it.
   func next(_ cause: HealthCause) -> String {
-    if let remedy = diagnosis.next.first, !remedy.command.isEmpty { return remedy.command.advised }
-    let command = diagnosis.fault?.command ?? ""
-    guard command.isEmpty else { return command }
     let hasLogs = LogSource.names.contains(cause.component.rawValue)
-    let fallback: String =
-      hasLogs
-      ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
-      : "dcosforge doctor"
-    return fallback.advised
+    let fallback = AdvisedCommand.dcosforge(
+      hasLogs ? ["logs", cause.node, "--component", cause.component.rawValue] : "doctor")
+    return (diagnosis.next.first?.command ?? diagnosis.fault?.command ?? fallback).description
   }
 }
 
@@ -140,8 +135,8 @@ package struct KnownFaultText: Sendable {
   package var lines: [String] {
     var lines = ["\(fault.id): \(fault.title)", "", "symptoms:"]
     lines += fault.recognition.map { "  " + $0 }
-    lines += ["why: \(fault.cause)"] + fault.fix.alternatives(after: "fix: ")
-    if !fault.command.isEmpty { lines.append("command: \(fault.command.advised)") }
+    lines += ["why: \(fault.cause)"] + fault.fixes.alternatives(after: "fix: ")
+    if let command = fault.command { lines.append("command: \(command)") }
     return lines + ["source: \(fault.source)"]
   }
 }

@@ -1,5 +1,6 @@
 package import DCOSForgeCore
 import ForgeHealth
+import ForgeModel
 import ForgeSupport
 
 /// Formats the results of `doctor` as a readable report or as a shell script.
@@ -21,8 +22,9 @@ package struct DoctorText: Sendable {
     for check in checks {
       if check.subject != subject { lines.append(check.subject.printable) }
       subject = check.subject
-      let fixes = check.fix.alternatives(after: "→ ") + check.commands.map { "→ " + $0 }
-      let known = check.knownFault.map { ["known fault: dcosforge explain \($0)"] } ?? []
+      let fixes = Self.fixes(of: check)
+      let known =
+        check.knownFault.map { ["known fault: \(AdvisedCommand.dcosforge(["explain", $0]))"] } ?? []
       let seen = ([check.evidence] + fixes + known).flatMap {
         $0.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
       }
@@ -33,6 +35,10 @@ package struct DoctorText: Sendable {
       }
     }
     return lines + ["", summary]
+  }
+
+  private static func fixes(of check: DoctorCheck) -> [String] {
+    check.remedies.map(\.text).alternatives(after: "→ ", note: check.note)
   }
 
   private var summary: String {
@@ -50,13 +56,13 @@ package struct DoctorText: Sendable {
   ///
   /// A fix that needs the operator's decision appears as a comment.
   package var script: [String] {
-    checks.filter { !$0.fix.isEmpty || !$0.commands.isEmpty }.flatMap { check in
+    checks.filter { !$0.fix.isEmpty }.flatMap { check in
       let text = "\(check.name) on \(check.subject): \(check.evidence)"
-      let comments = [text] + (check.commands.isEmpty ? check.fix.alternatives(after: "→ ") : [])
+      let comments = [text] + (check.command == nil ? Self.fixes(of: check) : [])
       return comments.flatMap { $0.split(whereSeparator: \.isNewline) }.map {
         "# \(String($0).printable)"
       }
-        + check.commands.map(\.printable)
+        + (check.command.map { [$0.description.printable] } ?? [])
     }
   }
 }

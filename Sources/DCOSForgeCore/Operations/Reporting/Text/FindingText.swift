@@ -29,7 +29,7 @@ package struct FindingText: Sendable {
     let head =
       style.paint(place, "1") + style.paint("\(finding.severity.rawValue):", "1;\(colour)")
       + TerminalText(" \(finding.message) [\(finding.id)]")
-    let hint = finding.hint.isEmpty ? [] : [TerminalText("  hint: \(finding.hint.advised)")]
+    let hint = finding.hint.isEmpty ? [] : [TerminalText("  hint: \(finding.hint)")]
     return [head] + quote(finding, colour) + hint
   }
 

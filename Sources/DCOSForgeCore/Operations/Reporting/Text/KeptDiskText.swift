@@ -43,7 +43,7 @@ package struct KeptDiskText: Sendable {
       ])
     }
     let undoHints = disks.compactMap { disk in
-      disk.undo.map { "To return \(disk.node) to \(disk.id.name): \($0.command)".advised }
+      disk.undo?.command.map { "To return \(disk.node) to \(disk.id.name): \($0)" }
     }
     return table.lines + (undoHints.isEmpty ? [] : [""] + undoHints)
   }

@@ -38,7 +38,7 @@ package struct NodeListingText: Sendable {
     if !missing.isEmpty {
       notes.append(
         "in the cluster file, but not active in Mesos: " + missing.joined(separator: ", ")
-          + "; run `dcosforge status` for details")
+          + "; run \(dcosforge: "status") for details")
     }
     if let fault = listing.mesosDNSFailure {
       notes.append("Mesos-DNS returned no masters (\(fault)); using the cluster file's")

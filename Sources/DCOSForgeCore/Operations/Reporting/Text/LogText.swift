@@ -29,7 +29,7 @@ package struct LogText: Sendable {
       style.tinted(name, numbers[entry.node] ?? 0) + "  "
       + style.dim(LogRecord.iso(entry.microseconds)) + "  "
       + TerminalText(Self.brief(entry.unit).cut(to: Self.widestUnit).padded(to: unitWidth)) + "  "
-    let lines = ReportText.plain(entry.message)
+    let lines = entry.message.cleaned
       .split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
     let isError = entry.priority.map { $0 <= 3 } ?? false
     return lines.map { head + (isError ? style.red($0) : TerminalText($0)) }

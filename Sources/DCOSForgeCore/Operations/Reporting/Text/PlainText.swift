@@ -1,7 +1,7 @@
 package import ForgeEvents
 import ForgeHealth
 package import ForgeModel
-import ForgePlanning
+package import ForgePlanning
 import ForgeSupport
 
 /// Formats events as plain lines for logs and pipes.
@@ -19,9 +19,7 @@ package struct PlainText: Sendable {
   ///
   /// If `sameAs` names a node, the lines refer to that node's error instead of repeating it.
   package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
-    let head =
-      "[" + String(repeating: " ", count: max(0, 6 - event.elapsed.brief.count))
-      + event.elapsed.brief + "] "
+    let head = Self.head(event.elapsed)
     switch event.kind {
     case .runStarted(let command, let cluster, let steps):
       return [head + "\(command) \(cluster): \(steps.of("step"))"]
@@ -29,7 +27,7 @@ package struct PlainText: Sendable {
       let again = attempt > 1 ? ", attempt \(attempt)" : ""
       return [head + label(id) + "started (timeout \(limit.brief)\(again))"]
     case .stepProgress(let id, let detail, _):
-      return [head + label(id) + "… " + detail]
+      return [line(detail, of: id, at: event.elapsed)]
     case .stepRetrying(let id, let error, let delay):
       let reason = sameAs.map { $0 == id.node ? "same as before" : "same as on \($0)" }
       return [head + label(id) + "retrying in \(delay.brief): \(reason ?? error.description)"]
@@ -52,6 +50,15 @@ package struct PlainText: Sendable {
     }
   }
 
+  /// Returns the line for what a running step does or waits for.
+  package func line(_ status: String, of id: StepID, at elapsed: Duration) -> String {
+    Self.head(elapsed) + label(id) + "… " + status
+  }
+
+  private static func head(_ elapsed: Duration) -> String {
+    "[" + String(repeating: " ", count: max(0, 6 - elapsed.brief.count)) + elapsed.brief + "] "
+  }
+
   private func label(_ id: StepID) -> String {
     let node = id.node?.description ?? id.hypervisor ?? "cluster"
     return node.padded(to: nodeWidth) + "  " + id.kind.rawValue.padded(to: 15) + " "
@@ -59,7 +66,6 @@ package struct PlainText: Sendable {
 
   private func outcomeLines(_ outcome: StepOutcome, of id: StepID) -> [String] {
     switch outcome {
-    case .changed(let detail) where id.kind == .adopt: ["done: " + detail.advised]
     case .changed(let detail): ["done: " + (detail.isEmpty ? "changed" : detail)]
     case .unchanged(let detail): ["ok" + (detail.isEmpty ? "" : ": " + detail)]
     case .failed(let error) where id.node == nil && !error.subject.isEmpty:
@@ -73,13 +79,10 @@ package struct PlainText: Sendable {
 
 /// Reduces the output of a run that is not verbose.
 ///
-/// It lets through at most one progress message per step per minute, and reports an error that
-/// several nodes share only for the first node.
+/// It leaves a step's progress to ``WaitReminder``, and reports an error that several nodes share
+/// only for the first node.
 package struct PlainFilter: Sendable {
-  private static let pause = Duration.seconds(60)
   private let spec: ClusterSpec
-  /// Maps each running step to the elapsed time at which a line was last printed for it.
-  private var shown: [StepID: Duration] = [:]
   /// Maps each distinct error of this run to the first node for which it was printed.
   private var firstNodeByError: [[String]: NodeName] = [:]
   /// These nodes' failures were not printed in full, because each repeats the failure of the step
@@ -96,12 +99,8 @@ package struct PlainFilter: Sendable {
     case .runStarted:
       firstNodeByError = [:]
       repeats = []
-    case .stepStarted(let id, _, _, _): shown[id] = event.elapsed
-    case .stepFinished(let id, _): shown[id] = nil
-    case .stepProgress(let id, _, _):
-      guard event.elapsed - (shown[id] ?? .zero) >= Self.pause else { return false }
-      shown[id] = event.elapsed
-    case .stepRetrying, .gateOpened, .interrupted, .runFinished: break
+    case .stepProgress: return false
+    case .stepStarted, .stepFinished, .stepRetrying, .gateOpened, .interrupted, .runFinished: break
     }
     return true
   }
@@ -156,19 +155,20 @@ extension ForgeError {
   /// Returns the lines with the error's advice, followed by the matching known fault if there is
   /// one.
   var adviceLines: [String] {
-    let (choices, rest) = next.isEmpty ? (note, "") : (next.text, note)
-    return choices.advised.alternatives(after: "→ ", note: rest.advised)
-      + (KnownFaults.of(self).map { ["known fault: dcosforge explain \($0.id)"] } ?? [])
+    next.possible.map(\.text).alternatives(after: "→ ", note: note)
+      + (KnownFaults.of(self).map {
+        ["known fault: \(AdvisedCommand.dcosforge(["explain", $0.id]))"]
+      } ?? [])
   }
 }
 
-extension String {
-  /// Splits advice at "; or " into one line per alternative, each aligned after `label`.
+extension [String] {
+  /// Returns one line for each alternative, aligned after `label`.
   ///
   /// Line breaks within an alternative are left unindented, because they introduce text that is
   /// meant to be pasted.
   func alternatives(after label: String, note: String = "") -> [String] {
-    let choices = split(separator: "; or ").enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
+    let choices = enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
     return (choices + (note.isEmpty ? [] : [note])).enumerated().map { index, line in
       (index == 0 ? label : String(repeating: " ", count: label.count)) + line
     }

@@ -52,9 +52,9 @@ package struct PlanText: Sendable {
       lines += losses + [""]
     }
     if let kept = plan.keptDisks.summary {
-      lines.append("\(kept); `dcosforge disks` lists them.".advised)
+      lines.append("\(kept); \(dcosforge: "disks") lists them.")
     }
-    lines += plan.warnings.map { "warning: \($0.advised)" }
+    lines += plan.warnings.map { "warning: \($0)" }
     if let survival = plan.placement?.survival(of: spec) {
       lines.append(survival)
     } else if spec.existingNodes.isEmpty, plan.steps.contains(where: { $0.id.kind == .pool }) {

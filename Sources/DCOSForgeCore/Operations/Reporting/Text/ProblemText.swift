@@ -20,7 +20,7 @@ package struct ProblemText: Sendable {
   package var lines: [String] {
     guard let problems else {
       return [
-        "\(spec.name): nothing to repair; the cluster does not exist (run `dcosforge up`)".advised
+        "\(spec.name): nothing to repair; the cluster does not exist (run \(dcosforge: "up"))"
       ]
     }
     guard !problems.isEmpty else {
@@ -42,8 +42,9 @@ package struct ProblemText: Sendable {
         seen.split(whereSeparator: \.isNewline).joined(separator: "; "),
       ])
       let others = same.filter { $0.advice != first.advice }.compactMap(\.node)
-      advice.append(first.advice + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)"))
+      let likewise = others.isEmpty ? "" : "likewise for \(others.nodeSet)"
+      advice += first.next.map(\.text).alternatives(after: "→ ", note: likewise)
     }
-    return table.lines + advice.flatMap { $0.advised.alternatives(after: "→ ") }
+    return table.lines + advice
   }
 }

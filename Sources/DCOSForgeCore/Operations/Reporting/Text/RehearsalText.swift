@@ -306,6 +306,7 @@ extension Fault {
     case .dnsmasqDies: "the network's dnsmasq dies"
     case .callRefused: "Mesos rejects an API call"
     case .schedulerDisconnected: "Marathon is disconnected from Mesos"
+    case .schedulerReplaced: "another Marathon has replaced the one that started the tasks"
     case .twoLeaders(let time): "two masters are leader for \(time.brief)"
     case .exhibitorDisagrees(let time): "Exhibitors disagree for \(time.brief)"
     case .leaderFlaps(let times, _): "ZooKeeper re-elects its leader \(times.of("time"))"

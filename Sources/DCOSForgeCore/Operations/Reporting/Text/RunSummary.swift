@@ -80,17 +80,28 @@ package struct RunSummary: Sendable {
       case .skipped(let because, _):
         return "skipped at \(record.step.id.kind.rawValue) because of \(because)"
       case .stopped: return "stopped before \(record.step.id.kind.rawValue)"
-      case .changed(let text) where record.step.id.kind == .adopt: return text.advised
+      case .changed(let text) where record.step.id.kind == .adopt: return text
       case .changed, .unchanged, .failed: continue
       }
     }
     let state: String
     switch verdict?.outcome {
     case .changed, .unchanged: state = "healthy"
-    default: state = "done"
+    default: state = hasOpenGate ? "not confirmed healthy" : "done"
     }
     let changes = own.count { if case .changed = $0.outcome { true } else { false } }
     return changes == 0 ? "\(state), unchanged" : "\(state), \(changes.of("change"))"
+  }
+
+  /// Whether the run has ended without passing a check that waits for the nodes.
+  private var hasOpenGate: Bool {
+    report.records.contains { record in
+      guard [.quorum, .health, .trial].contains(record.step.id.kind) else { return false }
+      return switch record.outcome {
+      case .changed, .unchanged: false
+      case .failed, .stopped, .skipped: true
+      }
+    }
   }
 
   /// Returns one line per distinct warning, because nodes that boot the same image produce the same
@@ -124,7 +135,7 @@ package struct RunSummary: Sendable {
     for same in rows.gathered(by: \.finding) {
       let (subject, finding) = same[0]
       let nodes = same.count > 1 ? same.compactMap { NodeName($0.on) }.nodeSet : subject
-      table.add([nodes, finding.check, finding.detail, finding.fix.advised])
+      table.add([nodes, finding.check, finding.detail, finding.fix])
     }
     return table.lines + errors.map(\.adviceLines).gathered(by: \.self).flatMap { $0[0] } + [""]
   }

@@ -33,7 +33,7 @@ package struct StatusText: Sendable {
       "\(spec.name) is being created: up is running (\(run))",
       "  \(vms.count { $0.machine == .domain(.running) }) of \(vms.count) VMs are running, "
         + "\(health.nodes.count(where: \.state.isGood).of("node")) healthy; \(ensemble)",
-      "  → follow it: dcosforge events --follow".advised,
+      "  → follow it: \(AdvisedCommand.dcosforge("events --follow"))",
     ]
   }
 
@@ -64,10 +64,11 @@ package struct StatusText: Sendable {
   var closingLines: [String] {
     let note =
       health.run.map { "note: \($0.command.printable) is running (\($0))" }
-      ?? (health.isNew ? "note: the installation is unfinished; `dcosforge up` resumes it" : nil)
+      ?? (health.isNew
+        ? "note: the installation is unfinished; \(dcosforge: "up") resumes it" : nil)
     let faults = health.isHealthy ? Set(health.risks.flatMap(\.codes).map(\.rawValue)) : []
-    return wipeLines + faults.sorted().map { "note: `dcosforge explain \($0)` has the fix".advised }
-      + [note?.advised, "\(spec.name) is \(health.summary)"].compactMap(\.self)
+    return wipeLines + faults.sorted().map { "note: \(dcosforge: ["explain", $0]) has the fix" }
+      + [note, "\(spec.name) is \(health.summary)"].compactMap(\.self)
   }
 
   /// Returns the verdict and the root cause on one line, for use in a shell prompt.
@@ -136,7 +137,7 @@ package struct StatusText: Sendable {
     let isAsWanted = nodes.keys.allSatisfy { $0.hasPrefix("\(wanted) ") }
     guard nodes.count > 1 || !isAsWanted else { return [] }
     let command = health.drift.isEmpty && spec.imported == nil ? "up" : "plan"
-    return ["DC/OS version or configuration mismatch; run `dcosforge \(command)`:".advised]
+    return ["DC/OS version or configuration mismatch; run \(dcosforge: [command]):"]
       + nodes.sorted { $0.key < $1.key }.map { release, nodes in
         "  \(release): \(nodes.map(\.node.description).joined(separator: ", "))"
       } + (isAsWanted ? [] : ["  \(wanted): in the cluster file"])
@@ -150,7 +151,7 @@ package struct StatusText: Sendable {
       lines.append("  agents that the cluster file lacks: \(health.unlistedAgents.brief)")
     }
     return lines.isEmpty
-      ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice.advised):"] + lines
+      ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice):"] + lines
   }
 
   /// Lists the unhealthy components: the root cause first, then other independent failures, then
@@ -167,9 +168,9 @@ package struct StatusText: Sendable {
         if let cause = part.waitsOn {
           waiting.append((cause, place))
         } else if health.firstCause == place {
-          cause = ["cause    \(place): \(part.words)"]
+          cause = ["cause    \(place): \(part.evidence)"]
         } else if part.state == .fail {
-          own.append(("fault    \(part.component.rawValue)", node.node, part.words))
+          own.append(("fault    \(part.component.rawValue)", node.node, part.evidence))
         } else {
           unsure.append(part)
         }
@@ -178,7 +179,7 @@ package struct StatusText: Sendable {
         let label =
           (same[0].state == .warn ? "warning  " : "unknown  ") + same[0].component.rawValue
         let more = same.count > 1 ? " (and \(same.count - 1) more checks)" : ""
-        return (label, node.node, same[0].words + more)
+        return (label, node.node, same[0].evidence + more)
       }
     }
     let ignored = health.ignoredFindings.map { "ignored  \($0)" }
@@ -221,12 +222,4 @@ package struct StatusText: Sendable {
   private static func short(_ lines: [String]) -> [String] {
     lines.count <= 20 ? lines : lines.prefix(20) + ["and \(lines.count - 20) more"]
   }
-}
-
-extension ComponentHealth {
-  /// Returns what the health check observed, formatted for display.
-  ///
-  /// Only a Mesos master's warnings are formatted as advice, because no other observation suggests
-  /// a command, and because those warnings never quote a node's output.
-  var words: String { component == .mesosMaster && state == .warn ? evidence.advised : evidence }
 }

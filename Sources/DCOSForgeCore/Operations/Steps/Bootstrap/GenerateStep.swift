@@ -47,7 +47,7 @@ struct GenerateStep: Step {
         next: [
           .external(
             .provideFile,
-            "recover it from this cluster with `dcosforge recover-installer`, or compare "
+            "recover it from this cluster with \(dcosforge: "recover-installer"), or compare "
               + "/opt/mesosphere/etc/expanded.config.json with that of the package dcos-config in "
               + "\(request.directory)/\(proof.request.root) on \(node.name); "
               + "nothing was installed or upgraded")
@@ -60,7 +60,8 @@ struct GenerateStep: Step {
         .refused, "installer version mismatch", on: "dcos.installer",
         observed: "the installer is for DC/OS \(other.target), dcos.version is \(version)",
         next: [
-          .edit("correct one of them and run `dcosforge up` again; no master or agent was changed")
+          .edit(
+            "correct one of them and run \(dcosforge: "up") again; no master or agent was changed")
         ],
         disposition: .final)
     }

@@ -16,7 +16,7 @@ struct VerifyServedStep: Step {
     guard !url.isEmpty else {
       throw ForgeError(
         .configuration, "there is no bootstrap node to install from", on: context.spec.name,
-        advice: "set imported.bootstrap_url, or add a node with the role bootstrap")
+        next: [.edit("set imported.bootstrap_url, or add a node with the role bootstrap")])
     }
     let result = try await context.run(
       .inspectServed(url: url), on: master, timeout: context.limits.preflight)

@@ -26,6 +26,7 @@ struct AgentTransition {
     case finish
     case send(OperatorCall)
     case wait(Blocker)
+    case fail(ForgeError)
   }
 
   /// Describes what draining, reactivating or removing an agent is waiting for, and what the
@@ -41,7 +42,7 @@ struct AgentTransition {
     static func unregistered(_ name: NodeName) -> Blocker {
       Blocker(
         status: "the agent has not re-registered with the Mesos leader",
-        advice: "check `journalctl -u 'dcos-mesos-slave*'` on \(name)")
+        advice: "check \(dcosforge: ["logs", name, "--component", "mesos-agent"])")
     }
 
     /// Describes the wait for an agent that is still draining.
@@ -53,20 +54,21 @@ struct AgentTransition {
       guard !disconnected.isEmpty else {
         return Blocker(
           status: "\(status); waiting for its tasks to stop and their schedulers to acknowledge",
-          advice: "check the schedulers (`dcosforge services`) or increase limits.join")
+          advice: "check the schedulers (\(dcosforge: "services")) or increase limits.join")
       }
       let names = disconnected.joined(separator: ", ")
       return Blocker(
         status: "\(status); disconnected schedulers cannot acknowledge stopped tasks: \(names)",
         advice:
-          "bring \(names) back (`dcosforge diagnose`); if `dcosforge services` lists one that is "
+          "bring \(names) back (\(dcosforge: "diagnose")); if \(dcosforge: "services") lists "
+          + "one that is "
           + "gone for good, remove it with `dcos service shutdown ID`")
     }
   }
 
   /// Once a drain has taken this long, the frameworks are listed to find disconnected schedulers.
   ///
-  /// They are listed only once, because the size of that list is O(nodes).
+  /// They are listed again only while one is disconnected, because that list is O(nodes).
   private static let slowDrainThreshold = Duration.seconds(20)
 
   /// Drives an agent to its target state by polling the masters in turn for the leader's agent
@@ -83,6 +85,7 @@ struct AgentTransition {
     var round = 0
     var lastCall = started
     var disconnected: [String]?
+    var lastListing = started
     var blocker = Blocker.noLeader("no Mesos master has responded")
     var hasResponse = false
     var isDeactivated = false
@@ -92,7 +95,7 @@ struct AgentTransition {
         .timeout, "\(failure) within \(context.limits.join.brief)", on: agent.description,
         observed: blocker.status + (isDeactivated ? "; it is deactivated and gets no tasks" : ""),
         next: [
-          .external(.fixNode, "\(blocker.advice), then run `dcosforge up`"),
+          .external(.fixNode, "\(blocker.advice), then run \(dcosforge: "up")"),
           .run("diagnose", to: "find the cause"),
         ],
         disposition: .final
@@ -106,11 +109,17 @@ struct AgentTransition {
         return .wait(.unregistered(agent))
       }
       guard listed?.drain == .draining else { return await decide(listed) }
-      if disconnected == nil, context.now.since(started) >= Self.slowDrainThreshold {
-        let inactive = try? await context.mesos.services(via: master).services.filter {
-          !$0.isActive
+      if disconnected != [], context.now.since(lastListing) >= Self.slowDrainThreshold,
+        let services = try? await context.mesos.services(via: master).services
+      {
+        lastListing = context.now
+        let inactive = services.filter { !$0.isActive }
+        disconnected = inactive.prefix(5).map(\.name.cleaned)
+        if let old = inactive.first(where: { $0.name == "marathon" }),
+          services.contains(where: { $0.isActive && $0.name == old.name })
+        {
+          return .fail(replacedMarathon(old.id))
         }
-        disconnected = inactive?.prefix(5).map { ReportText.plain($0.name) }
       }
       return .wait(.draining(disconnected: disconnected ?? []))
     }
@@ -131,6 +140,7 @@ struct AgentTransition {
         hasResponse = true
         switch await action(on: list, from: master) {
         case .finish: return .done(())
+        case .fail(let error): return .failed(error)
         case .wait(let awaited): blocker = awaited
         case .send(let call):
           defer { lastCall = context.now }
@@ -165,10 +175,24 @@ struct AgentTransition {
     }
   }
 
+  /// Returns the error for tasks that an agent has brought to new masters, whose Marathon has
+  /// another framework ID and never acknowledges them.
+  private func replacedMarathon(_ id: String) -> ForgeError {
+    ForgeError(
+      .timeout, "stopped waiting: the drain needs a Marathon that was replaced", on: "\(agent)",
+      observed: "Mesos lists a disconnected marathon beside the active one; the agent is DRAINING",
+      next: [
+        .external(
+          .fixNode, "stop that framework's tasks on all agents, then run \(dcosforge: "up")",
+          command: .local(["dcos", "service", "shutdown", id]))
+      ], disposition: .final
+    ).addingAdvice(alternative)
+  }
+
   private func rejected(_ error: ForgeError) -> ForgeError {
     ForgeError(
       .refused, "\(failure): \(error.summary)", on: agent.description, observed: error.observed,
-      next: [.external(.fixNode, "fix the cause, then run `dcosforge up`")], disposition: .final
+      next: [.external(.fixNode, "fix the cause, then run \(dcosforge: "up")")], disposition: .final
     ).addingAdvice(alternative)
   }
 }

@@ -70,7 +70,7 @@ struct AttributesStep: Step {
         .step, "the Mesos agent has started with other attributes", on: agent.name.description,
         observed: running.text.shortened(to: 300),
         next: [.external(.fixNode, "remove what overrides MESOS_ATTRIBUTES in its unit")],
-        advice: Self.advice, disposition: .final)
+        note: Self.advice, disposition: .final)
     }
     _ = try await JoinStep(agent: agent).run(context.limited(to: context.limits.join))
     guard let restart else { return [] }

@@ -56,13 +56,13 @@ struct DrainStep: Step {
   /// `decide` receives nil if Mesos has already forgotten the agent. `options` are the `wipe`
   /// options that an error suggests for skipping the drain.
   func runTransition(
-    _ address: IPv4Address, _ context: StepContext, skippedBy options: String = "--force",
+    _ address: IPv4Address, _ context: StepContext, skippedBy options: ArgumentList = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
     let options = context.blueprint.request.undoing.contains(agent) ? "--undo --force" : options
     let alternative =
       context.spec.node(agent) != nil
-      ? "`dcosforge wipe \(agent) \(options)` skips the drain"
+      ? "\(dcosforge: ["wipe", agent, options]) skips the drain"
       : "Mesos drops an agent within minutes once its VM is powered off"
     let transition = AgentTransition(
       agent: agent, address: address, failure: "drain did not complete", alternative: alternative,

@@ -155,7 +155,8 @@ struct LostVolumes {
         )
         : ("app", "`dcos marathon task list` still shows \(instance.id)", "")
       return "\(kind) \(instance.owner) waits for its persistent volume on \(node); if "
-        + "\(condition), start it with an empty one: run `\(instance.releaseCommand)`\(place)"
+        + "\(condition), start it with an empty one: run "
+        + "\(command: instance.releaseCommand)\(place)"
         + (instance.isPod ? " (before Marathon 1.6.544, create the pod again instead)" : "")
     }
   }

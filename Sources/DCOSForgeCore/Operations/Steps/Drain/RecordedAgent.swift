@@ -116,7 +116,7 @@ struct RecordedAgent {
     ForgeError(
       .timeout, "could not be marked gone", on: metadata.node.description, observed: observed,
       next: [.run("diagnose", to: "repair the masters")],
-      advice: "then run `dcosforge up`; a wipe with --force skips this",
+      note: "then run \(dcosforge: "up"); a wipe with --force skips this",
       disposition: .final)
   }
 }

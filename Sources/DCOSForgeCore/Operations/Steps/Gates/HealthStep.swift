@@ -123,7 +123,7 @@ struct HealthStep: Step {
       on: health?.firstCause?.node.description ?? context.spec.name,
       observed: health?.summary ?? "",
       next: [.run("diagnose", to: "find the cause")],
-      advice: "`dcosforge status` shows every component" + (health?.ignoreAdvice() ?? ""),
+      note: "\(dcosforge: "status") shows every component" + (health?.ignoreAdvice() ?? ""),
       disposition: .final, code: health?.faultCode)
   }
 }

@@ -62,7 +62,8 @@ struct JoinStep: Step {
       .timeout, "did not register with Mesos within \(context.limits.join.brief)",
       on: agent.name.description, observed: observed,
       next: [.run("diagnose", to: "find the cause")],
-      advice: "check `dcosforge logs \(agent.name) --component mesos-agent`", disposition: .final,
+      note: "check \(dcosforge: ["logs", agent.name, "--component", "mesos-agent"])",
+      disposition: .final,
       code: .agentNotRegistered)
   }
 

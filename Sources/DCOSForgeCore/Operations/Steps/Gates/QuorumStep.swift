@@ -74,7 +74,7 @@ extension StepContext {
       on: reasons.compactMap(\.master?.description).first ?? spec.name,
       observed: reasons.map(\.description).joined(separator: "\n"),
       next: [.run("diagnose", to: "find the cause")],
-      advice: "no agent was changed; check that ports 2181, 2888 and 3888 are open between the "
+      note: "no agent was changed; check that ports 2181, 2888 and 3888 are open between the "
         + "masters, and `journalctl -u dcos-exhibitor` on the first master listed",
       disposition: .final, code: reasons.lazy.compactMap(\.code).first)
   }

@@ -1,4 +1,5 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
@@ -27,7 +28,8 @@ extension StepContext {
     guard master.role == .master, masters.count > 1 else { return }
     try await waitForMasters(
       failure: "not safe to \(action): the other masters would not keep the quorum",
-      on: master.name.description, advice: "repair them first"
+      on: master.name.description, note: "repair them first",
+      awaiting: masters.filter { $0.name != master.name }
     ) { health in
       QuorumGuard(masters, health: health).refusal(restarting: master.name, of: spec)?.observed
     }
@@ -47,29 +49,34 @@ extension StepContext {
     if let passed = agentGuard.withLock(\.passed), passed > began { return }
     try await context.waitForMasters(
       failure: "not safe to \(action): the masters have no quorum", on: agent.name.description,
-      advice: "repair them first"
+      note: "repair them first", awaiting: spec.nodes(.master)
     ) { $0.agentBlocker(of: spec) }
     agentGuard.withLock { $0.passed = now }
   }
 
   /// Polls the masters' health until `blocker` returns nil, and times out after `limits.quorum`.
+  ///
+  /// The wait ends early for a lasting fault on one of the `awaiting` masters whose `components`
+  /// are unhealthy. A master that is about to be repaired or restarted is not among them.
   func waitForMasters(
-    failure: String, on subject: String, advice: String, blocker: (ClusterHealth) async -> String?
+    failure: String, on subject: String, note: String, awaiting: @autoclosure () -> [NodeSpec],
+    in components: [HealthComponent] = HealthComponent.quorum,
+    blocker: (ClusterHealth) async -> String?
   ) async throws(ForgeError) {
     let reader = healthReader(for: spec.nodes(.master))
     func timeout(_ status: String = "", _ more: String = "") -> ForgeError {
       ForgeError(
         .timeout, failure, on: subject, observed: status, next: [.run("diagnose")],
-        advice: advice + more, disposition: .final
+        note: note + more, disposition: .final
       )
     }
     var watch = faultWatch
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
-      // Watch for failures only on the nodes that are named in `status`, the reason for waiting.
-      // The master that is about to be repaired or restarted is allowed to be unhealthy.
-      let failing = health.causes.filter { status.contains("\($0.node): ") }
+      let unhealthy = awaiting().filter { health.problem(on: $0, in: components) != nil }.map(
+        \.name)
+      let failing = health.causes.filter { unhealthy.contains($0.node) }
       return await watch.pending(
         status, timeout(status, health.ignoreAdvice()), failing: failing, in: health)
     }

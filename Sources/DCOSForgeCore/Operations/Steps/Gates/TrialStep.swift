@@ -35,7 +35,7 @@ struct TrialStep: Step {
         .step, "the trial task failed on \(failed.count.of("agent"))",
         on: failed.count == 1 ? first.node.description : context.spec.name,
         observed: Self.lines(failed).joined(separator: "\n"), next: first.next,
-        advice: "`dcosforge diagnose --trial` repeats the trial", code: .tasksFailToStart)
+        note: "\(dcosforge: "diagnose --trial") repeats the trial", code: .tasksFailToStart)
     }
     let untested = results.filter { $0.outcome == .notTested }
     var warnings = Self.lines(untested).map { "trial task not tested on \($0)" }

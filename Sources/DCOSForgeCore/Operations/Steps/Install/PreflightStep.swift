@@ -20,7 +20,8 @@ struct PreflightStep: Step {
         observed: failures.map(\.line).joined(separator: "\n"),
         next: [
           .external(
-            .fixNode, "fix these and run `dcosforge up` again; nothing was installed on this node")
+            .fixNode,
+            "fix these and run \(dcosforge: "up") again; nothing was installed on this node")
         ],
         code: failures.lazy.compactMap(\.code).first)
       error.findings = failures.map { .init(check: $0.check, detail: $0.detail, fix: $0.fix) }

@@ -59,10 +59,11 @@ struct BootWatch {
         .fix(
           FaultCode.bootFailed.rawValue,
           vm.metadata.hasCompletedFirstBoot
-            ? "repair it from `dcosforge console \(node.name)`; if root's password is locked, "
+            ? "repair it from \(dcosforge: ["console", node.name]); if root's password is locked, "
               + "as in cloud images, add rd.break to the kernel's line in GRUB's menu"
             : "check that `image` in the cluster file is an intact cloud image that boots "
-              + "from BIOS; after `dcosforge stop \(node.name) --force`, `dcosforge up` creates "
+              + "from BIOS; after \(dcosforge: ["stop", node.name, "--force"]), "
+              + "\(dcosforge: "up") creates "
               + "the VM again")
       ],
       disposition: .final, code: .bootFailed)

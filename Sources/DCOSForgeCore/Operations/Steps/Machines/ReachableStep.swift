@@ -169,10 +169,14 @@ struct ReachableStep: Step {
       return ForgeError(
         .timeout, "cannot log in to the existing machine", on: node.name.description,
         observed: cause,
-        advice: node.existing?.login != nil || last.code == .sshThrottled
-          ? last.advice
-          : "check that it is running; `dcosforge adopt --identity FILE` authorizes the "
-            + "cluster's SSH key", disposition: .final, code: last.code)
+        next: [
+          .external(
+            .fixNode,
+            node.existing?.login != nil || last.code == .sshThrottled
+              ? last.advice
+              : "check that it is running; \(dcosforge: "adopt --identity FILE") authorizes the "
+                + "cluster's SSH key")
+        ], disposition: .final, code: last.code)
     }
     let hypervisors = context.forge.hypervisors
     let domains = try? await hypervisors.domains()
@@ -184,7 +188,7 @@ struct ReachableStep: Step {
       on: node.name.description,
       observed: cause + (console.isEmpty ? "" : "\nlast console output:\n" + console),
       next: isNodeSilent ? [.run("diagnose", to: "find the cause")] : [],
-      advice: last.code == .loginSlow || last.code == .sshThrottled
+      note: last.code == .loginSlow || last.code == .sshThrottled
         ? last.advice : "limits.boot in the cluster file sets this timeout", disposition: .final,
       code: last.code ?? .nodeSilent)
   }

@@ -28,7 +28,7 @@ struct RecordMigrationStep: Step {
       copy.metadata.pending = [.superseded]
       try await context.machines.storeMetadata(of: copy)
     }
-    let hint = warnings.isEmpty ? "; `dcosforge disks` lists its old disks" : ""
+    let hint = warnings.isEmpty ? "; \(dcosforge: "disks") lists its old disks" : ""
     return .changed("on \(vm.record.hypervisor)" + hint, warnings: warnings)
   }
 }

@@ -16,7 +16,7 @@ struct RejoinStep: Step {
     if node.role == .master {
       try await context.waitForMasters(
         failure: "did not recover after its restart", on: node.name.description,
-        advice: advice
+        note: advice, awaiting: [node], in: Self.services
       ) { $0.problem(on: node, in: Self.services) }
     } else {
       do throws(ForgeError) {

@@ -34,7 +34,7 @@ struct SnapshotStep: Step {
           error.disposition == .retry ? .resumeRestore(of: label) : .abandonRestore(of: label))
       }
       if action == .delete, error.observed.contains("Invalid job ID") {
-        error.advice = "this libvirt deletes a snapshot of dcosforge 0.1.0 only from stopped VMs"
+        error.note = "this libvirt deletes a snapshot of dcosforge 0.1.0 only from stopped VMs"
         error.next = [.run("stop", to: "stop the cluster first")]
       }
       throw error

@@ -79,8 +79,9 @@ struct StopStep: Step {
   private var timeout: ForgeError {
     ForgeError(
       .timeout, "did not power off within \(LimitSpec.powerOff.brief)", on: node.name.description,
-      next: [.run("stop \(node.name) --force", to: "power it off")],
-      advice: "`dcosforge console \(node.name)` shows what blocks the shutdown", disposition: .final
+      next: [.run(["stop", node.name, "--force"], to: "power it off")],
+      note: "\(dcosforge: ["console", node.name]) shows what blocks the shutdown",
+      disposition: .final
     )
   }
 }

@@ -31,8 +31,10 @@ struct TimeStep: Step {
     ForgeError(
       .timeout, "clock not synchronized after \(timeout.brief)", on: node.name.description,
       observed: "\(clock.source), error \(clock.errorMilliseconds.map { "\($0) ms" } ?? "unknown")",
-      advice: "check `dcosforge exec --node \(node.name) -- chronyc sources`; "
-        + "time.servers in the cluster file sets the NTP servers",
+      next: [
+        .run(.exec("chronyc sources", on: node.name), to: "check its time sources"),
+        .edit("set other NTP servers in time.servers"),
+      ],
       disposition: .final, code: .clockUnsynchronised)
   }
 }

@@ -23,7 +23,7 @@ struct RecoverAgentStep: Step {
         on: agent.name.description,
         observed: missing.joined(separator: ", ").shortened(to: 600).escaped,
         next: [
-          .run("logs \(agent.name) --component mesos-agent", to: "find the cause"),
+          .run(["logs", agent.name, "--component", "mesos-agent"], to: "find the cause"),
           .run("up", to: "if their frameworks have released them, finish the reimage"),
         ], disposition: .final)
     }

@@ -24,7 +24,8 @@ extension StepContext {
     let result = try await run(.repairZooKeeper(repair), on: master, timeout: limits.quorum)
     let report = try MaintenanceReport(result, of: "repairing ZooKeeper", on: master.name)
     try await waitForMasters(
-      failure: "ZooKeeper did not start", on: master.name.description, advice: report.detail
+      failure: "ZooKeeper did not start", on: master.name.description, note: report.detail,
+      awaiting: []
     ) { health in
       health.nodes.contains { $0.node == master.name && $0.runsZooKeeper }
         ? nil : "ZooKeeper is starting"

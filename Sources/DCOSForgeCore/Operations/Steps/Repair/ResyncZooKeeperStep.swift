@@ -27,7 +27,8 @@ struct ResyncZooKeeperStep: Step {
     do throws(ForgeError) {
       try await context.waitForMasters(
         failure: "not safe to resync: the other masters have no quorum",
-        on: master.name.description, advice: "repair them first"
+        on: master.name.description, note: "repair them first",
+        awaiting: context.spec.nodes(.master).filter { $0.name != master.name }
       ) { health in
         let own = health.nodes.first { $0.node == master.name }
         hasRecovered = own?.runsZooKeeper == true

@@ -38,13 +38,13 @@ struct SaveSurvivorStep: Step {
         failures.append(error.description)
       }
     }
-    let names = survivors.map(\.name.description).joined(separator: " ")
+    let names = survivors.map(\.name)
     throw ForgeError(
       .refused, "no surviving master has intact data", on: context.spec.name,
       observed: failures.joined(separator: "\n"),
       next: [
         .run(
-          "wipe \(names) --force", to: "start with empty masters, for a restore",
+          ["wipe", names, "--force"], to: "start with empty masters, for a restore",
           erasing: "the last copy of the masters' data")
       ], disposition: .final)
   }

@@ -29,7 +29,7 @@ struct NodeUpgrade: Sendable {
       throw ForgeError(
         .step, "version mismatch after the upgrade", on: node.name.description,
         observed: "the node runs DC/OS \(report.release), dcos.version is \(version)",
-        next: [.edit("make dcos.installer match dcos.version, then run `dcosforge up` again")],
+        next: [.edit("make dcos.installer match dcos.version, then run \(dcosforge: "up") again")],
         disposition: .final)
     }
     return report

@@ -37,7 +37,7 @@ struct UpgradeAgentStep: Step {
     } catch {
       guard await mayBeDeactivated(context) else { throw error }
       let notice =
-        "\(agent.name) stays deactivated and gets no tasks until `dcosforge up` completes its "
+        "\(agent.name) stays deactivated and gets no tasks until \(dcosforge: "up") completes its "
         + "upgrade"
       // The notice is also reported as progress, because the error of an interrupted step is not
       // shown.
@@ -49,7 +49,8 @@ struct UpgradeAgentStep: Step {
   private func waitForHealthyMasters(_ context: StepContext) async throws(ForgeError) {
     try await context.waitForMasters(
       failure: "masters are unhealthy after their upgrade", on: context.spec.name,
-      advice: "no agent was changed; run `dcosforge diagnose`, then `dcosforge up` again"
+      note: "no agent was changed; then run \(dcosforge: "up") again",
+      awaiting: context.spec.nodes(.master), in: HealthComponent.allCases
     ) { $0.isHealthy ? nil : $0.summary }
   }
 
@@ -76,7 +77,7 @@ struct UpgradeAgentStep: Step {
       throw ForgeError(
         .step, "cannot list its running tasks", on: agent.name.description,
         observed: "no response from the Mesos agent",
-        next: [.repair], advice: "then run `dcosforge up` again",
+        next: [.repair], note: "then run \(dcosforge: "up") again",
         disposition: .retry)
     }
     return before
@@ -112,8 +113,8 @@ struct UpgradeAgentStep: Step {
     ForgeError(
       .step, "did not recover its state after the upgrade", on: agent.name.description,
       observed: observed,
-      next: [.run("up", to: "check `dcosforge services`, then resume")],
-      advice: "no further agent was changed", disposition: .final, code: .tasksLost)
+      next: [.run("up", to: "check \(dcosforge: "services"), then resume")],
+      note: "no further agent was changed", disposition: .final, code: .tasksLost)
   }
 
   /// Returns true if the Mesos leader lists the agent as deactivated.

@@ -82,7 +82,7 @@ struct UpgradeGateStep: Step {
   {
     ForgeError(
       .refused, "\(state); upgrade not started", on: subject, observed: observed,
-      next: [.external(.fixNode, "fix it first (`dcosforge diagnose`)"), .revert()],
-      advice: "nothing was changed" + note, disposition: .final)
+      next: [.external(.fixNode, "fix it first (\(dcosforge: "diagnose"))"), .revert()],
+      note: "nothing was changed" + note, disposition: .final)
   }
 }

@@ -54,7 +54,8 @@ struct UpgradeMastersStep: Step {
     var next = remaining[0]
     try await context.waitForMasters(
       failure: "not safe to upgrade the next master", on: context.spec.name,
-      advice: "fix it (`dcosforge diagnose`) or stop the deployment, then run `dcosforge up` again"
+      note: "fix it or stop the deployment, then run \(dcosforge: "up") again",
+      awaiting: context.spec.nodes(.master).filter { $0.name != next.name }, in: required
     ) { health in
       next = await choose(among: remaining, health, context)
       return await blocker(of: next, health, context)
@@ -115,7 +116,7 @@ struct UpgradeMastersStep: Step {
     throw ForgeError(
       .refused, "can no longer roll back to DC/OS \(version)", on: context.spec.name,
       observed: "a master may have been leader with \(newer), whose data \(version) cannot read",
-      next: [.revert("set dcos.version back to \(newer) and run `dcosforge up`")],
+      next: [.revert("set dcos.version back to \(newer) and run \(dcosforge: "up")")],
       disposition: .final)
   }
 
@@ -123,7 +124,8 @@ struct UpgradeMastersStep: Step {
   {
     try await context.waitForMasters(
       failure: "did not recover after its upgrade", on: master.name.description,
-      advice: "no further master was changed; run `dcosforge diagnose`, then `dcosforge up` again"
+      note: "no further master was changed; then run \(dcosforge: "up") again",
+      awaiting: [master], in: required
     ) { $0.problem(on: master, in: required) }
   }
 }

@@ -32,7 +32,7 @@ package struct Attach: Sendable {
     guard node.existing == nil else {
       throw ForgeError(
         .configuration, "is an existing machine and has no console on the cluster's hypervisors",
-        on: name, next: [.run("ssh \(name)")])
+        on: name, next: [.run(["ssh", name])])
     }
     let answers = await hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)

@@ -32,7 +32,11 @@ extension ClusterSpec {
     if erasing {
       throw ForgeError(
         .configuration, "a node to erase must be given by name or address", on: word,
-        advice: "according to Mesos, use " + found.map(\.name.description).joined(separator: ","))
+        next: [
+          .external(
+            .changeArguments,
+            "according to Mesos, use " + found.map(\.name.description).joined(separator: ","))
+        ])
     }
     return found
   }

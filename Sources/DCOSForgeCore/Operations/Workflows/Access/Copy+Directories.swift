@@ -92,7 +92,7 @@ extension Copy {
     guard unsafe lstat(target, &status) != 0 else {
       throw ForgeError(
         .configuration, "already exists", on: target,
-        advice: "remove it, or choose another destination")
+        next: [.external(.changeArguments, "remove it, or choose another destination")])
     }
     let archive = try Spool()
     let limit = limit ?? (DirectoryInfo(path: Spool.directory).room?.bytes ?? .max) / 2
@@ -109,7 +109,7 @@ extension Copy {
         throw ForgeError(
           .configuration, "not enough local free space for the directory", on: path,
           observed: "more than \(ByteCount(bytes: limit).rounded)",
-          advice: "set TMPDIR to a directory with more free space")
+          next: [.external(.changeArguments, "set TMPDIR to a directory with more free space")])
       }
       progress(node.name, count, 0)
     }
@@ -141,7 +141,7 @@ extension Copy {
     throw ForgeError(
       .step, "\(path) cannot be copied", on: node.name.description,
       observed: errorOutput.isEmpty ? "\(status)" : errorOutput,
-      advice: NodeReport.sudoAdvice(errorOutput))
+      next: [.external(.fixNode, NodeReport.sudoAdvice(errorOutput))])
   }
 
   // MARK: this machine
@@ -181,7 +181,9 @@ extension Copy {
         guard isHarmless else {
           throw ForgeError(
             .configuration, "is a device, pipe or socket and cannot be copied", on: path,
-            advice: "copy the other files and subdirectories separately")
+            next: [
+              .external(.changeArguments, "copy the other files and subdirectories separately")
+            ])
         }
       }
       guard unsafe rename(directory, target) == 0 else { throw Errno(rawValue: errno) }
@@ -211,7 +213,7 @@ extension Copy {
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
         .configuration, "tar is not installed (needed to copy directories)",
-        advice: "apt-get install tar")
+        next: [.install(.tar)])
     } catch {
       throw ForgeError(.configuration, "tar cannot be run", on: subject, observed: "\(error)")
     }

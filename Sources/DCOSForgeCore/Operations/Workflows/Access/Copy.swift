@@ -215,6 +215,6 @@ package struct Copy: Sendable {
   private static func directory(_ path: String, on node: String) -> ForgeError {
     ForgeError(
       .configuration, "is a directory", on: node.isEmpty ? path : "\(node):\(path)",
-      advice: "copy it with -r")
+      next: [.external(.changeArguments, "copy it with -r")])
   }
 }

@@ -94,6 +94,10 @@ package struct ExportDirectory: Sendable {
   private static func failure(_ path: String, _ observed: String) -> ForgeError {
     ForgeError(
       .configuration, "cannot write the export", on: path, observed: observed,
-      advice: "check that the parent directory exists and is writable, or choose another directory")
+      next: [
+        .external(
+          .changeArguments,
+          "check that the parent directory exists and is writable, or choose another directory")
+      ])
   }
 }

@@ -185,7 +185,7 @@ package struct AdoptImported: Sendable {
         node, Self.drifted,
         missing.map(\.description).joined(separator: "\n"),
         .edit(
-          "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
+          "to keep it, \(spec.driftAdvice); \(dcosforge: "plan") shows the way to "
             + "undo it"))
     }
     // Also rewrite the DC/OS configuration recorded on the node if it contains JSON. dcosforge up

@@ -91,7 +91,7 @@ package struct Import: Sendable {
         observed: masters.isEmpty
           ? "the configuration has no master_list, and master.mesos does not resolve"
           : members.warnings.joined(separator: "\n"),
-        advice: "try another node", disposition: .final)
+        next: [.external(.changeArguments, "try another node")], disposition: .final)
     }
     return try await cluster(of: members, start: start)
   }

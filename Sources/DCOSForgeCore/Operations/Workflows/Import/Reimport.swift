@@ -54,7 +54,7 @@ package struct Reimport: Sendable {
         .filter { !taken.contains($0) }
     }
     warnings = edits.filter { !own.has($0.old, for: $0.name) }.map {
-      "\($0.name) has also changed in the cluster; repeat your edit after `dcosforge adopt`"
+      "\($0.name) has also changed in the cluster; repeat your edit after \(dcosforge: "adopt")"
     }
     let differences = own.changes(to: drift.inputs)
     changes = differences.filter { taken.contains($0.name) }.map(\.description)

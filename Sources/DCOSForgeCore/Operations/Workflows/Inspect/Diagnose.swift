@@ -34,13 +34,15 @@ package struct Diagnosis: Sendable {
   /// Returns the remedies to suggest to the operator.
   ///
   /// The list is empty only if the cluster is healthy.
-  package var next: [Remedy] {
+  package var next: [Remedy] { remedies.possible }
+
+  private var remedies: [Remedy] {
     guard !health.isHealthy else { return [] }
     if let obstacle = health.obstacle { return obstacle.next }
     if let fault {
       let wipe = health.unfinishedWipes.first { $0.subject == health.firstCause?.node.description }
-      let actions = fault.next.map(\.action)
-      return fault.next + (wipe?.next.filter { !actions.contains($0.action) } ?? [])
+      let commands = fault.next.compactMap(\.command)
+      return fault.next + (wipe?.next.filter { $0.command.map(commands.contains) != true } ?? [])
     }
     if let wait { return [wait] }
     if let cause = health.firstCause { return [.external(.fixNode, "fix \(cause)")] }
@@ -49,7 +51,7 @@ package struct Diagnosis: Sendable {
     }
     if let fault = slow.flatMap(KnownFaults.of) { return fault.next }
     return health.nodes.contains { $0[.machine]?.state == .unknown }
-      ? [.external(.startHypervisor, "make the hypervisor reachable; see `dcosforge doctor`")]
+      ? [.external(.startHypervisor, "make the hypervisor reachable; see \(dcosforge: "doctor")")]
       : [.external(.fixNode, "fix what keeps the unknown checks from running")]
   }
 }
@@ -157,13 +159,8 @@ package struct Diagnose: Sendable {
     if spec.hypervisors.count > 1, let domains = try? await reader.context.hypervisors.domains() {
       name = identity.domain(of: node.name, among: domains)?.record.hypervisor ?? name
     }
-    let uri = (spec.hypervisors.first { $0.name == name } ?? spec.hypervisors.first)?.uri ?? "URI"
-    var fault = fault.addressed(
-      to: node, domain: identity.domainName(node.name),
-      uri: (try? ShellCommand.quoted(redaction.text(uri))) ?? "URI")
-    fault.fix = fault.fix.advised
-    fault.command = fault.command.advised
-    return fault
+    return fault.addressed(
+      to: node, domain: identity.domainName(node.name), uri: redaction.text(spec.uri(of: name)))
   }
 
   /// Adds to `diagnosis` the known fault that matches `cause`, and the log lines that show it.
@@ -194,11 +191,10 @@ package struct Diagnose: Sendable {
     guard let check = diagnosis.health[cause],
       let state = diagnosis.health.nodes.first(where: { $0.node == node.name })
     else { return false }
-    if let mount = check.mount.flatMap({ try? ShellCommand.quoted($0) }) {
+    if let mount = check.mount {
       let measure = diagnosis.fault?.code == .inodesGone ? "--inodes" : "-h"
-      let path = mount.wholeMatch(of: #/'([\w/.-]+)'/#).map { String($0.1) } ?? mount
-      diagnosis.fault?.command =
-        "dcosforge exec --node \(node.name) -- du -x \(measure) --max-depth=2 \(path)"
+      diagnosis.fault?.command = .exec(
+        ["du", "-x", measure, "--max-depth=2", mount], on: node.name)
     }
     // A ZooKeeper server that is serving has recovered, whatever it logged earlier.
     if check.isStarting, state.zooKeeper != nil { return false }

@@ -43,7 +43,7 @@ extension Doctor {
     }
     if let space = observed.keptDisks.summary {
       checks.append(
-        DoctorCheck("kept-disks", on: spec.name, .ok, "\(space); `dcosforge disks` lists them"))
+        DoctorCheck("kept-disks", on: spec.name, .ok, "\(space); \(dcosforge: "disks") lists them"))
     }
     if !wanted.keys.hosts.isEmpty, let error = planner.ownership.obstacle {
       return checks + [DoctorCheck("machines", on: spec.name, error)]
@@ -64,17 +64,13 @@ extension Doctor {
   }
 
   private func unreachableCheck(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
-    let commands = [
-      "libvirt-denied": ["\(sudo)usermod -aG libvirt \"$USER\"  # then log in again"],
-      "libvirt-down": [
-        "\(sudo)systemctl enable --now libvirtd.socket || \(sudo)"
-          + "systemctl enable --now virtqemud.socket virtnetworkd.socket virtstoraged.socket"
-      ],
-    ]
-    let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
-    var check = DoctorCheck(
-      "libvirt", on: hypervisor.uri, error, commands: fault.flatMap { commands[$0] } ?? [])
-    if error.code == nil, let known = KnownFaults.of(error) { check.fix = known.fix }
+    var check = DoctorCheck("libvirt", on: hypervisor.uri, error)
+    // libvirt's own message says more than that it is out of reach.
+    if let known = KnownFaults.of(error), error.code == nil || known.code != error.code {
+      check.remedies = known.addressed(toHypervisor: hypervisor.uri).next
+      check.note = ""
+      check.command = check.remedies.first?.command
+    }
     return check
   }
 
@@ -124,7 +120,7 @@ extension Doctor {
     } catch {
       return [bridge(name, on: hypervisor, unread: error)]
     }
-    return [Self.bridge(name, on: hypervisor.uri, answer, sudo: sudo)]
+    return [Self.bridge(name, on: hypervisor.uri, answer)]
   }
 
   private func bridge(_ name: String, on host: HypervisorSpec, unread error: ForgeError)
@@ -134,7 +130,7 @@ extension Doctor {
       return Self.bridge(name, on: host.uri, nil)
     }
     let check = DoctorCheck("bridge", on: name, error, .unknown)
-    guard error.next.isEmpty else { return check }
+    guard !error.needs(.startHypervisor) else { return check }
     return check.fixed(
       by: "for this check, install libvirt-daemon-driver-interface and restart libvirtd, or start "
         + "virtinterfaced.socket")
@@ -143,7 +139,7 @@ extension Doctor {
   /// The bridge needs at least this MTU, because VMs start with Ethernet's default.
   private static let usualMTU = 1500
 
-  static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?, sudo: String = "")
+  static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?)
     -> DoctorCheck
   {
     guard let found else {
@@ -158,10 +154,11 @@ extension Doctor {
       return DoctorCheck("bridge", on: name, .unknown, "exists; libvirt does not report its MTU")
     }
     guard mtu < usualMTU else { return DoctorCheck("bridge", on: name, .ok, "MTU \(mtu)") }
-    let link = (try? ShellCommand.quoted(name)).map { "\(sudo)ip link set \($0) mtu \(usualMTU)" }
+    let link = AdvisedCommand.onHypervisor(
+      ["ip", "link", "set", "dev", name, "mtu", "\(usualMTU)"], uri: uri)
     return DoctorCheck(
       "bridge", on: name, .fail, "MTU \(mtu): too small for full-size packets (\(usualMTU) bytes)"
-    ).fixed(by: "raise the MTU of the bridge and its ports on \(uri)", [link].compactMap(\.self))
+    ).fixed(by: "raise the MTU of the bridge and its ports on \(uri)", link)
   }
 
   // MARK: other runs and clusters

@@ -10,12 +10,12 @@ extension Doctor {
     guard hypervisor.isLocal else { return [] }
     func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }
     func finding(_ id: String, _ state: HealthState = .fail, _ seen: String? = nil) -> DoctorCheck {
-      let fault = KnownFaults.named(id)
+      let fault = KnownFaults.named(id)?.addressed(toHypervisor: hypervisor.uri)
       // A custom socket may lead to another host or out of a container, so the finding is only a
       // warning.
       let state = hypervisor.uri.contains("socket=") ? .warn : state
       var check = DoctorCheck("libvirt", on: hypervisor.uri, state, seen ?? fault?.title ?? id)
-      check.fix = fault?.fix ?? ""
+      check.remedies = fault?.next ?? []
       check.knownFault = id
       return check
     }
@@ -29,6 +29,9 @@ extension Doctor {
     if spec.network.mode == .nat, lacksNATRule(found) {
       let seen = "the firewall has no NAT rule for \(spec.network.cidr): no VM reaches the outside"
       checks.append(finding("forwarding-off", .warn, seen))
+    }
+    if let (state, seen) = droppedForwarding(found) {
+      checks.append(finding("forwarding-dropped", state, seen))
     }
     guard spec.network.mode != .bridge, !active.contains(spec.network.name) else { return checks }
     if hypervisor.isSession { checks.append(finding("bridge-not-permitted")) }
@@ -49,10 +52,38 @@ extension Doctor {
 
   private func lacksNATRule(_ found: ObservedHypervisor) -> Bool {
     let network = found.networks.first { $0.uuid == ClusterIdentity(spec).networkUUID }
-    guard network?.localBridge != nil, let rules = workstation.natRules else { return false }
-    return !rules.split(separator: "\n").contains {
-      $0.contains("\(spec.network.cidr)") && $0.lowercased().contains("masquerade")
+    guard network?.localBridge != nil, let firewall = workstation.firewall else { return false }
+    return !firewall.masquerades(spec.network.cidr)
+  }
+
+  /// Returns how sure it is that another firewall drops what libvirt's nftables backend forwards.
+  ///
+  /// That backend, new in libvirt 10.4, has a table of its own, and cannot override the policy
+  /// that Docker or ufw sets.
+  private func droppedForwarding(_ found: ObservedHypervisor) -> (HealthState, String)? {
+    let defects = workstation.hostDefects
+    guard spec.network.mode != .bridge, !defects.contains(.usesIptables) else { return nil }
+    let isNftables =
+      workstation.firewall?.hasLibvirtTable == true || defects.contains(.usesNftables)
+    guard isNftables || !Self.isLibvirt(of: found.host, olderThan: [10, 4]) else { return nil }
+    let condition = isNftables ? "" : " if libvirt uses its nftables backend"
+    guard let firewall = workstation.firewall else {
+      let name = workstation.interfaces["docker0"] != nil ? "Docker" : "ufw"
+      guard name == "Docker" || defects.contains(.ufwEnabled) else { return nil }
+      return (.warn, "\(name) may cut the VMs off\(condition); only root can read the rules")
     }
+    let bridge = NetworkDefinition.bridge(of: ClusterIdentity(spec).networkUUID)
+    let dropped = [
+      (Firewall.Path.forward, "forwarded packets"), (.input, "DNS queries to the host"),
+    ]
+    .filter { firewall.drops($0.0, from: bridge, spec.network.cidr) }
+    guard let (path, packets) = dropped.first, isNftables || !firewall.hasLibvirtChains else {
+      return nil
+    }
+    return (
+      isNftables && path == .forward && spec.network.mode != .isolated ? .fail : .warn,
+      "a firewall such as Docker's or ufw drops the VMs' \(packets)\(condition)"
+    )
   }
 
   static func isLibvirt(of host: HostFacts, olderThan version: [Int]) -> Bool {

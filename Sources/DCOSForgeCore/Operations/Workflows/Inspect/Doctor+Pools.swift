@@ -26,7 +26,8 @@ extension Doctor {
       guard checksPolicy else { return [check] }
       let real = hypervisor.isLocal ? DirectoryInfo(path: path).resolved : path
       return [check]
-        + Self.confinement(of: real, found.host.confinement, hasOverlays: path == own, sudo: sudo)
+        + Self.confinement(
+          of: real, found.host.confinement, hasOverlays: path == own, uri: hypervisor.uri)
     }
   }
 
@@ -72,11 +73,9 @@ extension Doctor {
     if hasACL {
       return DoctorCheck(name, on: path, .unknown, text + ", unless its ACL grants access")
     }
-    let command = (try? ShellCommand.quoted(directory)).map {
-      "\(sudo)setfacl -m u:\(account.user):x \($0)"
-    }
     return DoctorCheck(name, on: path, .fail, text).fixed(
-      by: "grant access, or \(alternative)", [command].compactMap(\.self))
+      by: "\(alternative), or grant access",
+      .local(["setfacl", "-m", "u:\(account.user):x", directory], asRoot: true))
   }
 
   private static let relocationAdvice = "choose another hypervisor.pool_path or data pool"
@@ -93,7 +92,7 @@ extension Doctor {
   ///
   /// The result is empty on a host that uses neither.
   static func confinement(
-    of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, sudo: String = ""
+    of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, uri: String = ""
   ) -> [DoctorCheck] {
     guard let module else { return [] }
     let check = { (state: HealthState, text: String) in
@@ -117,13 +116,13 @@ extension Doctor {
       ]
     case .selinux:
       guard !path.hasPrefix(PoolDefinition.root) else { break }
-      let command = (try? ShellCommand.quoted(path)).map {
-        "\(sudo)semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && \(sudo)restorecon -Ri \($0)"
-      }
+      let command = AdvisedCommand.onHypervisor(
+        ["semanage", "fcontext", "-a", "-t", "virt_image_t", path + "(/.*)?"],
+        ["restorecon", "-Ri", path], uri: uri)
       return [
         check(.warn, "may deny disks at this path; no console log is kept").fixed(
           by: "if VMs fail to start, allow the directory on the hypervisor host",
-          [command].compactMap(\.self))
+          command)
       ]
     }
     return [check(.ok, "the libvirt policy allows the pool")]

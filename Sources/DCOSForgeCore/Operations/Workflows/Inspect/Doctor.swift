@@ -18,17 +18,20 @@ package struct DoctorCheck: Hashable, Sendable {
   /// The state is ``HealthState/unknown`` if the check could not be performed.
   package var state: HealthState
   package var evidence: String
-  /// This advice tells the operator how to fix the problem that the check found, and is empty if
-  /// nothing is wrong.
-  package var fix = ""
-  /// These shell commands fix the problem that the check found.
-  ///
-  /// The list is empty if the fix needs the operator's decision.
-  package var commands: [String] = []
+  /// The alternative ways to fix the problem that the check found.
+  package var remedies: [Remedy] = []
+  /// An explanation that follows the remedies.
+  package var note = ""
   /// This ID can be passed to `dcosforge explain`.
   ///
   /// It is nil if no known fault matches.
   package var knownFault: String?
+
+  /// The remedies and the note as text, which is empty if nothing is wrong.
+  package var fix: String { [remedies.text, note].filter { !$0.isEmpty }.joined(separator: "; ") }
+
+  /// The command that fixes the problem, unless the fix needs the operator's decision.
+  package var command: AdvisedCommand?
 
   init(_ name: String, on subject: String, _ state: HealthState, _ evidence: String) {
     self.name = name
@@ -37,22 +40,20 @@ package struct DoctorCheck: Hashable, Sendable {
     self.evidence = evidence
   }
 
-  init(
-    _ name: String, on subject: String, _ error: ForgeError, _ state: HealthState = .fail,
-    commands: [String] = []
-  ) {
+  init(_ name: String, on subject: String, _ error: ForgeError, _ state: HealthState = .fail) {
     var error = error.redacted
     if error.subject == subject { error.subject = "" }  // The subject is shown separately.
     self.init(name, on: subject, state, error.description)
-    fix = error.advice
+    remedies = error.next.possible
+    note = error.note
     knownFault = KnownFaults.of(error)?.id
-    self.commands = commands
   }
 
-  func fixed(by fix: String, _ commands: [String] = []) -> DoctorCheck {
+  func fixed(by fix: String, _ command: AdvisedCommand? = nil) -> DoctorCheck {
     var check = self
-    check.fix = fix
-    check.commands = commands
+    check.remedies = [.external(.configureHost, fix, command: command)]
+    check.note = ""
+    check.command = command
     return check
   }
 }
@@ -70,9 +71,6 @@ package struct Doctor: Sendable {
 
   /// This is the subject of every check that concerns the workstation.
   static let here = "this machine"
-
-  /// Returns the prefix for a suggested command that needs root privileges.
-  var sudo: String { workstation.isRoot ? "" : "sudo " }
 
   /// Prepares the checks of the workstation and the hypervisors.
   ///
@@ -112,7 +110,7 @@ package struct Doctor: Sendable {
       // a failure cannot be saved.
       let state: HealthState = program == .tar ? .warn : .fail
       return DoctorCheck(program.rawValue, on: Self.here, state, "not installed: it \(purpose)")
-        .fixed(by: "install it", ["\(sudo)apt-get install \(program.debianPackage)"])
+        .fixed(by: "install it", Remedy.install(program).command)
     }
   }
 
@@ -129,7 +127,7 @@ package struct Doctor: Sendable {
     case false?:
       DoctorCheck(
         "clock", on: Self.here, .warn, "not synchronized: log and lease timestamps may be wrong"
-      ).fixed(by: "enable NTP", ["\(sudo)timedatectl set-ntp true"])
+      ).fixed(by: "enable NTP", .local("timedatectl set-ntp true", asRoot: true))
     case nil:
       DoctorCheck(
         "clock", on: Self.here, .unknown,
@@ -150,8 +148,9 @@ package struct Doctor: Sendable {
       try directory.checkUsable()
       return (keys, DoctorCheck("state", on: path, .ok, "writable, permissions OK"))
     } catch {
-      let command = error.code == .openPermissions ? [error.advice] : []
-      return (nil, DoctorCheck("state", on: path, error, commands: command))
+      var check = DoctorCheck("state", on: path, error)
+      if error.code == .openPermissions { check.command = error.next.first?.command }
+      return (nil, check)
     }
   }
 
@@ -216,7 +215,7 @@ package struct Doctor: Sendable {
       return DoctorCheck(
         "genconf", on: path, .fail,
         "\(errors.count.of("error")), such as \(first.parameter): \(first.message)"
-      ).fixed(by: "fix the errors that validate reports", ["dcosforge validate"])
+      ).fixed(by: "fix the errors that validate reports", .dcosforge("validate"))
     } catch {
       return DoctorCheck("genconf", on: path, error)
     }

@@ -78,7 +78,7 @@ package struct Logs: Sendable {
     throw ForgeError(
       .configuration, "no selected node has that component",
       on: nodes.map(\.name.description).joined(separator: ", "),
-      advice: "components depend on the role: select other nodes")
+      next: [.external(.changeArguments, "components depend on the role: select other nodes")])
   }
 
   /// Contains one node's existing log entries, and the cursors at which following continues.

@@ -40,7 +40,7 @@ package struct Trial: Sendable {
       let masters = await connections.closing { await connections.describe(spec.nodes(.master)) }
       let claims = masters.values.compactMap { try? $0.get().about.claim }
       if claims.contains("") {
-        return "a trial changes the cluster, so run `dcosforge adopt` first"
+        return "a trial changes the cluster, so run \(dcosforge: "adopt") first"
       }
       if claims.isEmpty { return "no master can say whether the cluster is adopted" }
     }

@@ -35,35 +35,55 @@ package struct Wait: Sendable {
   /// Polls until the goal is reached, or until all of `nodes` are healthy if any are given, and
   /// returns the last health reading.
   ///
-  /// `seen` receives the status text whenever it changes. Throws an error of category `timeout`
-  /// that contains the last status.
+  /// `seen` receives the status text whenever it changes, and every minute. Throws an error of
+  /// category `timeout` that contains the last status. A `timeout` of zero allows one reading.
   package func until(
-    _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration, seen: (String) -> Void
+    _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration,
+    seen: @escaping @Sendable (String) -> Void
+  ) async throws(ForgeError) -> ClusterHealth {
+    let clock = reader.context.clock
+    let deadline = clock.now.advanced(by: timeout)
+    let expiry = ForgeError(
+      .timeout, "timed out after \(timeout.brief) waiting for condition \(goal.rawValue)",
+      observed: "the cluster has not answered", next: [.run("diagnose", to: "find the cause")],
+      disposition: .final)
+    guard timeout > .zero else { return try await poll(goal, of: nodes, deadline, expiry, seen) }
+    return try await withDeadline(deadline, on: clock, expired: { expiry }) {
+      () async throws(ForgeError) in try await poll(goal, of: nodes, deadline, expiry, seen)
+    }
+  }
+
+  private func poll(
+    _ goal: Goal, of nodes: [NodeSpec], _ deadline: Moment, _ expiry: ForgeError,
+    _ seen: (String) -> Void
   ) async throws(ForgeError) -> ClusterHealth {
     let context = reader.context
-    let deadline = context.clock.now.advanced(by: timeout)
+    var shown = (status: "", at: context.clock.now)
     return try await reader.connections.closing { () async throws(ForgeError) in
       var watch = FaultWatch(reader.spec, connections: reader.connections, clock: context.clock)
       return try await context.poll(
-        until: deadline, every: .atLeast(.seconds(3)), onChange: { status, _ in seen(status) },
-        {
+        until: deadline, every: .atLeast(.seconds(3)),
+        { () async throws(ForgeError) in
           let health = await reader.read()
+          guard !Task.isCancelled else { throw .stopped }
           guard let status = Self.unmetReason(goal, of: nodes, in: health) else {
             return .done(health)
+          }
+          if status != shown.status || context.clock.now.since(shown.at) >= .seconds(60) {
+            shown = (status, context.clock.now)
+            seen(status)
           }
           let failing = health.causes.filter { cause in
             nodes.isEmpty
               ? goal == .healthy || (goal == .agents) == (cause.component == .mesosAgent)
               : nodes.contains { $0.name == cause.node }
           }
+          var error = expiry
+          error.observed = status
+          error.next = (health.obstacle?.next ?? []) + error.next
+          if goal != .quorum { error.note = String(health.ignoreAdvice().trimmingPrefix("; ")) }
           return await watch.pending(
-            status,
-            ForgeError(
-              .timeout, "timed out after \(timeout.brief) waiting for condition \(goal.rawValue)",
-              observed: status, next: health.obstacle?.next ?? [],
-              advice: "`dcosforge diagnose` explains the root cause"
-                + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final),
-            failing: failing, in: holdsLock ? health : nil)
+            status, error, failing: failing, in: holdsLock ? health : nil)
         })
     }
   }

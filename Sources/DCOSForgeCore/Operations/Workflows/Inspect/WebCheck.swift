@@ -50,7 +50,7 @@ package struct WebCheck: Sendable {
       return .failure(
         ForgeError(
           .configuration, "curl cannot be run", observed: "\(error)",
-          advice: "apt-get install curl, or pass --no-check"))
+          next: [.install(.curl), .retry("skip the check", with: "--no-check")]))
     }
   }
 }

@@ -131,7 +131,7 @@ package struct RecoverInstaller: Sendable {
         .refused, "package files differ from those on \(other), or were changed on both",
         on: "\(own)", observed: lines(\.suspect).joined(separator: "\n"),
         next: [
-          .retry("recover from another node, such as", with: "--node \(other)"),
+          .retry("recover from another node, such as", with: ["--node", other]),
           .retry(
             "check that the files in /opt/mesosphere/active hold no secret, and take them",
             with: "--accept-risk"),

@@ -124,7 +124,8 @@ package struct Adopt: Sendable {
           .selectStateDirectory,
           .external(
             .provideFile,
-            "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE"),
+            "pass the private key for one of ssh.authorized_keys",
+            command: .dcosforge("adopt --identity FILE")),
         ])
     }
     let keys = isDryRun ? stored : try stateDirectory.keys(for: spec).all
@@ -204,14 +205,14 @@ package struct Adopt: Sendable {
             ? nil : "\(node.name) is an existing machine: pass a key it accepts with --identity"
         }
         return switch identity.place(of: node, among: domains) {
-        case .empty: "\(node.name) has no VM: `dcosforge up` will create it"
+        case .empty: "\(node.name) has no VM: \(dcosforge: "up") will create it"
         case .foreign(let record):
           "\(node.name): domain \(record.name) is not managed by this cluster"
         case .ours(_, let metadata)
         where metadata.isPendingReplacement
           && metadata.generation < keys.hosts[node.name]?.generation ?? 1:
-          "\(node.name) is being wiped: `dcosforge up` finishes that, and "
-            + "`dcosforge wipe \(node.name) --undo` undoes it"
+          "\(node.name) is being wiped: \(dcosforge: "up") finishes that, and "
+            + "\(dcosforge: ["wipe", node.name, "--undo"]) undoes it"
         case .ours: nil
         }
       }
@@ -239,7 +240,7 @@ package struct Adopt: Sendable {
         } else {
           try stateDirectory.advanceGenerations(past: [node: generation - 1])
         }
-        return .changed("generation \(generation): `dcosforge up` will return it to its disks")
+        return .changed("generation \(generation): \(dcosforge: "up") will return it to its disks")
       }
       guard let machine = step.id.node.flatMap({ machines[$0] }) else {
         throw ForgeError(
@@ -290,7 +291,7 @@ package struct Adopt: Sendable {
       try stateDirectory.advanceGenerations(past: [
         name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
       ])
-      return .changed("VM creation was interrupted: `dcosforge up` will recreate it")
+      return .changed("VM creation was interrupted: \(dcosforge: "up") will recreate it")
     }
     guard machine.record.state == .running else { throw notRunningError(machine) }
     guard machine.hostKey != nil else {
@@ -363,8 +364,8 @@ package struct Adopt: Sendable {
       .unreachable, "the VM is not running", on: machine.node.name.description,
       observed: "domain \(machine.record.name) is \(machine.record.state.rawValue)",
       next: [
-        .external(.fixNode, "start it", command: "virsh -c '\(uri)' start \(machine.record.name)")
-      ], advice: "then adopt again", disposition: .final)
+        .external(.fixNode, "start it", command: .virsh(["start", machine.record.name], uri: uri))
+      ], note: "then adopt again", disposition: .final)
   }
 
   private func addingRemedies(_ error: ForgeError, _ machine: Machine) -> ForgeError {
@@ -374,7 +375,7 @@ package struct Adopt: Sendable {
       "check that the node is running and accepts "
       + (hasIdentity ? "the --identity key" : "the state directory's user key (or pass --identity)")
       + " for \(spec.ssh.user), then adopt again"
-    error.advice = ""
+    error.note = ""
     error.next = [.external(.fixNode, check), .wipe("\(machine.node.name)")]
     return error
   }

@@ -63,9 +63,11 @@ package struct Destroy: Sendable {
   package func plan() async throws(ForgeError) -> Plan {
     guard try await !inventory().isEmpty else { return Plan(steps: []) }
     var plan = try await workflow.plan()
-    let inactive = ForgeError.inactivePool(identity.poolName)
-    guard plan.refusals.contains(inactive) else { return plan }
-    plan.refusals.removeAll { $0 == inactive }
+    let inactive = identity.spec.hypervisors.map {
+      ForgeError.inactivePool(identity.poolName, at: $0.uri)
+    }
+    guard plan.refusals.contains(where: inactive.contains) else { return plan }
+    plan.refusals.removeAll(where: inactive.contains)
     plan.warnings.append("destroy starts the inactive pool, and also erases its kept disks")
     return plan
   }
@@ -88,7 +90,7 @@ package struct Destroy: Sendable {
     guard left.isEmpty else {
       throw ForgeError(
         .hypervisor, "some resources could not be removed", on: identity.spec.name,
-        observed: left.joined(separator: ", "), next: [.retry("run `dcosforge destroy` again")],
+        observed: left.joined(separator: ", "), next: [.retry("run \(dcosforge: "destroy") again")],
         disposition: .retry)
     }
     return removed

@@ -40,8 +40,9 @@ package struct KeptDisks: Sendable {
 
   private func disks(in observed: ObservedCluster) throws(ForgeError) -> [KeptDisk] {
     let identity = ClusterIdentity(spec)
-    for found in observed.hypervisors.values {
-      if let pool = identity.inactivePools(found).first { throw .inactivePool(pool) }
+    for (name, found) in observed.hypervisors {
+      guard let pool = identity.inactivePools(found).first else { continue }
+      throw .inactivePool(pool, at: spec.uri(of: name))
     }
     // The disks of nodes whose VM was not found are not listed. Such a VM may be on an unreachable
     // hypervisor, and may be using a disk in a shared pool or have left the last copy of its disk

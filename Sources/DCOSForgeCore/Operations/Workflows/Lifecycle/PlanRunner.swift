@@ -40,7 +40,10 @@ struct PlanRunner: Sendable {
       return (prepared, Consent(to: losses, and: scopeWithoutPrompt))
     }
     await prepared.connections.close()
-    switch try await delegate.confirm(plan) {
+    let approval = try await context.skipping { () async throws(ForgeError) in
+      try await delegate.confirm(plan)
+    }
+    switch approval {
     case .preapproved:
       return (prepared, Consent(to: losses, and: .allButErasures))
     case .confirmedAtPrompt:

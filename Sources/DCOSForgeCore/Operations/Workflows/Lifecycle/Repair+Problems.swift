@@ -20,6 +20,23 @@ extension Repair {
     return try await repair.findProblems(awaitingShutdowns: false)
   }
 
+  /// Returns ``problems()``, or if a hypervisor is unreachable, its error and what
+  /// `repair --auto` would start on the others.
+  package func reachableProblems() async throws(ForgeError) -> ([Problem]?, skipped: ForgeError?) {
+    do throws(ForgeError) {
+      return (try await problems(), nil)
+    } catch {
+      let steps = await (try await startRound(despite: error))?.closeConnections().steps ?? []
+      let kinds: [StepKind: Problem.Kind] = [
+        .network: .network, .pool: .pool, .start: .machineStopped,
+      ]
+      let problems = steps.compactMap { step in
+        kinds[step.id.kind].map { Problem($0, on: step.id.node, seen: step.reason, .start) }
+      }
+      return (problems, error)
+    }
+  }
+
   mutating func findProblems(awaitingShutdowns: Bool = true) async throws(ForgeError) -> [Problem]?
   {
     let (observed, connections) = try await workflow.observe(awaitingShutdowns: awaitingShutdowns)
@@ -98,7 +115,7 @@ extension Repair {
   /// Returns the remedies of the first diagnosis that does not simply advise running `repair`
   /// again.
   private static func manualRemedies(_ diagnoses: [Diagnosis]) -> [Remedy]? {
-    diagnoses.map(\.next).first { $0.first?.action != Remedy.repair.action }
+    diagnoses.map(\.next).first { $0.first?.command != Remedy.repair.command }
   }
 
   /// Returns the problems inside nodes: clocks that disagree, and data that ZooKeeper or Mesos
@@ -215,7 +232,7 @@ extension Repair {
     // master may still have all the data.
     let lastResort: Remedy =
       masters.contains { $0[.exhibitor]?.state == .unknown }
-      ? .external(.fixNode, "fix the masters whose ZooKeeper `dcosforge status` cannot query")
+      ? .external(.fixNode, "fix the masters whose ZooKeeper \(dcosforge: "status") cannot query")
       : .restoreBackup
     return torn.map { master in
       let seen = seen + ", and the other masters have no quorum"

@@ -78,7 +78,7 @@ package struct Repair: Sendable {
   /// several hypervisors is unreachable.
   ///
   /// Returns nil for any other error, or if no VM needs starting.
-  private func startRound(despite error: ForgeError) async throws(ForgeError) -> PreparedRun? {
+  func startRound(despite error: ForgeError) async throws(ForgeError) -> PreparedRun? {
     guard error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 else { return nil }
     let start = try await prepare(.start)
     return start.plan.steps.isEmpty ? nil : start

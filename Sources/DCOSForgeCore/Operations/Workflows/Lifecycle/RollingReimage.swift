@@ -22,8 +22,7 @@ extension Workflow {
     var remaining = names.filter(unfinished.contains) + names.filter { !unfinished.contains($0) }
     defer {
       if let next = remaining.first {
-        let names = remaining.map(\.description).joined(separator: " ")
-        stopped(.reimage(names, to: "continue from \(next)"))
+        stopped(.reimage(remaining, to: "continue from \(next)"))
       }
     }
     var report: RunReport?

@@ -63,11 +63,13 @@ package struct Snapshots: Sendable {
       .refused, "was restored, but with the user key of an earlier state directory",
       on: wanted.spec.name,
       next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")],
-      advice: "they accept the snapshot's ssh.authorized_keys until the next `dcosforge up`")
+      note: "they accept the snapshot's ssh.authorized_keys until the next \(dcosforge: "up")")
   }
 
   /// Waits until the cluster is healthy again after `create` or `restore`.
-  package func awaitHealth(within limit: Duration, seen: (String) -> Void = { _ in })
+  package func awaitHealth(
+    within limit: Duration, seen: @escaping @Sendable (String) -> Void = { _ in }
+  )
     async throws(ForgeError) -> ClusterHealth
   {
     var wait = Wait(wanted.spec, keys: wanted.keys, context: context)

@@ -176,9 +176,7 @@ extension WantedCluster {
       guard error.category == .configuration else { throw error }
       var error = error
       if error.next.isEmpty {
-        let advice = error.advice.isEmpty ? "provide the file" : error.advice
-        error.advice = ""
-        error.next = [.external(.provideFile, advice)]
+        error.next = [.external(.provideFile, "provide the file")]
       }
       error.next = planner.remedies(avoiding: missing.file) + error.next
       throw error

@@ -33,13 +33,16 @@ package struct Inventory: Sendable {
   package init(_ bytes: [UInt8], file: String) throws(ForgeError) {
     if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw ForgeError(
-        .configuration, "the file is \(encoding)", on: file, advice: "save it as UTF-8")
+        .configuration, "the file is \(encoding)", on: file,
+        next: [.external(.provideFile, "save it as UTF-8")])
     }
     do throws(ForgeError) {
       (hosts, warnings) = try Self.read(bytes, file: file)
     } catch {
       guard let form = UnsupportedInventory(bytes) else { throw error }
-      throw ForgeError(.configuration, "the file is \(form.name)", on: file, advice: form.advice)
+      throw ForgeError(
+        .configuration, "the file is \(form.name)", on: file,
+        next: [.external(.provideFile, form.advice)])
     }
   }
 
@@ -49,7 +52,7 @@ package struct Inventory: Sendable {
     guard bytes.count <= limit else {
       throw ForgeError(
         .configuration, "the file is larger than \(ByteCount(bytes: Int64(limit)))", on: file,
-        advice: "pass an inventory with only this cluster's hosts")
+        next: [.external(.provideFile, "pass an inventory with only this cluster's hosts")])
     }
     var reader = InventoryReader(source: SourceText(bytes), file: file)
     if reader.isYAML { try reader.readYAML(bytes) } else { try reader.readINI() }
@@ -60,8 +63,12 @@ package struct Inventory: Sendable {
         observed: reader.hasNoGroups
           ? "it is a plain list of hosts, without groups"
           : reader.warnings.prefix(3).joined(separator: "; "),
-        advice: "pass an Ansible inventory with the groups masters, agents_private and "
-          + "agents_public, or a DC/OS config.yaml with master_list and agent_list")
+        next: [
+          .external(
+            .provideFile,
+            "pass an Ansible inventory with the groups masters, agents_private and "
+              + "agents_public, or a DC/OS config.yaml with master_list and agent_list")
+        ])
     }
     return (hosts, reader.warnings)
   }
@@ -152,7 +159,8 @@ struct InventoryReader {
     let hidden = text.unicodeScalars.filter { !$0.isASCII }.compactMap { SavedText.name(of: $0) }
     return ForgeError(
       .configuration, summary, on: "\(file):\(line)",
-      observed: hidden.first.map { "the line has \($0)" } ?? "", advice: advice)
+      observed: hidden.first.map { "the line has \($0)" } ?? "",
+      next: [.external(.provideFile, advice)])
   }
 
   /// Records a warning, unless the same text was already reported for another line.

@@ -16,12 +16,13 @@ package struct HostFault: Hashable, Sendable {
   /// If it is nil, the remedy from the catalog of known faults applies.
   package let remedy: Remedy?
 
-  fileprivate init(_ state: HealthState, _ text: String, _ code: FaultCode, command: String? = nil)
-  {
+  fileprivate init(
+    _ state: HealthState, _ text: String, _ code: FaultCode, cure: AdvisedCommand? = nil
+  ) {
     self.state = state
     self.text = text
     self.code = code
-    remedy = command.map { .external(.configureHost, "as root on the host", command: $0) }
+    remedy = cure.map { .external(.configureHost, "on the host", command: $0) }
   }
 
   /// Returns the description together with its remedy, for a warning of `plan` or `doctor`.
@@ -39,20 +40,19 @@ package struct HostReview: Sendable {
 
   private let spec: NetworkSpec
   private let location: String
+  private let uri: String
   private let network: NetworkRecord?
   private let pool: PoolRecord?
   private let freeSpace: ByteCount?
   private let detachedCount: Int
 
-  /// Prepares to detect the faults of one hypervisor.
-  ///
-  /// `host` is its name in the cluster file, which is empty if there is only one hypervisor.
   package init(
-    _ spec: NetworkSpec, on host: String, network: NetworkRecord?, pool: PoolRecord? = nil,
+    _ spec: NetworkSpec, on host: HypervisorSpec, network: NetworkRecord?, pool: PoolRecord? = nil,
     freeSpace: ByteCount? = nil, vms: [DomainRecord]
   ) {
     self.spec = spec
-    location = host.isEmpty ? "the host" : "host \(host)"
+    location = host.name.isEmpty ? "the host" : "host \(host.name)"
+    uri = host.uri
     self.network = network
     self.pool = pool
     self.freeSpace = freeSpace
@@ -72,7 +72,7 @@ package struct HostReview: Sendable {
     guard spec.mode == .nat, network?.localBridge?.isForwarding == false else { return nil }
     return HostFault(
       .warn, "\(location) does not forward packets, so no VM reaches the outside", .forwardingOff,
-      command: "sysctl -w net.ipv4.ip_forward=1")
+      cure: .onHypervisor("sysctl -w net.ipv4.ip_forward=1", uri: uri))
   }
 
   private func faultOfStoppedVM(of vm: DomainRecord) -> HostFault? {
@@ -110,7 +110,7 @@ package struct HostReview: Sendable {
   private func down(_ kind: String, _ device: String) -> HostFault {
     HostFault(
       .fail, "\(kind) \(device) on \(location) is down", .bridgeUnusable,
-      command: Self.ip(["link", "set", device, "up"]))
+      cure: .onHypervisor(["ip", "link", "set", "dev", device, "up"], uri: uri))
   }
 
   private func routingFault(to address: IPv4Address) -> HostFault? {
@@ -119,7 +119,7 @@ package struct HostReview: Sendable {
       let gateway = "\(spec.gateway)/\(spec.cidr.prefixLength)"
       return HostFault(
         .fail, "bridge \(bridge.name) on \(location) has lost its address", .bridgeUnusable,
-        command: Self.ip(["address", "add", gateway, "dev", bridge.name]))
+        cure: .onHypervisor(["ip", "address", "add", gateway, "dev", bridge.name], uri: uri))
     }
     let narrower = bridge.routes.first {
       $0.interface != bridge.name && $0.network.contains(address)
@@ -129,7 +129,8 @@ package struct HostReview: Sendable {
       HostFault(
         .fail, "\(location) routes \(route.network) via \(route.interface), not to the VMs",
         .bridgeUnusable,
-        command: Self.ip(["route", "delete", "\(route.network)", "dev", route.interface]))
+        cure: .onHypervisor(
+          ["ip", "route", "delete", "\(route.network)", "dev", route.interface], uri: uri))
     }
   }
 
@@ -138,12 +139,5 @@ package struct HostReview: Sendable {
     else { return nil }
     return HostFault(
       .warn, "its port \(tap) on \(location) has MTU \(mtu), below \(Self.standardMTU)", .pathMTU)
-  }
-
-  /// Builds an `ip` command line, or returns nil if a name reported by the hypervisor would need
-  /// shell quoting.
-  private static func ip(_ words: [String]) -> String? {
-    let isPlain = words.joined().allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
-    return isPlain ? (["ip"] + words).joined(separator: " ") : nil
   }
 }

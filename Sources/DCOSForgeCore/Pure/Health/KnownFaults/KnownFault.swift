@@ -82,106 +82,116 @@ package struct KnownFault: Sendable {
   /// identifies the fault.
   package var signs: [Sign]
   package var cause: String
-  /// This text tells the operator how to fix the fault.
-  package var fix: String
-  /// This command gives more information or fixes the fault.
+  /// Returns how to fix the fault in words, or nothing if `remedies` say it. It is evaluated late,
+  /// because a command that it mentions gets the options of the running command.
+  private var explanation: @Sendable () -> String
+  /// A command that tells more, or fixes the fault.
   ///
-  /// Here and in `fix`, the placeholders NODE, ADDRESS, DOMAIN and URI stand for the node and its
-  /// VM.
-  package var command: String
-  /// Lists the remedies, which may use the same placeholders as `command`.
-  ///
-  /// The list is never empty.
-  package var next: [Remedy]
-  /// Names the upstream code or documentation on which this description of the fault is based.
+  /// Here and in the remedies, NODE, ADDRESS and DOMAIN stand for the node and its VM.
+  package var command: AdvisedCommand?
+  private var remedies: [Remedy]
+  /// The remedies that follow both `explanation` and `remedies`, such as a wipe.
+  private var lastResorts: [Remedy]
+  /// The upstream code or documentation on which this description is based.
   package var source: String
 
-  /// Creates a known fault.
+  /// Creates a known fault, whose only remedy is `fix` unless `next` lists others.
   ///
-  /// `next` lists the remedies to suggest. It defaults to running `command` if that command fixes
-  /// the fault, and to the `fix` text otherwise.
+  /// `cure` is the command that carries out `fix`.
   init(
-    _ id: String, _ title: String, signs: [Sign] = [], cause: String, fix: String,
-    command: String = "", next: [Remedy]? = nil, orWipe: Bool = false, source: String
+    _ id: String, _ title: String, signs: [Sign] = [], cause: String,
+    fix: @autoclosure @escaping @Sendable () -> String = "", cure: AdvisedCommand? = nil,
+    command: AdvisedCommand? = nil, next: [Remedy] = [], orWipe: Bool = false, source: String
   ) {
     self.id = id
     code = FaultCode(rawValue: id)
     self.title = title
     self.signs = signs
     self.cause = cause
-    self.fix = fix
     self.command = command
     self.source = source
-    self.next = next ?? [Self.remedy(running: command) ?? .fix(id, fix)]
-    if orWipe {
-      self.next.append(Self.wipe)
-      self.fix += "; or \(Self.wipe.text)"
-    }
+    explanation = { cure == nil ? fix() : "" }
+    remedies = cure == nil ? next : [.fix(id, fix(), command: cure)] + next
+    lastResorts = orWipe ? [Self.wipe] : []
   }
 
   private static let wipe = Remedy.wipe("NODE")
 
-  /// Converts a command into a remedy, or returns nil if the command shows information without
-  /// fixing anything.
-  private static func remedy(running command: String) -> Remedy? {
-    if command.hasPrefix("dcosforge repair") { return .repair }
-    let fixesFault = ["systemctl restart", "systemctl enable", "systemctl disable", "groupadd"]
-      .contains { command.hasPrefix("dcosforge exec --node NODE -- \($0) ") }
-    return fixesFault ? .run(String(command.trimmingPrefix("dcosforge "))) : nil
+  /// The alternative ways to fix the fault, in words.
+  package var fixes: [String] {
+    let words = explanation()
+    return (words.isEmpty ? remedies.map(\.text) : [words]) + lastResorts.map(\.text)
+  }
+
+  package var fix: String { fixes.asAlternatives }
+
+  /// The remedies, of which there is at least one.
+  package var next: [Remedy] {
+    (remedies.isEmpty ? [.fix(id, explanation())] : remedies) + lastResorts
   }
 
   /// Returns the remedies to suggest when the affected node is unknown.
   package var nextWithoutNode: [Remedy] {
-    let remedies = next.filter { !$0.command.contains("NODE") }
+    let remedies = next.filter { $0.command?.needsNode != true }
     return remedies.isEmpty ? [.fix(id, fix)] : remedies
+  }
+
+  /// Returns the fault with its commands directed at the hypervisor with this libvirt URI.
+  package func addressed(toHypervisor uri: String) -> KnownFault {
+    mappingCommands { $0.addressed(toHypervisor: uri) }
   }
 
   /// Returns the fault with its placeholders filled in for a node.
   package func addressed(to node: NodeSpec, domain: String, uri: String) -> KnownFault {
-    let values = [
-      "NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain,
-    ]
-    func fill(_ text: String) -> String {
-      // Replace in a single pass, so that a substituted value is never mistaken for a placeholder.
-      text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
-        values[String($0.0)] ?? "-c \(uri)"
-      }
+    let values = ["NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain]
+    var fault = (node.existing == nil ? self : withoutVM).mappingCommands {
+      $0.filling(values).addressed(toHypervisor: uri)
     }
-    var fault = node.existing == nil ? self : withoutVM
-    fault.fix = fill(fault.fix)
-    fault.command = fill(fault.command)
-    for (index, remedy) in fault.next.enumerated() {
-      fault.next[index].purpose = fill(remedy.purpose)
-      if case .run(let line) = remedy.action { fault.next[index].action = .run(fill(line)) }
-    }
-    let wipe = [Remedy.wipe("\(node.name)")]
-    fault.fix = fault.fix.replacing(wipe.text, with: wipe.keepingDataDisks(of: node).text)
-    fault.next = fault.next.keepingDataDisks(of: node)
+    fault.remedies = fault.remedies.keepingDataDisks(of: node)
+    fault.lastResorts = fault.lastResorts.keepingDataDisks(of: node)
     return fault
   }
 
-  /// Returns the fault without the remedies that need a VM.
+  private func mappingCommands(_ change: (AdvisedCommand) -> AdvisedCommand) -> KnownFault {
+    var fault = self
+    fault.command = command.map(change)
+    for list in [\KnownFault.remedies, \.lastResorts] {
+      for index in fault[keyPath: list].indices {
+        fault[keyPath: list][index].command = fault[keyPath: list][index].command.map(change)
+      }
+    }
+    return fault
+  }
+
+  /// The fault without the remedies that need a VM.
   ///
   /// A machine that dcosforge did not create has no libvirt domain and no console that dcosforge
   /// could open.
   private var withoutVM: KnownFault {
-    var fault = self
-    if command.contains("virsh") || command.contains("dcosforge console") { fault.command = "" }
-    fault.next = next.filter { $0 != .replaceVM && !$0.text.contains("virsh") }.map { remedy in
+    var left = next.compactMap { remedy -> Remedy? in
       if remedy == .run("restart NODE") { return .fix(id, "fix the cause, and reboot the machine") }
-      return remedy == Self.wipe ? .reimageMachine : remedy
+      if remedy == Self.wipe { return .reimageMachine }
+      return remedy == .replaceVM || remedy.command?.needsVM == true ? nil : remedy
     }
-    if fault.next.isEmpty { fault.next = [.fix(id, "check the machine with your own tools")] }
-    if fault.next != next || fix.contains("virsh") { fault.fix = fault.next.text }
+    if left.isEmpty { left = [.fix(id, "check the machine with your own tools")] }
+    var fault = left == next ? self : advising(all: left)
+    if command?.needsVM == true { fault.command = nil }
     return fault
   }
 
-  /// Returns the fault with its remedies replaced by the given one.
+  /// Returns the fault with its remedies and its command replaced by `remedy`.
   package func advising(_ remedy: Remedy) -> KnownFault {
-    var fault = self
-    fault.fix = remedy.text
+    var fault = advising(all: [remedy])
     fault.command = remedy.command
-    fault.next = [remedy]
+    return fault
+  }
+
+  /// Returns the fault with other remedies, and with `fix` as their description unless it is empty.
+  func advising(all remedies: [Remedy], fix: String = "") -> KnownFault {
+    var fault = self
+    fault.explanation = { fix }
+    fault.remedies = remedies
+    fault.lastResorts = []
     return fault
   }
 
@@ -219,8 +229,13 @@ package enum KnownFaults {
     all.first { $0.matches(line, in: .journal(component)) }
   }
 
-  /// Returns the known fault that matches an error's quoted output or its fault code.
+  /// Returns the known fault that matches an error's quoted output or its fault code, addressed to
+  /// the hypervisor that failed.
   package static func of(_ error: ForgeError) -> KnownFault? {
+    matching(error)?.addressed(toHypervisor: error.hypervisorURI ?? "")
+  }
+
+  private static func matching(_ error: ForgeError) -> KnownFault? {
     let findings = error.findings.map { "\($0.check) \($0.detail)" }
     let output = findings.isEmpty ? error.observed : findings.joined(separator: "\n")
     let coded = error.code.flatMap { named($0.rawValue) }
@@ -237,6 +252,32 @@ package enum KnownFaults {
     return (hosts + kvm).first {
       $0.matches(output, in: .hypervisorError) || $0.matches(output, in: .error)
     } ?? coded
+  }
+}
+
+/// The placeholders in the commands of the catalog.
+extension AdvisedCommand {
+  /// Returns a command for the node that has the fault.
+  package static func onNode(_ arguments: ArgumentList) -> AdvisedCommand {
+    var command = exec(arguments, onEvery: nil)
+    command.host = "NODE"
+    return command
+  }
+
+  fileprivate var needsNode: Bool { filling(["NODE": "", "DOMAIN": ""]) != self }
+
+  fileprivate func filling(_ values: [String: String]) -> AdvisedCommand {
+    var command = self
+    if runner == .node { command.host = values[host] ?? host }
+    command.steps = steps.map { words in
+      words.map { word in
+        guard word.hasPrefix("http://ADDRESS:"), let address = values["ADDRESS"] else {
+          return values[word] ?? word
+        }
+        return word.replacing("ADDRESS", with: address)
+      }
+    }
+    return command
   }
 }
 

@@ -10,7 +10,8 @@ extension KnownFaults {
         "the process is stopped or starved of resources, or its disk is not accepting writes; "
         + "the kernel still accepts connections for it",
       fix: "restart Exhibitor, which restarts ZooKeeper",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-exhibitor",
+      command: .onNode("systemctl restart dcos-exhibitor"),
+      next: [.run(.onNode("systemctl restart dcos-exhibitor"))],
       source: "listen(2): the backlog"),
     KnownFault(
       "two-zookeeper-leaders", "two masters claim to be the ZooKeeper leader",
@@ -19,16 +20,15 @@ extension KnownFaults {
         + "values",
       fix:
         "check again; if the problem persists, compare Exhibitor's server lists: a mixed "
-        + "ensemble must be rebuilt from scratch",
-      command: "dcosforge status --watch", source: "ZooKeeper: one leader per quorum"),
+        + "ensemble must be rebuilt from scratch", command: .dcosforge("status --watch"),
+      source: "ZooKeeper: one leader per quorum"),
     KnownFault(
       "no-zookeeper-leader", "a ZooKeeper server is not part of a quorum",
       cause:
         "too few servers can reach each other; in most DC/OS versions, masters also wait "
         + "until all of them are serving",
       fix: "recover any master that is down; if the others are serving, open TCP ports 2181, 2888 "
-        + "and 3888 between them and this one",
-      command: "dcosforge logs --component exhibitor",
+        + "and 3888 between them and this one", command: .dcosforge("logs --component exhibitor"),
       next: [
         .fix("no-zookeeper-leader", "open TCP ports 2181, 2888 and 3888 between the masters"),
         .run("repair --auto", to: "recover masters that are down or missing"),
@@ -43,9 +43,8 @@ extension KnownFaults {
       ],
       cause: "the machine has too little memory: 8 GiB is recommended",
       fix:
-        "increase `sizes.master.memory` in the cluster file, then run `dcosforge up`, which "
-        + "restarts the masters one at a time",
-      command: "dcosforge exec --node NODE -- free -m",
+        "increase `sizes.master.memory` in the cluster file, then run \(dcosforge: "up"), which "
+        + "restarts the masters one at a time", command: .onNode("free -m"),
       source: "OpenJDK: OutOfMemoryError, os::commit_memory; systemd.service(5): OOMPolicy"),
     KnownFault(
       "exhibitor-noexec", "Exhibitor cannot execute the native code that it unpacks",
@@ -55,21 +54,20 @@ extension KnownFaults {
       ],
       cause: "ZooKeeper's logger unpacks native code under /var/lib/dcos, which is mounted noexec",
       fix: "mount /opt, /tmp and /var/lib without noexec: DC/OS runs programs there",
-      command: "dcosforge exec --node NODE -- findmnt -T /var/lib/dcos",
+      command: .onNode("findmnt -T /var/lib/dcos"),
       source: "dcos/dcos packages/exhibitor/extra/start_exhibitor.py"),
     KnownFault(
       "address-changed", "dcos-net refuses the node's new address",
       signs: [.init(.journal(.dnsForwarder), "IP address was changed")],
       cause: "the node previously had a different address, which dcos-net has stored",
-      fix: "restore the old address",
-      command: "dcosforge logs NODE --component dns-forwarder",
+      fix: "restore the old address", command: .dcosforge("logs NODE --component dns-forwarder"),
       orWipe: true,
       source: "dcos/dcos packages/dcos-net/extra/dcos-net-env"),
     KnownFault(
       "exhibitor-starting", "Exhibitor is starting",
       cause: "Exhibitor starts ZooKeeper after 30 s, and reports it as down for 30 s more",
       fix: "wait; if this lasts for more than five minutes, check Exhibitor's journal",
-      command: "dcosforge logs NODE --component exhibitor",
+      command: .dcosforge("logs NODE --component exhibitor"),
       next: [.awaitStartup, .fix("exhibitor-starting", "fix the error in Exhibitor's journal")],
       source: "dcos/exhibitor MonitorRunningInstance.java; dcos/dcos start_exhibitor.py"),
     KnownFault(
@@ -82,13 +80,14 @@ extension KnownFaults {
       ],
       cause: "no Mesos master is elected, or Mesos-DNS cannot reach ZooKeeper; it exits after 30 s",
       fix: "make sure that a Mesos master is elected; restart Mesos-DNS if the problem persists",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-dns",
+      command: .onNode("systemctl restart dcos-mesos-dns"),
+      next: [.run(.onNode("systemctl restart dcos-mesos-dns"))],
       source: "mesosphere/mesos-dns main.go"),
     KnownFault(
       "mesos-dns-stale", "leader.mesos resolves to a master that is not the leader",
       cause: "Mesos-DNS ignores an election while its request to the old leader hangs",
       fix: "wait: the request times out after five minutes",
-      command: "dcosforge logs NODE --component mesos-dns",
+      command: .dcosforge("logs NODE --component mesos-dns"),
       source: "mesosphere/mesos-dns main.go, records/config.go"),
     KnownFault(
       "port-53-taken", "port 53 is in use by another process",
@@ -98,7 +97,7 @@ extension KnownFaults {
       cause:
         "dnsmasq, named or systemd-resolved is listening on the port, which dcos-net needs on "
         + "every node",
-      fix: "stop and disable that service", command: "dcosforge exec --node NODE -- ss -lntup",
+      fix: "stop and disable that service", command: .onNode("ss -lntup"),
       source: "dcos/dcos-net apps/dcos_dns/src/dcos_dns_udp_server.erl"),
     KnownFault(
       "net-modules", "the kernel lacks modules that dcos-net needs",
@@ -107,7 +106,7 @@ extension KnownFaults {
       ],
       cause: "ip_vs_wlc, dummy, xt_ipvs or vxlan is not available for the running kernel",
       fix: "install the modules for the running kernel version, or boot the matching kernel",
-      command: "dcosforge exec --node NODE -- modprobe ip_vs_wlc",
+      command: .onNode("modprobe ip_vs_wlc"),
       source: "dcos/dcos packages/dcos-net/extra/dcos-net.service; kmod tools/modprobe.c"),
     KnownFault(
       "net-ipv6-off", "IPv6 is disabled, but DC/OS expects it",
@@ -117,7 +116,7 @@ extension KnownFaults {
       ],
       cause: "the kernel was booted with ipv6.disable=1 and enable_ipv6 is true",
       fix: "set enable_ipv6: 'false' in the DC/OS configuration, or enable IPv6 in the kernel",
-      command: "dcosforge explain enable_ipv6",
+      command: .dcosforge("explain enable_ipv6"),
       source: "dcos/dcos packages/dcos-net/extra/dcos-net.service"),
     KnownFault(
       "net-network-manager", "dcos-net cannot start where NetworkManager is installed",
@@ -130,7 +129,7 @@ extension KnownFaults {
       fix:
         "use another version, or an image without NetworkManager; or replace the ExecStartPre list "
         + "of dcos-net.service in a drop-in, without `networkmanager add`",
-      command: "dcosforge exec --node NODE -- systemctl list-unit-files NetworkManager.service",
+      command: .onNode("systemctl list-unit-files NetworkManager.service"),
       source: "dcos/dcos packages/dcos-net/extra/dcos-net-setup.py"),
     KnownFault(
       "zookeeper-names", "zk-N.zk names do not resolve",
@@ -145,7 +144,7 @@ extension KnownFaults {
         "dcos-net serves these names and has not discovered any masters yet: the problem is "
         + "dcos-net, not the configuration",
       fix: "check dns-forwarder on the same node first",
-      command: "dcosforge logs NODE --component dns-forwarder",
+      command: .dcosforge("logs NODE --component dns-forwarder"),
       source: "apache/mesos src/zookeeper/zookeeper.cpp; dcos/dcos pull request 662"),
     KnownFault(
       "hostname-unresolvable", "the node's host name does not resolve",
@@ -153,16 +152,15 @@ extension KnownFaults {
         .init(.journal(.marathon), "UnknownHostException")
       ],
       cause: "Marathon looks up its own host name, and exits when that fails",
-      fix: "add the host name to /etc/hosts or DNS",
-      command: "dcosforge exec --node NODE -- hostname -f",
+      fix: "add the host name to /etc/hosts or DNS", command: .onNode("hostname -f"),
       source: "mesosphere/marathon MarathonConf.scala, issue 2482"),
     KnownFault(
       "dnsmasq-down", "the DNS server of the cluster's libvirt network is not responding",
       cause:
         "the dnsmasq that libvirt runs for the network has died, and libvirt does not notice; "
         + "external names do not resolve, and no DHCP lease is renewed",
-      fix: "`dcosforge repair --auto` has libvirt start it again, and the VMs keep running",
-      command: "dcosforge repair",
+      fix: "\(dcosforge: "repair --auto") has libvirt start it again, and the VMs keep running",
+      command: .dcosforge("repair"), next: [.repair],
       source: "libvirt src/network/bridge_driver.c: networkRefreshDhcpDaemon"),
     KnownFault(
       "name-server-silent", "a DNS server is not responding",
@@ -171,8 +169,8 @@ extension KnownFaults {
         + "image pulls fail",
       fix:
         "restore the server, or change `network.resolvers` (and `resolvers` in the DC/OS "
-        + "configuration, if set) and run `dcosforge up`",
-      command: "dcosforge exec --node NODE -- cat /etc/resolv.conf",
+        + "configuration, if set) and run \(dcosforge: "up")",
+      command: .onNode("cat /etc/resolv.conf"),
       source: "DC/OS: resolvers must be reachable from all nodes"),
     KnownFault(
       "router-other-release", "the running DC/OS version does not match the cluster file",
@@ -180,14 +178,15 @@ extension KnownFaults {
         "dcos.version in the cluster file was changed after installation, or an upgrade is "
         + "incomplete",
       fix:
-        "`dcosforge up` starts or resumes the upgrade; see the upgrading guide (`man dcosforge`)",
-      command: "dcosforge plan", next: [.run("up")],
+        "\(dcosforge: "up") starts or resumes the upgrade; see the upgrading guide (`man "
+        + "dcosforge`)",
+      command: .dcosforge("plan"), next: [.run("up")],
       source: "DC/OS: /dcos-metadata/dcos-version.json"),
     KnownFault(
       "not-installed", "DC/OS is not installed on the node",
       cause: "the node was wiped or never installed",
-      fix: "`dcosforge up` installs DC/OS on it without changing the other nodes",
-      command: "dcosforge plan",
+      fix: "\(dcosforge: "up") installs DC/OS on it without changing the other nodes",
+      command: .dcosforge("plan"),
       next: [.run("up")],
       source: "/opt/mesosphere"),
   ]
@@ -201,8 +200,7 @@ extension KnownFaults {
       cause:
         "DC/OS cannot be uninstalled, and an old ZooKeeper ID or agent identity breaks a new "
         + "installation",
-      fix: "`dcosforge repair --auto` replaces the VM",
-      command: "dcosforge repair",
+      fix: "\(dcosforge: "repair --auto") replaces the VM", command: .dcosforge("repair"),
       next: [.replaceVM], orWipe: true,
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
@@ -210,15 +208,14 @@ extension KnownFaults {
       cause:
         "before 1.11.12, 1.12.5 and 1.13.4, the preflight check reads docker-init's version "
         + "instead of Docker's on Docker 19.03 and later",
-      fix: "pin an older docker-ce in `packages.docker`",
-      command: "dcosforge exec --node NODE -- docker version",
+      fix: "pin an older docker-ce in `packages.docker`", command: .onNode("docker version"),
       source: "dcos/dcos gen/build_deploy/bash.py; dcos-ansible pull request 46"),
     KnownFault(
       "selinux", "SELinux is enforcing",
       signs: [.init(.error, "Is SELinux disabled?", "Is SELinux in…mode?")],
       cause: "DC/OS 1.11 does not install with SELinux enforcing",
-      fix: "set SELinux to permissive, now and across reboots: `dcosforge up` does both",
-      command: "dcosforge exec --node NODE -- getenforce",
+      fix: "set SELinux to permissive, now and across reboots: \(dcosforge: "up") does both",
+      command: .onNode("getenforce"),
       next: [.run("up")],
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
@@ -226,20 +223,20 @@ extension KnownFaults {
       signs: [.init(.error, "ftype=1")],
       cause: "the XFS file system was created with ftype=0",
       fix: "recreate the image's file system with mkfs.xfs -n ftype=1",
-      command: "dcosforge exec --node NODE -- xfs_info /",
+      command: .onNode("xfs_info /"),
       source: "dcos/dcos gen/build_deploy/bash.py, pull requests 2768, 2822"),
     KnownFault(
       "nogroup", "the group nogroup does not exist",
       signs: [.init(.error, "group 'nogroup'")],
       cause: "the preflight check requires it before 1.11.12, 1.12.5 and 1.13.6",
-      fix: "run `groupadd nogroup`; `dcosforge up` does this for you",
-      command: "dcosforge exec --node NODE -- groupadd nogroup",
+      fix: "run `groupadd nogroup`; \(dcosforge: "up") does this for you",
+      command: .onNode("groupadd nogroup"), next: [.run(.onNode("groupadd nogroup"))],
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "generation-rejected", "dcos_generate_config.sh failed",
       cause: "a parameter is invalid, the installer is incomplete, or Docker cannot run it",
-      fix: "see the error for the reason; `dcosforge validate` checks the parameters",
-      command: "dcosforge validate", source: "DC/OS genconf"),
+      fix: "see the error for the reason; \(dcosforge: "validate") checks the parameters",
+      command: .dcosforge("validate"), source: "DC/OS genconf"),
     KnownFault(
       "installation-not-served", "the nodes cannot download the installation files",
       signs: [
@@ -249,38 +246,36 @@ extension KnownFaults {
         "the web server on the bootstrap node is not running, serves the wrong directory, or is "
         + "unreachable",
       fix:
-        "`dcosforge up` restarts the server; check that the address and port in bootstrap_url "
-        + "point to the bootstrap node",
-      command: "dcosforge exec --role bootstrap -- docker ps",
+        "\(dcosforge: "up") restarts the server; check that the address and port in bootstrap_url "
+        + "point to the bootstrap node", command: .exec("docker ps", onEvery: .bootstrap),
       next: [.run("up")],
       source: "dcos/dcos pkgpanda/actions.py; dcos-vagrant issue 57"),
     KnownFault(
       "installation-torn", "the installation was interrupted",
       cause: "the machine ran out of memory or was stopped, or the installation was killed",
-      fix: "`dcosforge up` resumes where possible and reports the nodes that must be wiped",
-      command: "dcosforge logs NODE --component install", next: [.run("up")],
+      fix: "\(dcosforge: "up") resumes where possible and reports the nodes that must be wiped",
+      command: .dcosforge("logs NODE --component install"), next: [.run("up")],
       source: "systemd: transient units"),
     KnownFault(
       "installation-failed", "dcos_install.sh failed",
       cause: "the error shows the last lines of the script's output and of the dcos-setup journal",
-      fix: "fix the reported problem and run `dcosforge up`; if it fails again, wipe the node",
-      command: "dcosforge logs NODE --component install",
+      fix: "fix the reported problem and run \(dcosforge: "up"); if it fails again, wipe the node",
+      command: .dcosforge("logs NODE --component install"),
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "image-checksum", "a file's checksum does not match the cluster file",
       cause: "the download was truncated, or the file was replaced at its source",
-      fix: "verify the file's origin, then correct the sha256", command: "sha256sum FILE",
+      fix: "verify the file's origin, then correct the sha256", command: .local("sha256sum FILE"),
       source: "the cluster file's sha256"),
     KnownFault(
       "disk-too-small", "the image is larger than the VM's disk",
       cause: "a copy-on-write disk cannot be smaller than its backing image",
-      fix: "increase the disk size in `sizes`", command: "qemu-img info IMAGE",
+      fix: "increase the disk size in `sizes`", command: .local("qemu-img info IMAGE"),
       source: "QEMU: backing files"),
     KnownFault(
       "cloud-init", "cloud-init failed",
       cause: "cloud-init is missing from the image or too old, or failed to apply a setting",
-      fix: "check the cloud-init log on the node",
-      command: "dcosforge exec --node NODE -- cloud-init status --long",
+      fix: "check the cloud-init log on the node", command: .onNode("cloud-init status --long"),
       source: "cloud-init: status"),
   ]
 }

@@ -1,3 +1,5 @@
+import ForgeModel
+
 /// These known faults concern proxies and certificates, as yum, dnf, curl and Docker report them.
 ///
 /// The catalog must list them before the package faults, because the first match wins and yum ends
@@ -16,7 +18,7 @@ extension KnownFaults {
       fix:
         "set `proxy.url` to http://USER:PASSWORD@HOST:PORT, with special characters "
         + "percent-encoded; Docker supports only basic authentication",
-      command: "dcosforge config show",
+      command: .dcosforge("config show"),
       source: "RFC 9110 section 15.5.8; curl lib/http_proxy.c; Go net/http"),
     KnownFault(
       "certificate-expired", "a server's certificate has expired or is not yet valid",
@@ -30,8 +32,7 @@ extension KnownFaults {
         + "an expired root",
       fix:
         "correct the clock (`time.servers`), renew the certificate, or add the current root CA to "
-        + "`ca_certificates`",
-      command: "dcosforge exec --node NODE -- date -u", source: "NSS; OpenSSL; Go crypto/x509"),
+        + "`ca_certificates`", command: .onNode("date -u"), source: "NSS; OpenSSL; Go crypto/x509"),
     KnownFault(
       "certificate-name", "a server's certificate is for a different host name",
       signs: [
@@ -45,7 +46,7 @@ extension KnownFaults {
         "the URL has an address or a name that the certificate does not list, or another server "
         + "responds in its place",
       fix: "use a name that the certificate lists, or reissue it; adding a CA does not help",
-      command: "dcosforge config show", source: "NSS; curl lib/vtls/openssl.c; Go crypto/x509"),
+      command: .dcosforge("config show"), source: "NSS; curl lib/vtls/openssl.c; Go crypto/x509"),
     KnownFault(
       "pull-certificate", "the registry's certificate is not trusted",
       signs: [.init(.error, "from daemon…x509: ")],
@@ -54,7 +55,7 @@ extension KnownFaults {
         + "outdated",
       fix:
         "add the CA to `ca_certificates`, or provide a `docker save` archive in dcos.nginx.archive",
-      command: "dcosforge exec --node NODE -- rpm -q ca-certificates",
+      command: .onNode("rpm -q ca-certificates"),
       source: "Go crypto/x509"),
     KnownFault(
       "certificate-untrusted", "a server's certificate is not trusted",
@@ -70,8 +71,7 @@ extension KnownFaults {
         + "certificate, or the client's ca-certificates are outdated or damaged",
       fix:
         "add the CA to `ca_certificates`; for a download by dcosforge itself, to the local trust "
-        + "store",
-      command: "dcosforge exec --node NODE -- rpm -q ca-certificates",
+        + "store", command: .onNode("rpm -q ca-certificates"),
       source: "NSS; curl lib/vtls/openssl.c; Go crypto/x509"),
     KnownFault(
       "proxy-unreachable", "the proxy is unreachable",
@@ -81,7 +81,7 @@ extension KnownFaults {
           "Unsupported proxy ", "proxyconnect tcp", "error connecting to proxy")
       ],
       cause: "the proxy's name does not resolve, its scheme or port is wrong, or it is down",
-      fix: "check `proxy.url` and `network.resolvers`", command: "dcosforge config show",
+      fix: "check `proxy.url` and `network.resolvers`", command: .dcosforge("config show"),
       source: "curl lib/url.c; Go net/http"),
     KnownFault(
       "proxy-refuses", "the proxy does not open a tunnel to the server",
@@ -96,6 +96,6 @@ extension KnownFaults {
       ],
       cause: "the proxy's policy denies the host or port (403), or it cannot reach the server",
       fix: "allow the server on the proxy, or add an internal server to `proxy.no_proxy`",
-      command: "dcosforge config show", source: "curl lib/http_proxy.c; moby/moby issue 40507"),
+      command: .dcosforge("config show"), source: "curl lib/http_proxy.c; moby/moby issue 40507"),
   ]
 }

@@ -12,7 +12,7 @@ extension KnownFaults {
         .init(.journal(.otherUnits), "a restore is in progress"),
       ],
       cause: "restore keeps ZooKeeper and etcd stopped until every master has the data",
-      fix: "run the same restore command again", command: "dcosforge history",
+      fix: "run the same restore command again", command: .dcosforge("history"),
       source: "the backup guide (`man dcosforge`)"),
     KnownFault(
       "majority-lost", "a majority of the masters have lost their data",
@@ -24,17 +24,17 @@ extension KnownFaults {
         "their disks are gone, or their rebuild was interrupted; empty masters could outvote the "
         + "survivors",
       fix:
-        "`dcosforge repair --auto` rebuilds them from a survivor; do not wipe that one. Add "
-        + "--replace-missing-disks if their VMs still exist",
-      command: "dcosforge repair", source: "the troubleshooting guide (`man dcosforge`)"),
+        "\(dcosforge: "repair --auto") rebuilds them from a survivor; do not wipe that one. Add "
+        + "--replace-missing-disks if their VMs still exist", command: .dcosforge("repair"),
+      next: [.repair], source: "the troubleshooting guide (`man dcosforge`)"),
     KnownFault(
       "masters-lost", "no master has the cluster's data",
       cause: "the disks of all masters are gone",
       fix:
-        "`dcosforge repair --auto` creates empty masters and keeps the agents (add "
+        "\(dcosforge: "repair --auto") creates empty masters and keeps the agents (add "
         + "--replace-missing-disks if their VMs still exist); then run "
-        + "`dcosforge restore BACKUP --force`",
-      command: "dcosforge repair", source: "the troubleshooting guide (`man dcosforge`)"),
+        + "\(dcosforge: "restore BACKUP --force")", command: .dcosforge("repair"), next: [.repair],
+      source: "the troubleshooting guide (`man dcosforge`)"),
     KnownFault(
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [
@@ -47,9 +47,10 @@ extension KnownFaults {
         "a snapshot, a transaction log or an epoch file is truncated, usually after a full disk "
         + "or a power loss",
       fix:
-        "`dcosforge repair --auto` repairs an epoch file, or moves the data aside and synchronizes "
+        "\(dcosforge: "repair --auto") repairs an epoch file, or moves the data aside and "
+        + "synchronizes "
         + "this server from the other masters; if none is intact, restore a backup",
-      command: "dcosforge exec --node NODE -- ls -lR /var/lib/dcos/exhibitor/zookeeper",
+      command: .onNode("ls -lR /var/lib/dcos/exhibitor/zookeeper"),
       next: [.repair],
       source:
         "apache/zookeeper QuorumPeer.java, ZooKeeperServerMain.java; dcos/dcos start_exhibitor.py"),
@@ -61,8 +62,7 @@ extension KnownFaults {
         + "restarting does not help",
       fix: "`systemctl cat UNIT` lists the files; copy the missing one from a node with "
         + "the same role",
-      command:
-        "dcosforge exec --node NODE -- ls -lL /opt/mesosphere/environment /opt/mesosphere/etc",
+      command: .onNode("ls -lL /opt/mesosphere/environment /opt/mesosphere/etc"),
       source: "systemd 252 (libsystemd-core); mesosphere/mesos-dns issue 540"),
     KnownFault(
       "unit-cannot-execute", "systemd cannot execute a unit's program (203/EXEC)",
@@ -74,8 +74,7 @@ extension KnownFaults {
         "a program in `systemctl cat UNIT` is missing or not executable, or its file system is "
         + "mounted noexec",
       fix: "install the program (ping is in iputils) or remount with exec; copy a DC/OS "
-        + "program from a node with the same role",
-      command: "dcosforge exec --node NODE -- findmnt -T /opt/mesosphere",
+        + "program from a node with the same role", command: .onNode("findmnt -T /opt/mesosphere"),
       source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
     KnownFault(
       "unit-user-missing", "a unit's user does not exist (217/USER)",
@@ -83,7 +82,7 @@ extension KnownFaults {
         "Failed at step USER spawning", "process exited, code=exited…status=217"),
       cause: "a dcos_ account was removed, for example by a tool that manages /etc/passwd",
       fix: "add the user shown by `systemctl cat UNIT`, with the UID that owns its files",
-      command: "dcosforge exec --node NODE -- grep dcos_ /etc/passwd",
+      command: .onNode("grep dcos_ /etc/passwd"),
       source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
     KnownFault(
       "agent-no-docker", "the Mesos agent cannot run docker",
@@ -91,8 +90,8 @@ extension KnownFaults {
       cause:
         "`docker --version` fails or hangs: the Docker client is not installed or not on the "
         + "unit's PATH",
-      fix: "run `dcosforge up` to install Docker; the agent then starts automatically",
-      command: "dcosforge exec --node NODE -- docker --version",
+      fix: "run \(dcosforge: "up") to install Docker; the agent then starts automatically",
+      command: .onNode("docker --version"),
       next: [.run("up")],
       source: "apache/mesos src/slave/containerizer/containerizer.cpp, src/docker/docker.cpp"),
     KnownFault(
@@ -106,15 +105,14 @@ extension KnownFaults {
       cause: "the log's LevelDB database is corrupt, usually after a full disk or a power loss",
       fix:
         "only if another master's log is intact: move /var/lib/dcos/mesos/master/replicated_log "
-        + "aside on this master; if most masters then lack one, run `dcosforge repair --auto`",
-      command: "dcosforge exec --node NODE -- ls -l /var/lib/dcos/mesos/master/replicated_log",
+        + "aside on this master; if most masters then lack one, run \(dcosforge: "repair --auto")",
+      command: .onNode("ls -l /var/lib/dcos/mesos/master/replicated_log"),
       source: "apache/mesos src/log/replica.cpp"),
     KnownFault(
       "replicated-log-locked", "another process has the Mesos master's replicated log open",
       signs: [.init(.journal(.mesosMaster), "Failed to recover the log: IO error: lock ")],
       cause: "a second mesos-master, or mesos-log, holds the lock of its LevelDB database",
-      fix: "stop that process; do not delete the log or its LOCK file",
-      command: "dcosforge exec --node NODE -- lslocks",
+      fix: "stop that process; do not delete the log or its LOCK file", command: .onNode("lslocks"),
       source: "apache/mesos src/log/replica.cpp; LevelDB util/env_posix.cc"),
     KnownFault(
       "mesos-flag", "Mesos rejects one of its settings",
@@ -127,9 +125,8 @@ extension KnownFaults {
       fix:
         "correct the variable in the file that sets it, on agents usually "
         + "/var/lib/dcos/mesos-slave-common or mesos-resources",
-      command:
-        "dcosforge exec --node NODE -- grep -rs MESOS_ /var/lib/dcos/mesos-slave-common "
-        + "/var/lib/dcos/mesos-resources",
+      command: .onNode(
+        "grep -rs MESOS_ /var/lib/dcos/mesos-slave-common /var/lib/dcos/mesos-resources"),
       source: "apache/mesos stout/flags/flags.hpp, src/slave/slave.cpp"),
     KnownFault(
       "port-in-use", "a DC/OS port is already in use",
@@ -145,8 +142,7 @@ extension KnownFaults {
       cause:
         "another process is listening on it: a web server, a container, or a leftover process "
         + "of the same unit",
-      fix: "stop that process; the unit then starts automatically",
-      command: "dcosforge exec --node NODE -- ss -lntp",
+      fix: "stop that process; the unit then starts automatically", command: .onNode("ss -lntp"),
       source: "apache/mesos process/network.hpp; nginx/docker-nginx issue 50"),
     KnownFault(
       "marathon-framework-id", "Marathon has lost its framework ID",
@@ -159,7 +155,7 @@ extension KnownFaults {
       fix:
         "restarting does not help: follow "
         + "https://mesosphere.github.io/marathon/docs/framework-id.html",
-      command: "dcosforge logs NODE --component marathon",
+      command: .dcosforge("logs NODE --component marathon"),
       source: "mesosphere/marathon MarathonScheduler.scala, SchedulerDriverFactory.scala"),
     KnownFault(
       "docker-daemon-json", "Docker rejects /etc/docker/daemon.json",
@@ -168,7 +164,7 @@ extension KnownFaults {
         "the file is not valid JSON, or sets an option that is unknown or also passed as a flag "
         + "by the unit",
       fix: "correct the file, run `systemctl reset-failed docker`, then start Docker",
-      command: "dcosforge exec --node NODE -- cat /etc/docker/daemon.json",
+      command: .onNode("cat /etc/docker/daemon.json"),
       source: "moby/moby cmd/dockerd/daemon.go"),
     KnownFault(
       "docker-storage-driver", "Docker cannot initialize its storage driver",
@@ -178,8 +174,7 @@ extension KnownFaults {
         + "driver's data",
       fix:
         "run `modprobe overlay`, or remove the other driver's directory (its images will be "
-        + "lost); XFS needs ftype=1",
-      command: "dcosforge exec --node NODE -- ls /var/lib/docker",
+        + "lost); XFS needs ftype=1", command: .onNode("ls /var/lib/docker"),
       source: "moby/moby layer/layer_store.go"),
     KnownFault(
       "docker-network", "Docker cannot set up its network",
@@ -188,14 +183,14 @@ extension KnownFaults {
         "iptables or its NAT modules are missing, or all of Docker's address pools overlap "
         + "the node's routes",
       fix: "reboot after a kernel update; for an overlap, set `bip` in /etc/docker/daemon.json",
-      command: "dcosforge exec --node NODE -- iptables -t nat -S",
+      command: .onNode("iptables -t nat -S"),
       source: "moby/moby daemon/daemon.go"),
     KnownFault(
       "docker-pid-file", "Docker's PID file points to a running process",
       signs: [.init(.journal(.docker), "pid file found, ensure docker is not running")],
       cause: "dockerd was started manually, or the file is stale and its PID was reused",
       fix: "stop that dockerd, or delete /var/run/docker.pid if there is none",
-      command: "dcosforge exec --node NODE -- pgrep -a dockerd",
+      command: .onNode("pgrep -a dockerd"),
       source: "moby/moby 19.03 pkg/pidfile/pidfile.go"),
   ]
 }

@@ -1,3 +1,5 @@
+import ForgeModel
+
 /// These known faults keep QEMU from using KVM.
 ///
 /// The catalog must list them after the hypervisor's other faults, because the first match wins and
@@ -13,7 +15,8 @@ extension KnownFaults {
       ],
       cause: "VirtualBox or VMware is running a VM on the host, and KVM cannot share VT-x or AMD-V",
       fix: "stop those VMs; if that is not enough, unload the vboxdrv or vmmon module",
-      command: "grep -E '^(vbox|vmmon)' /proc/modules", source: "QEMU 7.2 accel/kvm/kvm-all.c"),
+      command: .onHypervisor(["grep", "-E", "^(vbox|vmmon)", "/proc/modules"]),
+      source: "QEMU 7.2 accel/kvm/kvm-all.c"),
     KnownFault(
       "kvm-vcpus", "a VM has more vCPUs than KVM supports",
       signs: [
@@ -22,7 +25,7 @@ extension KnownFaults {
           "Maximum CPUs greater than specified machine type limit")
       ],
       cause: "the host's kernel and the machine type limit the vCPUs of one VM",
-      fix: "reduce the vCPUs in `sizes`", command: "virsh -c URI maxvcpus kvm",
+      fix: "reduce the vCPUs in `sizes`", command: .virsh("maxvcpus kvm"),
       source: "QEMU 7.2 accel/kvm/kvm-all.c; libvirt src/qemu/qemu_validate.c"),
     KnownFault(
       "kvm-fails", "KVM cannot run the VM",
@@ -39,7 +42,7 @@ extension KnownFaults {
       fix:
         "pass the physical CPU through to the host's VM, or update the kernel and microcode; or "
         + "set `hypervisor.accelerator: emulation`, which is slow",
-      command: "journalctl -k -g kvm",
+      command: .onHypervisor("journalctl -k -g kvm"),
       source: "QEMU 7.2 target/i386/kvm/kvm.c, accel/kvm/kvm-all.c"),
     KnownFault(
       "kvm-unavailable", "KVM is not available",
@@ -61,7 +64,7 @@ extension KnownFaults {
       fix:
         "enable virtualization and set /dev/kvm to group kvm, mode 0660; or set "
         + "`hypervisor.accelerator: emulation`, which is slow",
-      command: "virt-host-validate qemu",
+      command: .onHypervisor("virt-host-validate qemu"),
       source:
         "libvirt src/qemu/qemu_process.c, qemu_validate.c, src/conf/capabilities.c; QEMU 7.2"),
     KnownFault(
@@ -80,8 +83,7 @@ extension KnownFaults {
         + "microcode update that removed a feature",
       fix:
         "set the domain's CPU mode to host-passthrough, and discard its saved state (virsh's "
-        + "commands edit and managedsave-remove)",
-      command: "virsh -c URI domcapabilities",
+        + "commands edit and managedsave-remove)", command: .virsh("domcapabilities"),
       source: "libvirt src/cpu/cpu_x86.c; QEMU 7.2 target/i386/cpu.c"),
     KnownFault(
       "emulator-missing", "the host has no x86_64 QEMU that supports the q35 machine type",
@@ -93,7 +95,7 @@ extension KnownFaults {
       ],
       cause: "QEMU is not installed, or is not the build that the domain was defined with",
       fix: "install qemu-system-x86 (Debian, Ubuntu) or qemu-kvm, then restart libvirtd",
-      command: "virsh -c URI domcapabilities --arch x86_64 --machine q35",
+      command: .virsh("domcapabilities --arch x86_64 --machine q35"),
       source: "libvirt src/conf/capabilities.c, src/qemu/qemu_capabilities.c, qemu_validate.c"),
   ]
 }

@@ -5,54 +5,54 @@ import ForgeModel
 extension KnownFaults {
   private static let silentNode: [Remedy] = [
     .fix("node-silent", "wait if the node is booting; otherwise check its console and network"),
-    .fix("node-silent", "if the console shows that it is hung, run `virsh -c URI reset DOMAIN`"),
+    .fix("node-silent", "if the console shows that it is hung", command: .virsh("reset DOMAIN")),
   ]
 
-  private static let mtuProbing = "exec --all -- sysctl -w net.ipv4.tcp_mtu_probing=2"
+  private static let mtuProbing = AdvisedCommand.exec(
+    "sysctl -w net.ipv4.tcp_mtu_probing=2", onEvery: nil)
 
   static let machines: [KnownFault] = [
     KnownFault(
       "other-cluster", "another cluster has the same name",
       cause: "the VMs of this name have neither your SSH keys nor the addresses in your file",
-      fix: Remedy.renameCluster.text,
       next: [.renameCluster], source: "dcosforge: ownership metadata"),
     KnownFault(
       "keys-missing", "the state directory does not have the cluster's SSH keys",
       cause:
         "the cluster was created by another user, as with or without sudo, or with another "
-        + "--state-dir; or the directory was lost",
-      fix: Remedy.missingKeyRemedies.text, command: "dcosforge doctor",
+        + "--state-dir; or the directory was lost", command: .dcosforge("doctor"),
       next: Remedy.missingKeyRemedies,
       source: "dcosforge: ownership metadata"),
     KnownFault(
       "machine-gone", "the node's VM does not exist",
       cause: "the libvirt domain was undefined or never created",
-      fix: "`dcosforge repair --auto` recreates the VM: with its old disk if that is "
-        + "still in the pool, otherwise with an empty one; a new cluster needs `dcosforge up`",
-      command: "dcosforge plan", next: [.repair],
+      fix: "\(dcosforge: "repair --auto") recreates the VM: with its old disk if that is "
+        + "still in the pool, otherwise with an empty one; a new cluster needs \(dcosforge: "up")",
+      command: .dcosforge("plan"), next: [.repair],
       source: "libvirt: virDomainUndefine"),
     KnownFault(
       "machine-paused", "the node's VM is paused",
       cause:
         "the VM was suspended manually, or QEMU paused it on a write error, usually because the "
         + "host's disk is full",
-      fix: "free up disk space on the hypervisor host, then resume the VM: `dcosforge start NODE`",
-      command: "virsh -c URI domblkerror DOMAIN",
+      fix:
+        "free up disk space on the hypervisor host, then resume the VM with "
+        + "\(dcosforge: "repair --auto")",
+      command: .virsh("domblkerror DOMAIN"),
       next: [.repair, .external(.freeSpace, "free up disk space on the hypervisor host")],
       source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
     KnownFault(
       "machine-crashed", "the node's VM crashed",
       cause: "the guest kernel or QEMU crashed, often because the host ran out of memory",
-      fix: "check the console log, then run `dcosforge repair --auto` to restart the VM",
-      command: "dcosforge logs --bundle evidence.tar.gz",
+      fix: "check the console log, then run \(dcosforge: "repair --auto") to restart the VM",
+      command: .dcosforge("logs --bundle evidence.tar.gz"),
       next: [.repair],
       source: "libvirt: VIR_DOMAIN_SHUTOFF_CRASHED"),
     KnownFault(
       "machine-off", "the node's VM is not running",
       cause: "the VM was powered off, from the guest or manually, or its host rebooted",
-      fix: "`dcosforge start` starts every VM that is off; its services start "
-        + "automatically",
-      command: "dcosforge start",
+      fix: "\(dcosforge: "start") starts every VM that is off; its services start "
+        + "automatically", command: .dcosforge("start"),
       next: [.repair],
       source: "libvirt: VIR_DOMAIN_SHUTOFF"),
     KnownFault(
@@ -61,18 +61,19 @@ extension KnownFaults {
         "the image is damaged or does not boot from BIOS, or the node's boot loader, kernel or "
         + "/etc/fstab is broken",
       fix: "repair the guest from its console; if it has never booted, replace the image",
-      command: "dcosforge console NODE",
+      command: .dcosforge("console NODE"),
       orWipe: true,
       source: "SeaBIOS src/boot.c; GRUB's rescue shell; Linux kernel/panic.c; systemd.special(7)"),
     KnownFault(
       "link-down", "the VM's network link is down",
       cause: "the interface was disconnected in libvirt, with virsh domif-setlink or virt-manager",
-      fix: "`dcosforge repair --auto` brings the link up", command: "dcosforge repair",
+      fix: "\(dcosforge: "repair --auto") brings the link up", command: .dcosforge("repair"),
+      next: [.repair],
       source: "libvirt: the link element of an interface"),
     KnownFault(
       "saved-state-unloadable", "the VM cannot resume from its saved state",
       cause: "the file that libvirt saved its memory to is damaged, or from an incompatible QEMU",
-      fix: Remedy.discardSavedState("NODE").text, command: "virsh -c URI dominfo DOMAIN",
+      command: .virsh("dominfo DOMAIN"),
       next: [.discardSavedState("NODE")], source: "libvirt: virDomainManagedSave"),
     KnownFault(
       "machine-foreign", "the node's name is taken by an unmanaged object",
@@ -80,16 +81,15 @@ extension KnownFaults {
         "an object with that name exists on the hypervisor and was not created by this cluster",
       fix:
         "rename or remove it manually, or rename the cluster: dcosforge never modifies objects "
-        + "that it does not manage",
-      command: "virsh -c URI list --all", source: "dcosforge: ownership metadata"),
+        + "that it does not manage", command: .virsh("list --all"),
+      source: "dcosforge: ownership metadata"),
     KnownFault(
       "address-elsewhere", "the machine does not have its configured address",
       cause:
         "the guest's network settings were changed, or it got a different DHCP lease; dcos-net, "
         + "ZooKeeper and Exhibitor only know the configured address",
       fix: "restore the configured address from the console; for a wrong lease, "
-        + "`dcosforge repair --auto` restarts the VM",
-      command: "dcosforge console NODE",
+        + "\(dcosforge: "repair --auto") restarts the VM", command: .dcosforge("console NODE"),
       next: [
         .revert("if you changed the address in the cluster file, revert that"),
         .fix("address-elsewhere", "restore it from the console"),
@@ -101,7 +101,7 @@ extension KnownFaults {
         "a machine was assigned an address that is already in use; packets for that address "
         + "reach either machine",
       fix: "remove the address from the machine that should not have it: `ip address del`",
-      command: "dcosforge exec --all -- ip -4 -o address show",
+      command: .exec("ip -4 -o address show", onEvery: nil),
       source: "RFC 5227: address conflict detection"),
     KnownFault(
       "detect-ip-fails", "detect_ip fails on the node",
@@ -110,8 +110,7 @@ extension KnownFaults {
         + "unit runs it at each start",
       fix:
         "check the script's output; a script that only queries the kernel for a route has no "
-        + "other dependencies",
-      command: "dcosforge exec --node NODE -- /opt/mesosphere/bin/detect_ip",
+        + "other dependencies", command: .onNode("/opt/mesosphere/bin/detect_ip"),
       source: "DC/OS documentation issue 241, dcos/dcos pull requests 3209, 3235"),
     KnownFault(
       "detect-ip-wrong", "detect_ip does not return the configured address",
@@ -125,7 +124,7 @@ extension KnownFaults {
       fix:
         "select the address by the route to a fixed target, such as the first master; `up "
         + "--accept-risk` rolls out the changed script to installed nodes",
-      command: "dcosforge exec --all -- /opt/mesosphere/bin/detect_ip",
+      command: .exec("/opt/mesosphere/bin/detect_ip", onEvery: nil),
       source: "dcos/dcos packages: dcos-net/extra/dcos-net-env, start_exhibitor.py"),
     KnownFault(
       "exhibitor-other-address", "Exhibitor's master list does not match the cluster file",
@@ -134,8 +133,7 @@ extension KnownFaults {
       fix:
         "restore the original addresses in the cluster file; changing master_list requires a new "
         + "cluster, which erases all data",
-      command:
-        "dcosforge exec --role master -- curl -s http://ADDRESS:8181/exhibitor/v1/cluster/list",
+      command: .exec("curl -s http://ADDRESS:8181/exhibitor/v1/cluster/list", onEvery: .master),
       source: "DC/OS: master_list cannot be changed after installation"),
     KnownFault(
       "host-key-changed", "the node's SSH host key is not the expected one",
@@ -143,21 +141,19 @@ extension KnownFaults {
         "another machine has the address, the node's keys were regenerated, or the connection "
         + "is being intercepted",
       fix: "find the cause before continuing, and restore the node's keys",
-      command: "ssh-keyscan -t ed25519 ADDRESS", orWipe: true,
+      command: .local("ssh-keyscan -t ed25519 ADDRESS"), orWipe: true,
       source: "ssh_config(5): StrictHostKeyChecking"),
     KnownFault(
       "login-refused", "the node rejects the cluster's SSH key",
       cause: "cloud-init has not installed the key, or authorized_keys was changed on the node",
-      fix: "restore the cluster's public key from the console",
-      command: "dcosforge console NODE", source: "cloud-init: ssh_authorized_keys"),
+      fix: "restore the cluster's public key from the console", command: .dcosforge("console NODE"),
+      source: "cloud-init: ssh_authorized_keys"),
     KnownFault(
       "first-login-failed", "the VM has never accepted a login",
       cause:
         "it is still booting, or cloud-init did not install its keys, which it tries only at the "
         + "first boot; cloud images have no console password",
-      fix: "if it is still booting, `dcosforge up` waits for it; or "
-        + Remedy.discardFirstBoot("NODE").text,
-      command: "dcosforge console NODE",
+      command: .dcosforge("console NODE"),
       next: [.run("up", to: "if it is still booting, wait for it"), .discardFirstBoot("NODE")],
       source: "cloud-init: per-instance modules"),
     KnownFault(
@@ -175,7 +171,7 @@ extension KnownFaults {
         "sshd is not running, or listens on another port or address; the node itself refuses "
         + "the connection, so it is up",
       fix: "unless the node is booting, start sshd from its console; DC/OS does not need it",
-      command: "dcosforge console NODE", source: "RFC 9293: a closed port responds with a reset"),
+      command: .dcosforge("console NODE"), source: "RFC 9293: a closed port responds with a reset"),
     KnownFault(
       "not-ssh", "the service on the SSH port is not sshd",
       cause: "ssh.port is set to another service's port, or another machine has the address",
@@ -191,14 +187,14 @@ extension KnownFaults {
       fix:
         "check `network.resolvers`, or set `UseDNS no` in the node's sshd_config; raise "
         + "`limits.answer` for a longer login timeout",
-      command: "dcosforge diagnose --node-timeout 90s",
+      command: .dcosforge("diagnose --node-timeout 90s"),
       source: "el7's openssh-7.4p1-usedns-yes.patch; sshd_config(5)"),
     KnownFault(
       "node-silent", "the node is unreachable",
       cause:
         "the node is booting, hung or overloaded, its network is down, or a firewall drops "
         + "packets; if only the key exchange times out, the path may lose large packets",
-      fix: silentNode.text, command: "dcosforge console NODE", next: silentNode,
+      command: .dcosforge("console NODE"), next: silentNode,
       source: "OpenSSH behavior under load"),
   ]
 
@@ -216,16 +212,15 @@ extension KnownFaults {
       fix:
         "boot the kernel with systemd.unified_cgroup_hierarchy=0, plus "
         + "SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 on systemd 256 and later; systemd 258 no longer "
-        + "supports cgroup v1",
-      command: "dcosforge exec --node NODE -- cat /proc/cgroups",
+        + "supports cgroup v1", command: .onNode("cat /proc/cgroups"),
       source: "apache/mesos src/linux/cgroups.cpp; moby/moby daemon/daemon.go; systemd(1)"),
     KnownFault(
       "clock-apart", "the node's clock differs from the other nodes",
       cause:
         "the clock jumped (it was set manually or by a second time service, or the machine was "
         + "paused), or it drifted while unsynchronized",
-      fix: "`dcosforge repair --auto` restarts chronyd, which steps the clock when it starts",
-      command: "dcosforge exec --node NODE -- systemctl restart chronyd",
+      fix: "\(dcosforge: "repair --auto") restarts chronyd, which steps the clock when it starts",
+      command: .onNode("systemctl restart chronyd"),
       next: [.repair],
       source: "dcos/dcos pull request 3594; acs-engine issue 565"),
     KnownFault(
@@ -233,8 +228,8 @@ extension KnownFaults {
       cause:
         "the VM stood still, as when its host sleeps; chronyd steps the clock only when it starts, "
         + "and slews it by at most five minutes an hour",
-      fix: "`dcosforge repair --auto` restarts chronyd, which steps the clock when it starts",
-      command: "dcosforge exec --node NODE -- systemctl restart chronyd", next: [.repair],
+      fix: "\(dcosforge: "repair --auto") restarts chronyd, which steps the clock when it starts",
+      command: .onNode("systemctl restart chronyd"), next: [.repair],
       source: "chrony.conf(5): makestep, maxslewrate"),
     KnownFault(
       "clock-differs", "the nodes' clocks agree, but differ from this machine's",
@@ -243,9 +238,9 @@ extension KnownFaults {
         + "not asked it yet; or this machine's clock is wrong",
       fix:
         "synchronize this machine, as with `timedatectl set-ntp true`; if the difference remains, "
-        + "`dcosforge repair --auto` steps the nodes' clocks. Without NTP, set them yourself: "
-        + "`dcosforge exec --all -- \"date -s @$(date +%s) && systemctl restart chronyd\"`",
-      command: "timedatectl", source: "chrony.conf(5): local, maxpoll"),
+        + "\(dcosforge: "repair --auto") steps the nodes' clocks. Without NTP, set them yourself: "
+        + "`date -s` on each node, then restart chronyd there", command: .local("timedatectl"),
+      source: "chrony.conf(5): local, maxpoll"),
     KnownFault(
       "clock-unsynchronised", "the kernel reports the clock as not synchronized",
       signs: [
@@ -258,7 +253,7 @@ extension KnownFaults {
       fix:
         "check that chronyd runs and has a source, which `time.servers` in the cluster file sets; "
         + "restarting chronyd steps a clock that is far behind",
-      command: "dcosforge exec --node NODE -- chronyc sources",
+      command: .onNode("chronyc sources"),
       source: "dcos/dcos packages/check-time/extra/check-time.c"),
     KnownFault(
       "clock-inaccurate", "the clock is not accurate enough for DC/OS",
@@ -270,7 +265,7 @@ extension KnownFaults {
         "the estimated error is over 100 ms: the NTP server is distant or overloaded, or the "
         + "machine was paused",
       fix: "set a closer server in `time.servers`, or wait if the machine was just resumed",
-      command: "dcosforge exec --node NODE -- chronyc tracking",
+      command: .onNode("chronyc tracking"),
       source: "dcos/dcos packages/check-time/extra/check-time.c"),
     KnownFault(
       "read-only", "a file system that DC/OS writes to is read-only",
@@ -285,13 +280,13 @@ extension KnownFaults {
         + "was remounted manually",
       fix: "check the kernel log; after a disk error, unmount that file system and "
         + "repair it with fsck; otherwise remount it, as with `mount -o remount,rw /`",
-      command: "dcosforge exec --node NODE -- dmesg", orWipe: true,
+      command: .onNode("dmesg"), orWipe: true,
       source: "ext4(5): errors=remount-ro"),
     KnownFault(
       "inodes-gone", "a file system has no inodes left",
       cause: "too many small files, usually Docker layers or Mesos sandboxes",
       fix: "delete unneeded files; `docker system prune` keeps running containers",
-      command: "dcosforge exec --node NODE -- df -i", source: "statfs(2)"),
+      command: .onNode("df -i"), source: "statfs(2)"),
     KnownFault(
       "disk-full", "a file system is full",
       signs: [
@@ -307,21 +302,21 @@ extension KnownFaults {
       fix:
         "free up space on that file system, as with `docker system prune` or `journalctl "
         + "--vacuum-size=200M` if it holds their files; failed units then restart by themselves",
-      command: "dcosforge exec --node NODE -- df -h", source: "write(2): ENOSPC"),
+      command: .onNode("df -h"), source: "write(2): ENOSPC"),
     KnownFault(
       "io-error", "a file system that DC/OS writes to returns I/O errors",
       cause: "XFS shuts down after a disk error or corruption, until it is mounted again",
       fix:
-        "check the kernel log and the disk, then run `dcosforge restart NODE`; if the file "
-        + "system does not mount, run xfs_repair",
-      command: "dcosforge exec --node NODE -- dmesg", next: [.run("restart NODE")],
+        "check the kernel log and the disk, then restart the node; if the file "
+        + "system does not mount, run xfs_repair", command: .onNode("dmesg"),
+      next: [.run("restart NODE")],
       source: "Linux fs/xfs/xfs_iops.c, xfs_vn_getattr"),
     KnownFault(
       "not-mounted", "a data disk is not mounted",
       cause: "it was unmounted or detached, or its file system is damaged; Docker and DC/OS do not "
         + "start without it",
-      fix: "check the disk; `dcosforge restart NODE` mounts it and starts the services",
-      command: "dcosforge exec --node NODE -- lsblk --fs",
+      fix: "check the disk; restarting the node mounts it and starts the services",
+      command: .onNode("lsblk --fs"),
       next: [.run("restart NODE")],
       source: "systemd.mount(5)"),
     KnownFault(
@@ -333,7 +328,7 @@ extension KnownFaults {
       "probe-timeout", "a health check timed out",
       cause: "the service is busy or hung; it counts as hung after 30 s",
       fix: "allow more time with `--node-timeout` or `limits.answer`",
-      command: "dcosforge diagnose --node-timeout 60s",
+      command: .dcosforge("diagnose --node-timeout 60s"),
       next: [.run("diagnose --node-timeout 60s", to: "tell a busy service from a hung one")],
       source: "dcos/dcos gen/calc.py"),
     KnownFault(
@@ -341,34 +336,35 @@ extension KnownFaults {
       cause:
         "a network file system lost its server; any process that accesses it blocks indefinitely",
       fix: "restore the file server, or unmount the file system with umount -l",
-      command: "dcosforge exec --node NODE -- cat /proc/mounts", source: "nfs(5): hard mounts"),
+      command: .onNode("cat /proc/mounts"), source: "nfs(5): hard mounts"),
     KnownFault(
       "docker-stuck", "Docker is running but not responding",
       cause: "the daemon is deadlocked or starved of resources, or containerd has exited",
       fix: "restart Docker; this stops its containers unless live-restore is enabled",
-      command: "dcosforge exec --node NODE -- systemctl restart docker",
+      command: .onNode("systemctl restart docker"),
+      next: [.run(.onNode("systemctl restart docker"))],
       source: "Docker Engine API: /_ping"),
     KnownFault(
       "docker-chains-gone", "Docker's iptables chains are missing",
       cause: "firewalld or iptables-restore flushed or reloaded the rules after Docker started",
-      fix: "restart Docker, which recreates the chains",
-      command: "dcosforge exec --node NODE -- iptables -S",
-      next: [.run("exec --node NODE -- systemctl restart docker")],
+      fix: "restart Docker, which recreates the chains", command: .onNode("iptables -S"),
+      next: [.run(.onNode("systemctl restart docker"))],
       source: "Docker and iptables"),
     KnownFault(
       "firewalld-on", "firewalld is running",
       cause:
         "DC/OS needs all ports open between nodes; firewalld closes them and rewrites Docker's "
         + "rules",
-      fix: "stop and disable it: `dcosforge up` does both",
-      command: "dcosforge exec --node NODE -- systemctl disable --now firewalld",
+      fix: "stop and disable it: \(dcosforge: "up") does both",
+      command: .onNode("systemctl disable --now firewalld"),
+      next: [.run(.onNode("systemctl disable --now firewalld"))],
       source: "DC/OS system requirements"),
     KnownFault(
       "packet-loss", "an iptables rule drops a percentage of packets",
       cause:
         "the rule is left over from a packet loss test; connections stay open but stall, and "
         + "ZooKeeper servers repeatedly lose contact",
-      fix: "delete the rule", command: "dcosforge exec --node NODE -- iptables -S",
+      fix: "delete the rule", command: .onNode("iptables -S"),
       source: "iptables-extensions(8): statistic"),
     KnownFault(
       "lossy-link", "packet loss between masters",
@@ -376,21 +372,21 @@ extension KnownFaults {
         "a cable, a switch, an overloaded host or a filter on the path drops packets; ZooKeeper "
         + "servers repeatedly lose contact",
       fix: "check for errors and drops on the interfaces of both masters and their hosts",
-      command: "dcosforge exec --role master -- ip -s link", source: "ping(8)"),
+      command: .exec("ip -s link", onEvery: .master), source: "ping(8)"),
     KnownFault(
       "filter-rule", "an iptables rule drops DC/OS traffic",
       cause:
         "the rule was added manually or by a tool; ZooKeeper needs ports 2181, 2888 and 3888 "
         + "between masters",
       fix: "delete the rule, and find out what added it so that it does not return",
-      command: "dcosforge exec --node NODE -- iptables -S", source: "DC/OS ports"),
+      command: .onNode("iptables -S"), source: "DC/OS ports"),
     KnownFault(
       "ports-silent", "a master's ZooKeeper ports are unreachable from another master",
       cause:
         "a firewall between the nodes drops packets: on the other node, on the hypervisor host, "
         + "or in a network filter",
       fix: "open TCP 2181, 2888 and 3888 between all masters",
-      command: "dcosforge exec --role master -- iptables -S",
+      command: .exec("iptables -S", onEvery: .master),
       source: "ZooKeeper administrator's guide"),
     KnownFault(
       "path-blocked", "a node cannot reach a port that DC/OS needs on another node",
@@ -398,7 +394,7 @@ extension KnownFaults {
         "a switch, security group, route or packet filter between them drops or rejects the "
         + "connection; established connections may hide this until the next restart",
       fix: "open the reported TCP ports in that direction; the services reconnect by themselves",
-      command: "dcosforge exec --node NODE -- ip rule show",
+      command: .onNode("ip rule show"),
       source: "dcos/dcos gen/dcos-config.yaml; DC/OS ports"),
     KnownFault(
       "path-mtu", "a path between nodes carries small packets, but not large ones",
@@ -408,7 +404,7 @@ extension KnownFaults {
       fix:
         "give every device on the path the nodes' MTU; until then, and until the nodes reboot, "
         + "this command lets TCP find a size that passes, but does not help UDP or the overlay",
-      command: "dcosforge \(mtuProbing)",
+      command: mtuProbing,
       next: [
         .fix("path-mtu", "give every device on the path the nodes' MTU"),
         .run(mtuProbing, to: "until the nodes reboot, let TCP find a size that passes"),

@@ -21,14 +21,14 @@ extension KnownFaults {
         "their log directory was deleted or replaced; an empty replica can only catch up from a "
         + "quorum, so no master can read the registry",
       fix:
-        "`dcosforge repair --auto` copies a surviving replica to them; do not delete or wipe "
-        + "that one",
-      command: "dcosforge repair", source: "apache/mesos src/log/recover.cpp"),
+        "\(dcosforge: "repair --auto") copies a surviving replica to them; do not delete or wipe "
+        + "that one", command: .dcosforge("repair"), next: [.repair],
+      source: "apache/mesos src/log/recover.cpp"),
     KnownFault(
       "replicated-log", "the Mesos master's replicated log is not recovered",
       cause: "the master has not caught up with a majority of the others",
       fix: "wait a minute; if the problem persists, check the other masters first",
-      command: "dcosforge logs NODE --component mesos-master",
+      command: .dcosforge("logs NODE --component mesos-master"),
       source: "dcos-checks: mesos_master_replog_synchronized"),
     KnownFault(
       "registry-not-recovered", "the elected Mesos master cannot read its registry",
@@ -43,7 +43,7 @@ extension KnownFaults {
       fix:
         "start dcos-mesos-master on the other masters and open port 5050 between them; do not "
         + "delete a replicated log",
-      command: "dcosforge exec --role master -- systemctl is-active dcos-mesos-master",
+      command: .exec("systemctl is-active dcos-mesos-master", onEvery: .master),
       source: "apache/mesos src/master/registrar.cpp; DC/OS: MESOS_REGISTRY_FETCH_TIMEOUT=60secs"),
     KnownFault(
       "registry-not-written", "the leading Mesos master cannot write its registry",
@@ -54,14 +54,13 @@ extension KnownFaults {
       fix:
         "start dcos-mesos-master on the other masters, open port 5050 between them, and check "
         + "their disks; do not delete a replicated log",
-      command: "dcosforge exec --role master -- systemctl is-active dcos-mesos-master",
+      command: .exec("systemctl is-active dcos-mesos-master", onEvery: .master),
       source: "apache/mesos src/master/registrar.cpp; DC/OS: MESOS_REGISTRY_STORE_TIMEOUT=60secs"),
     KnownFault(
       "no-mesos-leader", "no Mesos master is elected",
       cause: "the masters cannot reach ZooKeeper, or an election is in progress",
       fix: "make sure that ZooKeeper has a quorum, then restart dcos-mesos-master on one master "
-        + "at a time",
-      command: "dcosforge logs --component mesos-master",
+        + "at a time", command: .dcosforge("logs --component mesos-master"),
       next: [
         .fix("no-mesos-leader", "restart dcos-mesos-master on one master at a time"),
         .run("repair --auto", to: "recover masters that are down or missing"),
@@ -79,7 +78,7 @@ extension KnownFaults {
         "give the node those resources back, and check MESOS_RESOURCES in "
         + "/var/lib/dcos/mesos-resources; removing /var/lib/mesos/slave/meta/resources instead "
         + "gives up all of its reservations and volumes",
-      command: "dcosforge exec --node NODE -- cat /var/lib/dcos/mesos-resources",
+      command: .onNode("cat /var/lib/dcos/mesos-resources"),
       source: "apache/mesos src/slave/slave.cpp: Slave::recover"),
     KnownFault(
       "agent-resources-checkpoint", "the agent cannot read the checkpoint of its reservations",
@@ -88,7 +87,7 @@ extension KnownFaults {
       fix:
         "copy the data of the persistent volumes to a safe place, then move that directory and "
         + "meta/slaves/latest aside; the agent's reservations and tasks will be lost",
-      command: "dcosforge exec --node NODE -- ls -lR /var/lib/mesos/slave/meta/resources",
+      command: .onNode("ls -lR /var/lib/mesos/slave/meta/resources"),
       source: "apache/mesos src/slave/state.cpp: ResourcesState::recover"),
     KnownFault(
       "agent-updates-torn", "the agent is repairing a task's status updates",
@@ -112,18 +111,19 @@ extension KnownFaults {
         "a file in /var/lib/mesos/slave/meta/slaves is truncated or missing, usually after a "
         + "power loss or a full disk",
       fix:
-        "if no task runs there, `dcosforge repair --auto` registers the agent with a new ID; "
-        + "persistent volumes are kept",
-      command: "dcosforge repair", source: "apache/mesos src/slave/state.cpp"),
+        "if no task runs there, \(dcosforge: "repair --auto") registers the agent with a new ID; "
+        + "persistent volumes are kept", command: .dcosforge("repair"), next: [.repair],
+      source: "apache/mesos src/slave/state.cpp"),
     KnownFault(
       "agent-gone", "the agent's ID is marked gone",
       signs: [.init(.journal(.mesosAgent), "Agent has been marked gone")],
       cause:
         "an operator decommissioned it; the masters shut it down whenever it uses that ID",
       fix:
-        "to use the node again, `dcosforge repair --auto` registers it with a new ID; copy its "
+        "to use the node again, \(dcosforge: "repair --auto") registers it with a new ID; copy its "
         + "persistent volumes first, which their schedulers have given up",
-      command: "dcosforge repair", source: "apache/mesos src/master/master.cpp: reregisterSlave"),
+      command: .dcosforge("repair"), next: [.repair],
+      source: "apache/mesos src/master/master.cpp: reregisterSlave"),
     KnownFault(
       "agent-incompatible", "the agent refuses to start because its resources changed",
       signs: [
@@ -137,10 +137,8 @@ extension KnownFaults {
       cause:
         "a resource shrank, or an attribute, the address or the host name changed, since the "
         + "agent registered",
-      fix: changedAgent.text,
-      command:
-        "dcosforge exec --node NODE -- grep -s MESOS_ /var/lib/dcos/mesos-slave-common "
-        + "/var/lib/dcos/mesos-resources",
+      command: .onNode(
+        "grep -s MESOS_ /var/lib/dcos/mesos-slave-common /var/lib/dcos/mesos-resources"),
       next: changedAgent,
       source: "apache/mesos src/slave/compatibility.cpp"),
     KnownFault(
@@ -148,7 +146,7 @@ extension KnownFaults {
       signs: [.init(.journal(.mesosAgent), "Machine is `DOWN`")],
       cause: "Mesos refuses the agents of a machine that an operator took down with /machine/down",
       fix: "end the maintenance: POST the machine's ID to /machine/up on the leading master",
-      command: "dcosforge exec --node NODE -- curl -s leader.mesos:5050/maintenance/status",
+      command: .onNode("curl -s leader.mesos:5050/maintenance/status"),
       source: "apache/mesos src/master/master.cpp"),
     KnownFault(
       "agent-mount-disk", "a mount disk of the agent is missing",
@@ -158,8 +156,7 @@ extension KnownFaults {
           "Failed to find mount '…in /proc/mounts")
       ],
       cause: "a /dcos/volumeN that /var/lib/dcos/mesos-resources lists is not mounted",
-      fix: "mount the disk; the agent then starts automatically",
-      command: "dcosforge exec --node NODE -- lsblk --fs",
+      fix: "mount the disk; the agent then starts automatically", command: .onNode("lsblk --fs"),
       source: "apache/mesos src/slave/slave.cpp: Slave::initialize"),
     KnownFault(
       "agent-volume-sync", "the agent cannot create or remove a persistent volume",
@@ -172,14 +169,14 @@ extension KnownFaults {
         "the volume's directory is in use, immutable or on a failed disk; the agent repeats the "
         + "operation at each start",
       fix: "unmount or repair the directory that the journal names; a new agent ID does not help",
-      command: "dcosforge logs NODE --component mesos-agent",
+      command: .dcosforge("logs NODE --component mesos-agent"),
       source: "apache/mesos src/slave/slave.cpp: syncCheckpointedResources"),
     KnownFault(
       "agent-docker-recovery", "the agent cannot recover its Docker containers",
       signs: [.init(.journal(.mesosAgent), "Failed to perform recovery:…'docker ")],
       cause: "the Docker daemon is not running, or cannot list, inspect or stop a container",
       fix: "fix Docker first; the agent then recovers with its ID and its tasks",
-      command: "dcosforge logs NODE --component docker",
+      command: .dcosforge("logs NODE --component docker"),
       source: "apache/mesos src/docker/docker.cpp"),
     KnownFault(
       "agent-image-store", "the agent cannot read the index of its container images",
@@ -188,7 +185,7 @@ extension KnownFaults {
       ],
       cause: "the file is truncated or corrupt, usually after a power loss or a full disk",
       fix: "move /var/lib/mesos/slave/store/docker/storedImages aside; images are pulled again",
-      command: "dcosforge exec --node NODE -- ls -l /var/lib/mesos/slave/store/docker",
+      command: .onNode("ls -l /var/lib/mesos/slave/store/docker"),
       source: "apache/mesos provisioner/docker/metadata_manager.cpp"),
     KnownFault(
       "agent-external-volumes", "the agent cannot read the checkpoint of an external volume",
@@ -197,7 +194,7 @@ extension KnownFaults {
       fix:
         "move the directory of the container that the journal names aside, and unmount its "
         + "volumes once it has ended",
-      command: "dcosforge exec --node NODE -- ls -lR /var/lib/mesos/isolators/docker/volume",
+      command: .onNode("ls -lR /var/lib/mesos/isolators/docker/volume"),
       source: "apache/mesos isolators/docker/volume/isolator.cpp"),
     KnownFault(
       "agent-containers", "the agent cannot recover its containers",
@@ -212,7 +209,7 @@ extension KnownFaults {
       ],
       cause: "a container's runtime state in /var/run/mesos or its cgroup is damaged",
       fix: "reboot the node, which clears both; the agent's tasks will be lost",
-      command: "dcosforge logs NODE --component mesos-agent",
+      command: .dcosforge("logs NODE --component mesos-agent"),
       source: "apache/mesos src/slave/containerizer/mesos/containerizer.cpp"),
     KnownFault(
       "agent-recovery", "the agent cannot recover its state",
@@ -225,7 +222,7 @@ extension KnownFaults {
       fix:
         "fix the reported problem; as a last resort, remove "
         + "/var/lib/mesos/slave/meta/slaves/latest on the node, which loses the agent's tasks",
-      command: "dcosforge logs NODE --component mesos-agent",
+      command: .dcosforge("logs NODE --component mesos-agent"),
       source: "apache/mesos src/slave/slave.cpp: Slave::__recover"),
     KnownFault(
       "agent-not-registered", "the agent is not registered with a master",
@@ -233,7 +230,7 @@ extension KnownFaults {
         "the agent cannot reach the leading master on port 5050, or the masters cannot reach "
         + "the agent on port 5051",
       fix: "check the masters first, then DNS and port connectivity from the agent",
-      command: "dcosforge logs NODE --component mesos-agent",
+      command: .dcosforge("logs NODE --component mesos-agent"),
       source: "dcos-checks: mesos_agent_registered_with_masters"),
     KnownFault(
       "framework-not-subscribed", "Marathon or Metronome is not subscribed to Mesos",
@@ -243,7 +240,7 @@ extension KnownFaults {
       fix:
         "allow two minutes after a failover; then check its journal, and TCP ports 5050, 15101 "
         + "and 15201 between the masters",
-      command: "dcosforge logs --component marathon --component jobs",
+      command: .dcosforge("logs --component marathon --component jobs"),
       source: "apache/mesos src/master/master.cpp; mesosphere/marathon MarathonScheduler.scala"),
     KnownFault(
       "tasks-fail-to-start", "tasks fail on an agent before they start",
@@ -251,9 +248,9 @@ extension KnownFaults {
         "the agent cannot launch a container or its executor, or several apps have a wrong image "
         + "or URI",
       fix:
-        "`dcosforge diagnose --trial` tests the agent and shows Mesos's reason; the agent's "
+        "\(dcosforge: "diagnose --trial") tests the agent and shows Mesos's reason; the agent's "
         + "journal and the stderr file in the task's sandbox have the details",
-      command: "dcosforge logs NODE --component mesos-agent",
+      command: .dcosforge("logs NODE --component mesos-agent"),
       source: "apache/mesos src/slave/slave.cpp"),
   ]
 }

@@ -1,3 +1,5 @@
+import ForgeModel
+
 /// These known faults concern yum installations and Docker image pulls.
 extension KnownFaults {
   static let packages: [KnownFault] = [
@@ -5,15 +7,16 @@ extension KnownFaults {
       "yum-locked", "another process holds the yum lock",
       signs: [.init(.error, "holding the yum lock", "already locked by")],
       cause: "cloud-init, yum-cron or PackageKit is still installing",
-      fix: "wait for it to finish, then run `dcosforge up` again; do not kill it mid-transaction",
-      command: "dcosforge exec --node NODE -- pgrep -af 'yum|dnf|packagekit'",
+      fix:
+        "wait for it to finish, then run \(dcosforge: "up") again; do not kill it mid-transaction",
+      command: .onNode(["pgrep", "-af", "yum|dnf|packagekit"]),
       source: "rpm-software-management/yum cli.py; dnf/lock.py"),
     KnownFault(
       "rpmdb-broken", "the RPM database is corrupt",
       signs: [.init(.error, "rpmdb open failed", "cannot open Packages database")],
       cause: "rpm or yum was killed, or the disk filled up, during a write",
       fix: "remove /var/lib/rpm/__db.* on the node, then run `rpm --rebuilddb`",
-      command: "dcosforge exec --node NODE -- rpm -q rpm",
+      command: .onNode("rpm -q rpm"),
       source: "rpm 4.18 (librpm); yum's output in public reports"),
     KnownFault(
       "yum-no-space", "the node does not have enough disk space for the packages",
@@ -22,7 +25,7 @@ extension KnownFaults {
       ],
       cause: "the disk is too small, or its root file system was not grown",
       fix: "increase the disk size in `sizes`, or free up space: `yum clean all`",
-      command: "dcosforge exec --node NODE -- df -h",
+      command: .onNode("df -h"),
       source: "rpm-software-management/yum cli.py, yum/yumRepo.py; dnf/base.py"),
     KnownFault(
       "yum-gpg-key", "a package's signature cannot be verified",
@@ -34,7 +37,7 @@ extension KnownFaults {
       ],
       cause: "the repository's gpgkey is missing, unreachable or wrong, or the package is unsigned",
       fix: "set `gpgkey` for that entry in `packages.repositories`",
-      command: "dcosforge exec --node NODE -- rpm -q gpg-pubkey",
+      command: .onNode("rpm -q gpg-pubkey"),
       source: "rpm-software-management/yum yum/__init__.py; dnf/cli/cli.py"),
     KnownFault(
       "yum-conflict", "a package conflicts with an installed one",
@@ -48,7 +51,7 @@ extension KnownFaults {
         "the image already has a different Docker, podman or runc, or the repositories are for "
         + "a different OS release",
       fix: "remove the package named in the error, or use repositories for the image's OS release",
-      command: "dcosforge exec --node NODE -- rpm -qa 'docker*' 'podman*' 'runc*' 'containerd*'",
+      command: .onNode(["rpm", "-qa", "docker*", "podman*", "runc*", "containerd*"]),
       source: "rpm-software-management/yum yum/depsolve.py, yum/__init__.py"),
     KnownFault(
       "yum-dependency", "a dependency is not available in any repository",
@@ -61,7 +64,7 @@ extension KnownFaults {
         "a repository is missing or is for a different OS release; docker-ce needs "
         + "container-selinux from extras",
       fix: "add base, updates and extras for the image's OS release to `packages.repositories`",
-      command: "dcosforge exec --node NODE -- yum repolist all",
+      command: .onNode("yum repolist all"),
       source: "rpm-software-management/yum output.py, yummain.py; docker/for-linux issues 21, 826"),
     KnownFault(
       "yum-no-package", "a package is not available in any repository",
@@ -70,7 +73,7 @@ extension KnownFaults {
       ],
       cause: "the package name or version is wrong, or its repository is not configured",
       fix: "correct `packages.docker.version`, or add the repository to `packages.repositories`",
-      command: "dcosforge exec --node NODE -- yum list --showduplicates docker-ce",
+      command: .onNode("yum list --showduplicates docker-ce"),
       source: "rpm-software-management/yum cli.py; dnf/cli/commands/install.py"),
     KnownFault(
       "repository-denied", "access to a package repository is denied",
@@ -86,8 +89,7 @@ extension KnownFaults {
       fix:
         "use the `packages` block that the error shows for CentOS 7's default repositories, "
         + "allow the repository on the proxy or add it to `proxy.no_proxy`, or correct its "
-        + "`baseurl` in `packages.repositories`",
-      command: "dcosforge exec --node NODE -- yum repolist -v",
+        + "`baseurl` in `packages.repositories`", command: .onNode("yum repolist -v"),
       source: "urlgrabber grabber.py; librepo downloader.c"),
     KnownFault(
       "repositories", "the node's package repositories are unreachable",
@@ -104,14 +106,13 @@ extension KnownFaults {
       fix:
         "set `proxy.url`, or list other repositories in `packages.repositories` and disable the "
         + "image's own with `packages.replace`; for CentOS 7's defaults, the error shows a "
-        + "complete block",
-      command: "dcosforge exec --node NODE -- yum repolist",
+        + "complete block", command: .onNode("yum repolist"),
       source: "yum/yumRepo.py; CentOS 7 end of life"),
     KnownFault(
       "yum-failed", "yum failed",
       cause: "the error shows the last lines of yum's output",
-      fix: "fix the reported problem, then run `dcosforge up` again",
-      command: "dcosforge exec --node NODE -- yum history list",
+      fix: "fix the reported problem, then run \(dcosforge: "up") again",
+      command: .onNode("yum history list"),
       source: "yum(8)"),
     KnownFault(
       "pull-rate-limit", "the registry's pull rate limit was reached",
@@ -119,8 +120,7 @@ extension KnownFaults {
       cause: "Docker Hub limits anonymous pulls per address, and all nodes share one",
       fix:
         "wait, use a mirror in dcos.nginx.image, or provide a `docker save` archive in "
-        + "dcos.nginx.archive",
-      command: "dcosforge exec --node NODE -- docker images",
+        + "dcos.nginx.archive", command: .onNode("docker images"),
       source: "Docker Hub's response, in public reports"),
     KnownFault(
       "pull-not-found", "the image was not found in the registry",
@@ -129,7 +129,7 @@ extension KnownFaults {
       ],
       cause: "the image name or tag is wrong, or the image is private",
       fix: "correct dcos.nginx.image, or provide a `docker save` archive in dcos.nginx.archive",
-      command: "dcosforge config show",
+      command: .dcosforge("config show"),
       source: "moby/moby distribution/errors.go"),
     KnownFault(
       "pull-unreachable", "the node cannot reach the registry",
@@ -143,8 +143,7 @@ extension KnownFaults {
         + "needs a proxy",
       fix:
         "check `network.resolvers` and `proxy.url`, or provide a `docker save` archive in "
-        + "dcos.nginx.archive",
-      command: "dcosforge exec --node NODE -- getent hosts registry-1.docker.io",
+        + "dcos.nginx.archive", command: .onNode("getent hosts registry-1.docker.io"),
       source: "Go net, net/http"),
   ]
 }

@@ -39,8 +39,8 @@ extension KnownFaults {
       code.rawValue, title, signs: signs, cause: "the unit is stopped, failing or hung; " + remark,
       fix:
         "start a unit that is stopped, fix the error of one that fails, and restart one that "
-        + "hangs; `dcosforge diagnose` says which",
-      command: "dcosforge diagnose", source: "systemd.service(5); DC/OS's unit files")
+        + "hangs; \(dcosforge: "diagnose") says which",
+      command: .dcosforge("diagnose"), source: "systemd.service(5); DC/OS's unit files")
   }
 }
 
@@ -53,21 +53,20 @@ extension KnownFault {
     -> KnownFault
   {
     let isGeneral = KnownFaults.units.contains { $0.id == id }
-    let exec = "exec --node \(node.node) -- "
-    let start = Remedy.run(exec + node.units.startCommand(for: unit))
-    let own = isGeneral ? [] : next.filter { !$0.command.contains("systemctl restart") }
+    let command = node.units.startCommand(for: unit, on: node.node)
+    let start = Remedy.run(command)
+    let own = isGeneral ? [] : next.filter { $0.command?.restartsUnit != true }
     var fault = self
     if isGeneral || own != next {
-      fault.command = "dcosforge logs \(node.node) --component \(unit)"
+      fault.command = .dcosforge(["logs", node.node, "--component", unit])
     }
     switch condition {
     case nil:
       guard isGeneral else { return self }
-      return advising(.run(exec + "systemctl restart \(unit)", to: "restart it, as it hangs"))
+      let restart = AdvisedCommand.exec(["systemctl", "restart", unit], on: node.node)
+      return advising(.run(restart, to: "restart it, as it hangs"))
     case .stopped:
-      fault = advising(start)
-      fault.fix = "start it: \(start.command)"
-      fault.next += own
+      fault = advising(start).advising(all: [start] + own, fix: "start it: \(command)")
     case .failing, .starting:
       guard own.isEmpty else { return own == next ? self : fault.advising(all: own) }
       let reason =
@@ -75,25 +74,23 @@ extension KnownFault {
         ? "systemd restarts \(unit) already, and it keeps failing"
         : "\(unit) does not finish starting"
       fault = fault.advising(all: [.fix(id, reason + ": fix the error in its journal")])
+    case .failed where own.isEmpty:
+      let mend = Remedy.fix(id, "if it fails again, fix the error in its journal")
+      fault = fault.advising(
+        all: [start, mend], fix: "start it again: \(command: command); \(mend.text)")
     case .failed:
-      let fix = Remedy.fix(id, "if it fails again, fix the error in its journal")
-      fault.next = own.isEmpty ? [start, fix] : own + [start]
-      fault.fix =
-        own.isEmpty
-        ? "start it again: `\(start.command)`; \(fix.text)"
-        : "\(self.fix); then start it: `\(start.command)`"
+      fault = fault.advising(all: own + [start], fix: "\(fix); then start it: \(command: command)")
     case .unloadable:
       let restore = "unmask \(unit), or copy its file from a node with the same role; then start it"
       fault = fault.advising(all: unit == NodeUnits.docker ? [.run("up")] : [.fix(id, restore)])
-      fault.command = "dcosforge \(exec)systemctl status \(unit)"
+      fault.command = .exec(["systemctl", "status", unit], on: node.node)
     }
     return fault
   }
+}
 
-  private func advising(all remedies: [Remedy]) -> KnownFault {
-    var fault = self
-    fault.fix = remedies.text
-    fault.next = remedies
-    return fault
+extension AdvisedCommand {
+  fileprivate var restartsUnit: Bool {
+    steps.contains { $0.starts(with: ["systemctl", "restart"]) }
   }
 }

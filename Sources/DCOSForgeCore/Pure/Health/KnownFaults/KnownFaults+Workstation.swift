@@ -1,3 +1,5 @@
+import ForgeModel
+
 /// These known faults concern the workstation on which dcosforge runs.
 extension KnownFaults {
   static let workstation: [KnownFault] = [
@@ -13,7 +15,7 @@ extension KnownFaults {
     KnownFault(
       "temporary-directory", "this machine's temporary directory cannot be written",
       cause: "it is full, read-only or missing; each node's seed image needs 400 KiB there",
-      fix: "free up space there, or set TMPDIR to another directory",
-      command: "dcosforge doctor", source: "xorriso(1)"),
+      fix: "free up space there, or set TMPDIR to another directory", command: .dcosforge("doctor"),
+      source: "xorriso(1)"),
   ]
 }

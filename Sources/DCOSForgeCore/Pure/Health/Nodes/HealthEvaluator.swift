@@ -156,7 +156,10 @@ extension HealthEvaluator {
     let inactive = metrics.inactiveAgents
     guard inactive > 0 else { return .ok("leader, replicated log recovered") }
     let agents = inactive == 1 ? "1 agent is" : "\(inactive) agents are"
-    return .warn("leader; \(agents) inactive (deactivated or disconnected): dcosforge nodes")
+    return .warn(
+      "leader; \(agents) inactive (deactivated or disconnected): "
+        + "\(AdvisedCommand.dcosforge("nodes"))"
+    )
   }
 
   private var leaderName: Observation {

@@ -81,7 +81,7 @@ struct NodeChecks {
     // The unit that runs DC/OS's node checks has no exit status while it is running, because it is
     // a simple service. Use the previous run's status in that case.
     let status = state.active == "active" ? reading.previousChecks ?? 0 : state.mainStatus
-    let journal = "journalctl -u \(Self.unit)"
+    let journal = "see the journal of \(Self.unit)"
     return switch status {
     case 0?: .ok()
     case 1?: .warn("last run had warnings: \(journal)")

@@ -124,8 +124,8 @@ package struct NodeUnits: Hashable, Sendable {
     return Observation(result, "\(name) \(seen)").about([name])
   }
 
-  /// Returns the shell command that starts `name`, together with any other stopped unit.
-  func startCommand(for name: String) -> String {
+  /// Returns the command that starts `name`, together with any other stopped unit.
+  func startCommand(for name: String, on node: NodeName) -> AdvisedCommand {
     let stopped = conditions.filter { $0.value == .stopped && $0.key != name }.keys.sorted()
     let all = [name] + (conditions[name] == .stopped ? stopped : [])
     // systemd refuses to start a socket while its service runs (`socket_start` in socket.c).
@@ -135,15 +135,13 @@ package struct NodeUnits: Hashable, Sendable {
       ["active", "activating"].contains(states[$0]?.active)
     }
     // A start that waits would fail for the units whose prerequisites are still starting.
-    let start = ["systemctl start"] + (units.count > 1 ? ["--no-block"] : []) + units + holders
-    var commands = [start.joined(separator: " ")]
-    if !holders.isEmpty {
-      commands.insert("systemctl stop " + holders.joined(separator: " "), at: 0)
-    }
+    let noBlock = units.count > 1 ? ["--no-block"] : []
+    var command = AdvisedCommand.exec(["systemctl", "start", noBlock, units, holders], on: node)
+    if !holders.isEmpty { command.steps.insert(["systemctl", "stop"] + holders, at: 0) }
     // Docker's unit allows three starts in a minute.
     if name == Self.docker, conditions[name] != .stopped {
-      commands.insert("systemctl reset-failed \(name)", at: 0)
+      command.steps.insert(["systemctl", "reset-failed", name], at: 0)
     }
-    return commands.count == 1 ? commands[0] : "'\(commands.joined(separator: " && "))'"
+    return command
   }
 }

@@ -146,7 +146,11 @@ package struct QuorumGuard: Sendable {
       return refused(
         "this would take down \(going.count) masters at once", spec,
         seen: "each master must rejoin and be verified before the next is wiped",
-        next: [.retry("wipe them in this order: \(Self.order(going))")])
+        next: [
+          .external(
+            .changeArguments, "wipe them in this order", command: Self.order(going),
+            erasing: "all of their disks")
+        ])
     }
     let master = going[0].name
     let stores = ReplicatedStore.allCases.filter { $0 != .mesosLog || !awaitsLogCopy(master) }
@@ -357,10 +361,12 @@ package struct QuorumGuard: Sendable {
 
   /// Returns a command line that wipes the masters one at a time, starting with those that are not
   /// serving and ending with the leader.
-  private static func order(_ going: [(name: NodeName, standing: Standing)]) -> String {
-    going.enumerated().sorted {
+  private static func order(_ going: [(name: NodeName, standing: Standing)]) -> AdvisedCommand {
+    var command = AdvisedCommand.dcosforge()
+    command.steps = going.enumerated().sorted {
       ($0.element.standing.rank, $0.offset) < ($1.element.standing.rank, $1.offset)
-    }.map { "dcosforge wipe \($0.element.name) --rejoin" }.joined(separator: " && ")
+    }.map { ["wipe", "\($0.element.name)", "--rejoin"] }
+    return command
   }
 
   private func refused(
@@ -368,7 +374,7 @@ package struct QuorumGuard: Sendable {
   ) -> ForgeError {
     ForgeError(
       .refused, summary, on: spec.name, observed: seen, next: next,
-      advice: "--force skips this check",
+      note: "--force skips this check",
       disposition: .final)
   }
 }

@@ -101,7 +101,7 @@ package struct ExistingMachine: Hashable, Sendable {
   /// dcosforge did not create.
   package static let reimaging =
     "reinstall this existing machine's operating system and put its new host key in the cluster "
-    + "file; then run `dcosforge adopt --identity FILE` and `dcosforge up`"
+    + "file; then run \(dcosforge: "adopt --identity FILE") and \(dcosforge: "up")"
 
   package init(hostKey: [UInt8], user: String? = nil, port: Int? = nil) {
     self.hostKey = hostKey

@@ -24,6 +24,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case loginRefused = "login-refused"
   case firstLoginFailed = "first-login-failed"
   case sshThrottled = "ssh-throttled"
+  case sshForwardingOff = "ssh-forwarding-off"
   case sshdStopped = "sshd-stopped"
   case notSSH = "not-ssh"
   case sshAlgorithms = "ssh-algorithms"
@@ -118,6 +119,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case vmDetached = "vm-detached"
   case bridgeUnusable = "bridge-unusable"
   case forwardingOff = "forwarding-off"
+  case forwardingDropped = "forwarding-dropped"
 
   // These codes concern the workstation.
   case downloadFailed = "download-failed"

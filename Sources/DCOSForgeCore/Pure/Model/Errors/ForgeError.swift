@@ -54,8 +54,10 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   package var next: [Remedy] {
     didSet { next = next.harmlessFirst }
   }
-  /// The note is free-form advice in addition to the remedies in ``next``.
-  package private(set) var note: String
+  /// An explanation that follows the remedies.
+  package var note: String
+  /// The libvirt URI of the hypervisor that failed, or nil if none did.
+  package var hypervisorURI: String?
   /// The code identifies the error for program logic or the catalog of known faults, and is nil if
   /// neither needs to recognize it.
   package var code: FaultCode?
@@ -79,7 +81,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package init(
     _ category: Category, _ summary: String, on subject: String = "", observed: String = "",
-    next: [Remedy] = [], advice: String = "", disposition: Disposition = .afterFix,
+    next: [Remedy] = [], note: String = "", disposition: Disposition = .afterFix,
     code: FaultCode? = nil
   ) {
     self.category = category
@@ -88,19 +90,13 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     self.subject = subject
     self.observed = observed
     self.next = next.harmlessFirst
-    note = advice
+    self.note = note
     self.code = code
   }
 
-  /// The advice is the remedies and the note, rendered as text.
-  ///
-  /// Setting it removes the remedies and replaces the note.
+  /// The remedies and the note, as text.
   package var advice: String {
-    get { [next.text, note].filter { !$0.isEmpty }.joined(separator: "; ") }
-    set {
-      next = []
-      note = newValue
-    }
+    [next.possible.text, note].filter { !$0.isEmpty }.joined(separator: "; ")
   }
 
   /// The description is one line of the form `SUBJECT: SUMMARY: OBSERVED`, without any empty parts.
@@ -165,7 +161,8 @@ extension ExitStatus {
 extension ForgeError {
   /// This error is thrown when the operator interrupts a run.
   package static let stopped = ForgeError(
-    .interrupted, "stopped by the operator", advice: "run the command again", disposition: .final)
+    .interrupted, "stopped by the operator", next: [.retry("run the command again")],
+    disposition: .final)
 
   /// This is a copy of the error with the category `refused`, for use when the error was detected
   /// before any change was attempted.

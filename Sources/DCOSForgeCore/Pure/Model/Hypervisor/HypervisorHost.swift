@@ -93,6 +93,11 @@ package struct HypervisorHost: Hashable, Sendable {
   /// This is the destination argument for `ssh`, such as `root@hv1`, and excludes the port.
   package var destination: String { (user.map { $0 + "@" } ?? "") + name }
 
+  /// The arguments with which `ssh` logs in.
+  package var login: [String] {
+    options + (destination.hasPrefix("-") ? ["--"] : []) + [destination]
+  }
+
   /// These `ssh` options are derived from the URI.
   package var options: [String] {
     (port.map { ["-p", "\($0)"] } ?? [])
@@ -116,6 +121,10 @@ extension HypervisorSpec {
 }
 
 extension ClusterSpec {
+  /// Returns the libvirt URI of the hypervisor with this name, or an empty string if there is none.
+  package func uri(of hypervisor: String?) -> String {
+    hypervisors.first { $0.name == hypervisor }?.uri ?? ""
+  }
   /// This is the hypervisor host through which SSH reaches the nodes, or nil if the workstation
   /// reaches them directly.
   ///

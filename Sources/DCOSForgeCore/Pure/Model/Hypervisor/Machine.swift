@@ -4,7 +4,9 @@ import ForgeSupport
 package struct NetworkDefinition: Hashable, Sendable {
   /// The bridge name is `dcf` plus the first eight characters of the network's UUID, which fits the
   /// kernel's limit of 15 characters.
-  package var bridge: String { "dcf" + uuid.prefix(8) }
+  package var bridge: String { Self.bridge(of: uuid) }
+
+  package static func bridge(of uuid: String) -> String { "dcf" + uuid.prefix(8) }
 
   /// A node's static DHCP and DNS entry.
   package struct Host: Hashable, Sendable {

@@ -31,12 +31,13 @@ package struct Workstation: Hashable, Sendable {
     ///
     /// Its socket options cannot be read, and may still allow dnsmasq to bind.
     case dnsPortBound, dhcpPortBound
+    case ufwEnabled
+    /// libvirt's network.conf selects this firewall backend.
+    case usesIptables, usesNftables
   }
 
   package enum Program: String, CaseIterable, Sendable {
     case curl, ssh, tar, xorriso
-
-    package var debianPackage: String { self == .ssh ? "openssh-client" : rawValue }
 
     /// Returns what this cluster needs the workstation program for, or nil if it does not need the
     /// program.
@@ -64,14 +65,13 @@ package struct Workstation: Hashable, Sendable {
   package var isClockSynchronised: Bool?
   /// This explains why the workstation's clock synchronization status could not be read.
   package var clockError = ""
-  package var isRoot = true
   /// This is the expected path of the KVM device, or nil if the device should not be checked.
   package var kvmDevice: String?
   /// The interfaces are keyed by name, and the dictionary is empty if they were not read.
   package var interfaces: [String: Interface] = [:]
   package var hostDefects: Set<HostDefect> = []
-  /// This is the rule listing from iptables and nftables, or nil if neither could be queried.
-  package var natRules: String?
+  /// The rules of iptables and nftables, or nil if neither could be queried.
+  package var firewall: Firewall?
   /// This error is set if the temporary directory is unusable, so that no seed image can be built.
   package var temporaryDirectoryFault: ForgeError?
   /// This maps a hypervisor's name to the reason why a new pool could not be created in its

@@ -26,6 +26,6 @@ package enum ByteSource: Hashable, Sendable {
     throw ForgeError(
       category, "the file changed since its checksum was computed", on: path,
       observed: "expected \(wanted), sent \(sent)",
-      advice: "retry when nothing is writing to the file")
+      next: [.retry("retry when nothing is writing to the file")])
   }
 }

@@ -13,7 +13,7 @@ package struct ChecksumReport: Hashable, Sendable {
   ///
   /// It needs neither root nor the helper functions of dcosforge's node scripts.
   static func command(for path: String) -> String {
-    "sha256sum < \(NodeScript.quote(path)) 2>/dev/null | cut -d' ' -f1"
+    "sha256sum < \(path.shellQuoted) 2>/dev/null | cut -d' ' -f1"
   }
 
   /// Returns the output that the checksum command on a node would print for a file with this

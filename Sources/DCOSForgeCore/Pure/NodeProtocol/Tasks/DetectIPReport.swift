@@ -118,9 +118,12 @@ package struct DetectIPReport: Hashable, Sendable {
     return ForgeError(
       .step, "ip-detect does not return the expected address \(node.address)",
       on: node.name.description, observed: faults.joined(separator: "\n"),
-      advice: isTimedOut
-        ? "check the load on the node, and whether ip-detect in \(genconf) blocks"
-        : "fix ip-detect in the genconf directory \(genconf)",
+      next: [
+        .edit(
+          isTimedOut
+            ? "check the load on the node, and whether ip-detect in \(genconf) blocks"
+            : "fix ip-detect in the genconf directory \(genconf)")
+      ],
       disposition: isTimedOut ? .retry : .afterFix, code: .detectIPWrong)
   }
 

@@ -85,9 +85,9 @@ package struct ScriptReport: Hashable, Codable, Sendable {
       .step, "script \(script.name) \(ending)", on: node.description,
       observed: ReportText.tail(output),
       next: [
-        .edit(
-          "fix the script and run `dcosforge up` again; full output: `dcosforge exec --node "
-            + "\(node) -- cat /var/lib/dcosforge/dcosforge-script.log`")
+        .edit("fix the script and run \(dcosforge: "up") again"),
+        .run(
+          .exec("cat /var/lib/dcosforge/dcosforge-script.log", on: node), to: "see its full output"),
       ])
   }
 

@@ -77,8 +77,12 @@ package struct ReachReport: Sendable {
     return ForgeError(
       .step, "network check to the other nodes failed", on: node.description,
       observed: reasons.joined(separator: "\n"),
-      advice: "check that the bridges of all hosts are on the same network, that no host firewall "
-        + "drops bridged traffic, and that the MTU is the same everywhere")
+      next: [
+        .external(
+          .fixNode,
+          "check that the bridges of all hosts are on the same network, that no host firewall "
+            + "drops bridged traffic, and that the MTU is the same everywhere")
+      ])
   }
 
   /// Returns the output that the node script would print for these peers.

@@ -71,7 +71,8 @@ struct RestorePlanner {
     }
     return [
       "the overlay network's subnets are restored: afterwards, reboot the nodes one at a time to "
-        + "renew its routes (`dcosforge restart` reboots VMs); on each agent that was installed "
+        + "renew its routes (\(dcosforge: "restart") reboots VMs); on each agent that was "
+        + "installed "
         + "since the backup, \(cure)"
     ]
   }
@@ -159,7 +160,7 @@ struct RestorePlanner {
         .retry(
           "copy what you need, then repeat", with: "--destroy-volumes", erasing: "those volumes"),
       ],
-      advice: "schedulers destroy the volumes that ZooKeeper lacks; nothing was changed",
+      note: "schedulers destroy the volumes that ZooKeeper lacks; nothing was changed",
       disposition: .final)
   }
 
@@ -168,7 +169,7 @@ struct RestorePlanner {
     func refused(_ summary: String, _ observed: String, _ remedy: Remedy) -> ForgeError {
       ForgeError(
         .refused, summary, on: "\(master.name)", observed: observed.shortened(to: 300),
-        next: [remedy], advice: "nothing was changed", disposition: .final)
+        next: [remedy], note: "nothing was changed", disposition: .final)
     }
     if own.dcos != .installed(.master) {
       return refused("DC/OS is not installed", "", .run("up"))

@@ -61,8 +61,11 @@ final class ClusterInventory: Sendable {
       grouping: hypervisors.values.flatMap(\.snapshots).filter { own.contains($0.domain) },
       by: \.domain)
     keptDisksByNode = Dictionary(grouping: keptDisks, by: \.node)
-    diskUsage = hypervisors.mapValues {
-      DiskUsage(blueprint.identity, domains: $0.domains, pools: $0.pools, files: $0.files)
+    diskUsage = hypervisors.reduce(into: [:]) { usage, host in
+      let (name, found) = host
+      usage[name] = DiskUsage(
+        blueprint.identity, on: name, domains: found.domains, pools: found.pools, files: found.files
+      )
     }
     networkUsage = NetworkUsage(blueprint.identity, domains: found)
     ownership = ClusterOwnership(

@@ -128,11 +128,11 @@ extension ClusterInventory {
       return spec.hypervisors.filter { pool(on: $0.name)?.isActive == false }.map {
         .external(
           .startPool, "start the pool, which may have the image",
-          command: "virsh -c '\($0.uri)' pool-start \(name)")
+          command: $0.virsh(["pool-start", name]))
       }
     case .installer, .nginxArchive:
       return stopped.filter { $0.role == .bootstrap }.map {
-        .run("start \($0.name)", to: "start the bootstrap node, which may have the install files")
+        .run(["start", $0.name], to: "start the bootstrap node, which may have the install files")
       }
     case .genconf, .siteFiles: return []
     }

@@ -19,7 +19,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
   /// The `wipe --undo` that would return the node, or nil if that would be refused or do harm.
   var undo: Remedy?
   /// The names that make `disks delete` erase only this wipe's disks.
-  var disks = ""
+  var disks: [String] = []
   /// The persistent volumes on the old disks in words, or nil if there are none.
   var volumes: String?
 
@@ -37,7 +37,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
       case .reinstalled:
         (
           "it is reinstalled, and its old disks are kept",
-          .run("disks delete \(disks)", to: "finish it", erasing: "its old disks")
+          .run(["disks", "delete", disks], to: "finish it", erasing: "its old disks")
         )
       case .reimaging:
         (
@@ -95,8 +95,8 @@ package struct KeptData: Sendable {
     }
     let older = unused.filter { isRetired || $0.generation != vm?.generation }
     let owners = Set((vm == nil ? all : older).flatMap { $0.metadata?.volumeOwners ?? [] }).sorted()
-    func names(_ disks: [KeptDisk]) -> String {
-      disks.count == all.count ? "\(node)" : disks.map(\.id.name).joined(separator: " ")
+    func names(_ disks: [KeptDisk]) -> [String] {
+      disks.count == all.count ? ["\(node)"] : disks.map(\.id.name)
     }
     // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. It is
     // missing if the pool was full, or a run was killed while it rewrote it.
@@ -136,9 +136,9 @@ package struct KeptData: Sendable {
     guard let target = review.targets[node],
       group.allSatisfy({ review.refusal(of: $0, force: false) == nil })
     else { return nil }
-    let names = group.map(\.description).joined(separator: " ")
+    let names = group.map(\.description)
     return .undoWipe(
-      group.count > 1 && group.count == review.inventory.spec.nodes.count ? "--all" : names,
+      group.count > 1 && group.count == review.inventory.spec.nodes.count ? ["--all"] : names,
       to: target.metadata?.pending.contains(.gone) == true
         ? "save its old files, although Mesos will refuse the old agent" : "undo it")
   }

@@ -73,6 +73,8 @@ package struct LocalArtifact: Hashable, Sendable {
   /// release.
   package var publishedVersion: DCOSVersion?
   package var isEnterprise = false
+  /// Whether the disk image has no code for a BIOS to run.
+  package var bootsOnlyFromUEFI = false
   /// These are the image tags in a Docker archive, or nil if they are unknown.
   package var tags: [String]?
   /// This error is set if the input file is damaged.

@@ -136,9 +136,10 @@ package struct AvailabilityGuards {
     guard let health, let master = resizedMaster else { return nil }
     var refusal = QuorumGuard(spec.nodes(.master), health: health).refusal(
       restarting: master, of: spec)
-    refusal?.advice = ""
-    refusal?.next.append(
-      .run("stop", to: "if the masters need the new size to recover, stop the cluster first"))
+    refusal?.note = ""
+    refusal?.next = [
+      .run("stop", to: "if the masters need the new size to recover, stop the cluster first")
+    ]
     return refusal
   }
 
@@ -146,7 +147,7 @@ package struct AvailabilityGuards {
     ForgeError(
       .refused, summary, on: nodes.nodeSet, observed: seen,
       next: [.repair, .run("diagnose", to: "find the cause")],
-      advice: request.command == .up
+      note: request.command == .up
         ? "" : "--force skips this check, but the node cannot rejoin before that is fixed",
       disposition: .final)
   }

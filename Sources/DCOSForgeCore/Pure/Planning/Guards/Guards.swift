@@ -132,8 +132,8 @@ struct Guards {
       guard let first = going.first, var refusal = quorum.refusal(stopping: going, of: spec) else {
         return nil
       }
-      refusal.advice = "check first whether they serve at the other address"
-      refusal.next = [.run("restart \(first) --force", to: "reboot one all the same")]
+      refusal.note = "check first whether they serve at the other address"
+      refusal.next = [.run(["restart", first, "--force"], to: "reboot one all the same")]
       return refusal
     }
     // A VM that may be on an unreachable hypervisor is assumed to be running.
@@ -182,7 +182,7 @@ extension Request {
       return ForgeError(
         .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
         on: node.description,
-        next: [.external(.fixNode, "use its own hypervisor, or `dcosforge exec`")],
+        next: [.external(.fixNode, "use its own hypervisor, or \(dcosforge: "exec")")],
         disposition: .final)
     }
     let erased = existing.filter(nodes.union(reimaging + undoing).contains)

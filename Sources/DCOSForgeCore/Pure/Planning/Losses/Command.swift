@@ -1,6 +1,29 @@
-/// The dcosforge commands that run plans, with the kinds of step that each may run.
+/// The dcosforge commands that lock the cluster, with the kinds of step that each may run.
 package enum Command: String, CaseIterable, Sendable {
-  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt
+  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt, backup
+
+  /// What a command does if the state directory has none of the VMs' keys.
+  package enum WithoutKeys: Sendable {
+    case refuses, warns, leavesItToThePlan
+  }
+
+  package var withoutKeys: WithoutKeys {
+    switch self {
+    case .backup, .restore: .refuses
+    case .wipe, .stop, .start, .restart, .snapshot, .disks, .destroy: .warns
+    case .up, .repair, .adopt: .leavesItToThePlan
+    }
+  }
+
+  /// Whether the command refuses VMs that carry the ID of another cluster with the same name.
+  package var comparesClusterIDs: Bool {
+    switch self {
+    case .adopt: false
+    case .up, .wipe, .repair, .stop, .start, .restart, .restore, .snapshot, .disks, .destroy,
+      .backup:
+      true
+    }
+  }
 
   private static let starting: Set<StepKind> = [
     .network, .pool, .start, .reachable, .disks, .stepClock, .reactivate, .quorum, .health,
@@ -50,6 +73,7 @@ package enum Command: String, CaseIterable, Sendable {
     case .disks: [.deleteDisks]
     case .destroy: [.destroy]
     case .adopt: [.adopt]
+    case .backup: []
     }
   }
 

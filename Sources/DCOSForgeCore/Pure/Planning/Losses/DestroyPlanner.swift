@@ -52,7 +52,9 @@ struct DestroyPlanner {
     let going = identity.volumesToDestroy(found, keepingImage: keepingImage)
     let erased = Set(going + disks.map(\.name))
     var refusals =
-      identity.inactivePools(found).map(ForgeError.inactivePool)
+      identity.inactivePools(found).map {
+        ForgeError.inactivePool($0, at: identity.spec.uri(of: name))
+      }
       + going.compactMap {
         inventory.diskUsage[name]?.refusal(
           erasing: VolumeID($0, in: identity.poolName, on: name), besides: own, with: erased)
@@ -106,7 +108,8 @@ struct DestroyPlanner {
         ForgeError(
           .refused, "is part of snapshot \($0.label)", on: disk.id.name,
           next: [
-            .run("snapshot delete \($0.label)", to: "delete that first", erasing: "the snapshot")
+            .run(
+              ["snapshot", "delete", $0.label], to: "delete that first", erasing: "the snapshot")
           ])
       }
     }

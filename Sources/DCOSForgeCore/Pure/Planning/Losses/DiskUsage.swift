@@ -14,6 +14,7 @@ package struct DiskUsage: Sendable {
   }
 
   private let identity: ClusterIdentity
+  private let uri: String
   private let pools: [PoolRecord]
   private let files: [String: VolumeRecord]
   /// These are the domains' uses of each disk file, keyed by file name.
@@ -22,10 +23,12 @@ package struct DiskUsage: Sendable {
   private var overlays: [String: [String]] = [:]
 
   package init(
-    _ identity: ClusterIdentity, domains: [DomainRecord], pools: [PoolRecord],
+    _ identity: ClusterIdentity, on hypervisor: String, domains: [DomainRecord],
+    pools: [PoolRecord],
     files: [String: VolumeRecord]
   ) {
     self.identity = identity
+    uri = identity.spec.uri(of: hypervisor)
     self.pools = pools
     self.files = files
     for domain in domains {
@@ -130,18 +133,18 @@ package struct DiskUsage: Sendable {
       let top = stack.max { files[$0]?.modified ?? 0 <= files[$1]?.modified ?? 0 } ?? overlay
       return .external(
         .mergeOverlay,
-        "on the hypervisor, merge the overlay if it holds the node's data "
-          + "(`qemu-img commit -b \(path) \(top)`), then " + removal)
+        "merge the overlay if it holds the node's data, then " + removal,
+        command: .onHypervisor(["qemu-img", "commit", "-b", path, top], uri: uri))
     }
     let target = user.disks.first { $0.chain.contains(overlay) }?.target ?? overlay
     // Without --base, libvirt would commit into the image that all nodes share.
     return user.uuid == uuid
       ? .external(
         .mergeOverlay, "merge the snapshot while the VM runs, then delete its overlay",
-        command: "virsh blockcommit \(user.name) \(target) --base \(path) --pivot")
+        command: .virsh(["blockcommit", user.name, target, "--base", path, "--pivot"], uri: uri))
       : .external(
         .mergeOverlay, "make \(user.location) independent while it runs",
-        command: "virsh blockpull \(user.name) \(target) --wait")
+        command: .virsh(["blockpull", user.name, target, "--wait"], uri: uri))
   }
 
   /// Returns a refusal if another domain or overlay depends on a volume that is to be erased.
@@ -164,8 +167,9 @@ package struct DiskUsage: Sendable {
         next: [
           .external(
             .removeCopy,
-            "if \(volume.hypervisor) has only the copy that a migration left, run there",
-            command: "virsh vol-delete --pool \(volume.pool) \(volume.name)", erasing: "that file")
+            "if \(volume.hypervisor) has only the copy that a migration left, delete it",
+            command: .virsh(["vol-delete", "--pool", volume.pool, volume.name], uri: uri),
+            erasing: "that file")
         ], disposition: .final)
     }
     if let use {
@@ -173,7 +177,7 @@ package struct DiskUsage: Sendable {
         .refused, "uses a volume that would be erased", on: "domain \(use.domain.name)",
         observed: "\(use.path) is one of its disks, or backs one",
         next: [.external(.detachDevice, "detach the disk from that domain, or undefine it")],
-        advice: "if a newer dcosforge created it, use that version", disposition: .final)
+        note: "if a newer dcosforge created it, use that version", disposition: .final)
     }
     let overlay = overlays(of: path).first {
       !going.contains($0.fileName) && !isObsolete($0) && !own.contains(user(of: $0)?.uuid ?? "")
@@ -183,8 +187,8 @@ package struct DiskUsage: Sendable {
         .refused, "is backed by a volume that would be erased", on: $0, observed: path,
         next: [
           .external(
-            .mergeOverlay, "on the hypervisor, delete it or make it independent",
-            command: "qemu-img rebase -b '' \($0)")
+            .mergeOverlay, "delete it, or make it independent",
+            command: .onHypervisor(["qemu-img", "rebase", "-b", "", $0], uri: uri))
         ],
         disposition: .final)
     }

@@ -134,11 +134,11 @@ struct LossAssessor {
 }
 
 extension ForgeError {
-  package static func inactivePool(_ name: String) -> ForgeError {
+  package static func inactivePool(_ name: String, at uri: String) -> ForgeError {
     ForgeError(
       .refused, "may hold disks of this cluster, but is inactive or transient",
       on: "pool \(name)",
-      next: [.external(.startPool, "start it", command: "virsh pool-start \(name)")],
+      next: [.external(.startPool, "start it", command: .virsh(["pool-start", name], uri: uri))],
       disposition: .final)
   }
 }

@@ -39,13 +39,15 @@ package struct NetworkUsage: Sendable {
     return ForgeError(
       .refused, "has more than one VM", on: node.description,
       observed: own.map { "\($0.location) is \($0.state.rawValue)" }.joined(separator: "\n"),
-      next: [
+      next: own.map {
         .external(
           .undefineDomain,
-          "shut down the one that is not needed and undefine it there, which keeps its disks",
-          command: "virsh undefine \(own[0].name) --managed-save --snapshots-metadata")
-      ],
-      advice: own.allSatisfy(\.state.isOn) ? "if a migration is running, wait for it to end" : "",
+          "if \($0.location) is not needed, shut it down and undefine it, which keeps its disks",
+          command: .virsh(
+            ["undefine", $0.name, "--managed-save", "--snapshots-metadata"],
+            uri: identity.spec.uri(of: $0.hypervisor)))
+      },
+      note: own.allSatisfy(\.state.isOn) ? "if a migration is running, wait for it to end" : "",
       disposition: .final)
   }
 

@@ -148,7 +148,8 @@ extension ClusterIdentity {
   /// inspected for a removal.
   package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
     guard let pool = found.poolContents else { return [] }
-    let usage = DiskUsage(self, domains: found.domains, pools: found.pools, files: found.files)
+    let usage = DiskUsage(
+      self, on: hypervisor, domains: found.domains, pools: found.pools, files: found.files)
     return pool.volumes.sorted().compactMap { name in
       let path = "\(pool.path)/\(name)"
       guard name.hasSuffix(".qcow2"), PreparedLayer.isSealed(name, among: pool.volumes),

@@ -152,7 +152,7 @@ struct RemovalPlanner {
   var retirementWarnings: [String] {
     guard request.command.canRunStep(.retire) else {
       return inventory.departed.map {
-        "\($0.metadata.node) is not in the cluster file; only `dcosforge up` retires it"
+        "\($0.metadata.node) is not in the cluster file; only \(dcosforge: "up") retires it"
       }
     }
     let count = spec.dcos.version.limitsAgentRemoval ? retirementSteps(requiring: []).count : 0

@@ -1,4 +1,4 @@
-import ForgeModel
+package import ForgeModel
 import ForgeNodeProtocol
 
 /// Plans the first half of `wipe --undo`, which removes the VMs that the wipe created.
@@ -20,6 +20,7 @@ struct UndoPlanner {
     }
     var steps: [PlannedStep] = []
     var generations: [NodeName: Int] = [:]
+    var gone: [NodeName] = []
     var warnings = request.undoing.filter { review.targets[$0] == nil }.map {
       "\($0) stays as it is: it has no disk to return to"
     }
@@ -33,7 +34,8 @@ struct UndoPlanner {
       case nil: break
       }
       if review.targets[node]?.metadata?.pending.contains(.gone) == true {
-        warnings.append(goneWarning(node))
+        gone.append(node)
+        warnings.append(Plan.warning(ofGoneAgent: node))
       }
     }
     var refusals = nodes.compactMap { review.refusal(of: $0, force: request.force) }
@@ -42,6 +44,7 @@ struct UndoPlanner {
     var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
     plan.placement = inventory.placement
     plan.restoredGenerations = generations
+    plan.goneAgents = gone
     return plan
   }
 
@@ -89,7 +92,7 @@ struct UndoPlanner {
   private var separationRefusal: ForgeError? {
     let others = review.inseparable.filter { !request.undoing.contains($0) }
     guard !others.isEmpty, others.count < review.inseparable.count else { return nil }
-    let names = (request.undoing + others).map(\.description).joined(separator: " ")
+    let names = request.undoing + others
     let obstacle = others.lazy.compactMap { review.refusal(of: $0, force: false) }.first
     return ForgeError(
       .refused, "a wipe that took most masters can be undone only as a whole", on: spec.name,
@@ -111,17 +114,14 @@ struct UndoPlanner {
       observed: "an undo returns to none of these: " + kept.map(\.id.name).joined(separator: ", "),
       next: [.run("disks", to: "list the kept disks")], disposition: .final)
   }
-
-  private func goneWarning(_ node: NodeName) -> String {
-    "\(node) \(Plan.refusedByMesos); save the files of its volumes with "
-      + "`dcosforge cp -r \(node):/var/lib/mesos/slave/volumes DIRECTORY`, and those of any "
-      + "/dcos/volumeN, before you wipe it again"
-  }
 }
 
 extension Plan {
-  fileprivate static let refusedByMesos = "was marked gone, so Mesos will refuse it"
-
-  /// The warnings about agents that an undo returns to their disks, but that cannot rejoin.
-  package var goneAgentWarnings: [String] { warnings.filter { $0.contains(Self.refusedByMesos) } }
+  /// Returns the warning for one of ``goneAgents``.
+  package static func warning(ofGoneAgent node: NodeName) -> String {
+    "\(node) was marked gone, so Mesos will refuse it; save the files of its volumes with "
+      + "\(dcosforge: ["cp", "-r", "\(node):/var/lib/mesos/slave/volumes", "DIRECTORY"]), "
+      + "and those of any "
+      + "/dcos/volumeN, before you wipe it again"
+  }
 }

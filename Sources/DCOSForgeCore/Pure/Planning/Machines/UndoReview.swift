@@ -80,7 +80,7 @@ struct UndoReview {
       ForgeError(
         .refused, summary, on: "\(node)", observed: observed,
         next: first + [.run("disks", to: "list the old disks, which stay until you delete them")],
-        advice: force, disposition: .final)
+        note: force, disposition: .final)
     }
     if vm.metadata.isReimaging {
       return refused(
@@ -97,7 +97,7 @@ struct UndoReview {
       return refused(
         "would not rejoin the cluster from its old disk",
         disk.isOfGoneAgent ? "the old agent was marked gone" : "it was replaced as half-installed",
-        force: "to boot that disk and save its files with `dcosforge cp`, add --force")
+        force: "to boot that disk and save its files with \(dcosforge: "cp"), add --force")
     }
     // A VM leaves no metadata beside its disk before its first boot has finished.
     if disk.hasNeverServed || disk.metadata == nil {
@@ -115,7 +115,7 @@ struct UndoReview {
       isKnown
         ? volumes.map(\.detail).joined(separator: "\n") : "its agent cannot be asked for them",
       first: vm.record.state == .running ? [] : [.run("start", to: "start the VMs first")],
-      force: "to return to them anyway, save the volumes with `dcosforge cp` and add --force")
+      force: "to return to them anyway, save the volumes with \(dcosforge: "cp") and add --force")
   }
 
   /// Returns a refusal if an agent that was marked gone would return in a VM of another size.

@@ -51,7 +51,7 @@ struct PowerPlanner {
       let state = unlocated.contains(master.node.name) ? "may not be" : "is not"
       warnings = ["health is not checked: \(master.node.name) \(state) running"]
     } else if isUninstalled {
-      warnings = ["health is not checked: `dcosforge up` has yet to install DC/OS"]
+      warnings = ["health is not checked: \(dcosforge: "up") has yet to install DC/OS"]
     } else {
       if action == .start, masters.contains(where: { $0.transition != .keep }) {
         steps.append(step(.quorum, reason: "the masters must elect a leader again"))

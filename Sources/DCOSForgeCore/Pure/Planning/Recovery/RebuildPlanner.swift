@@ -45,7 +45,7 @@ struct RebuildPlanner {
           : .revert("if you added masters or removed a hypervisor by mistake, revert that"),
         rebuild,
       ],
-      advice: loss.isCommitted || loss.disksMayReturn
+      note: loss.isCommitted || loss.disksMayReturn
         ? "" : "if their disks still exist, bring those back instead",
       code: loss.survivors.isEmpty ? .mastersLost : .majorityLost)
   }
@@ -70,7 +70,7 @@ struct RebuildPlanner {
     guard !loss.survivors.isEmpty else {
       return [
         "the new masters start empty, and agents keep their volumes: run "
-          + "`dcosforge restore BACKUP --force` before you deploy anything"
+          + "\(dcosforge: "restore BACKUP --force") before you deploy anything"
       ]
     }
     let stale =
@@ -79,7 +79,7 @@ struct RebuildPlanner {
       + "agents respond"
     let users =
       "the IAM database starts empty, and the first login becomes administrator: afterwards, run "
-      + "`dcosforge restore BACKUP --only users`, or add the users again"
+      + "\(dcosforge: "restore BACKUP --only users"), or add the users again"
     return Restoration(rebuilding: spec).stores.contains(.users) ? [stale, users] : [stale]
   }
 

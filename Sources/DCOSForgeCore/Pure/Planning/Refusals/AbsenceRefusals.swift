@@ -30,8 +30,7 @@ extension Blueprint {
         .external(.mountPool, "mount it, or put the disks back"),
         .replaceMissingDisks,
         .run(
-          "wipe "
-            + (nodes.count < wanted.spec.nodes.count ? nodes.joined(separator: " ") : "--all"),
+          nodes.count < wanted.spec.nodes.count ? ["wipe", nodes] : "wipe --all",
           to: "reimage the nodes", erasing: "their data disks too"),
       ],
       disposition: .final)

@@ -22,7 +22,9 @@ struct ExistingMachineReview {
           (
             "was not adopted as this node",
             machine.claim.isEmpty ? "\(AuthorizeReport.claimPath) not found" : machine.claim,
-            .external(.provideFile, "pass a key that it accepts: dcosforge adopt --identity FILE")
+            .external(
+              .provideFile, "pass a key that it accepts",
+              command: .dcosforge("adopt --identity FILE"))
           ))
       }
       if let twin = owners[machine.id]?.first, twin.node.name != name, !facts.dcos.isFinished {
@@ -30,7 +32,9 @@ struct ExistingMachineReview {
           (
             "has the same machine ID as \(twin.node.name)", machine.id,
             .external(
-              .fixNode, "if it is a clone: rm /etc/machine-id; systemd-machine-id-setup; reboot")
+              .fixNode, "if it is a clone, give it a new ID, and reboot it",
+              command: .exec(
+                ["sh", "-c", "rm /etc/machine-id && systemd-machine-id-setup"], on: name))
           ))
       }
       if facts.dcos == .absent, facts.generated == nil {
@@ -115,6 +119,6 @@ struct ExistingMachineReview {
     return ForgeError(
       .refused, "\(unclaimed.count.of("node")) not adopted yet", on: spec.name,
       observed: names + (unclaimed.count > 5 ? ", …" : ""),
-      next: [.run("adopt")], advice: "it shows what it writes and asks first")
+      next: [.run("adopt")], note: "it shows what it writes and asks first")
   }
 }

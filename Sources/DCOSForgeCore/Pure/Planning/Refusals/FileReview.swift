@@ -7,6 +7,13 @@ extension LocalArtifact {
   /// Returns an error if the file is damaged or contradicts the cluster file.
   package func fault(for spec: ClusterSpec) -> ForgeError? {
     if let damage { return damage }
+    if bootsOnlyFromUEFI, spec.image.kernel == nil {
+      return ForgeError(
+        .refused, "the node image boots only from UEFI, and the VMs have a BIOS",
+        on: "image.source", observed: "its first sector has no boot code",
+        next: [.external(.provideFile, "use an x86-64 cloud image that boots from BIOS too")],
+        disposition: .final)
+    }
     if isEnterprise, spec.imported?.variant != .enterprise {
       return ForgeError(
         .refused, "DC/OS Enterprise is not supported", on: "dcos.installer",

@@ -113,7 +113,7 @@ struct HostChecks {
           observed: "\(cidr) instead of \(network.cidr)",
           next: [.revert(), .external(.configureHost, "if no VM uses it, stop it", command: stop)]))
     }
-    let review = HostReview(spec.network, on: "", network: active, vms: [])
+    let review = HostReview(spec.network, on: hypervisor, network: active, vms: [])
     check.warnings = [review.forwardingFault?.warning].compactMap(\.self)
     // The host's routes are not checked once the network is active, because they then include the
     // network's own route.
@@ -121,12 +121,13 @@ struct HostChecks {
     for route in blueprint.wanted.workstation?.routes ?? []
     where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {
       if route.interface == network.bridge {
-        let removal = "ip link delete \(network.bridge)"
+        let removal = AdvisedCommand.onHypervisor(
+          ["ip", "link", "delete", network.bridge], uri: hypervisor.uri)
         check.refusals.append(
           ForgeError(
             .refused, "its bridge is left over from an interrupted start",
             on: "network \(network.name)", observed: "libvirt cannot remove it",
-            next: [.external(.configureHost, "as root on the host", command: removal)]))
+            next: [.external(.configureHost, "delete it", command: removal)]))
       } else if route.network.prefixLength < network.cidr.prefixLength {
         check.warnings.append(
           "\(network.cidr) shadows part of \(route.network), which this host routes via "
@@ -150,7 +151,8 @@ struct HostChecks {
       network.isActive
     else { return [] }
     let vms = inventory.owned.map(\.record).filter { $0.hypervisor == name && $0.state == .running }
-    let review = HostReview(spec.network, on: name, network: network, vms: vms)
+    let host = spec.hypervisors.first { $0.name == name } ?? HypervisorSpec()
+    let review = HostReview(spec.network, on: host, network: network, vms: vms)
     let faults = vms.compactMap { review.fault(of: $0, isSilent: true) }
     return Set(faults.filter { [.bridgeUnusable, .pathMTU].contains($0.code) }.map(\.warning))
       .sorted()
@@ -287,9 +289,8 @@ struct HostChecks {
     let paths = identity.poolDirectories(on: host, pools: found.pools, domains: found.domains)
     guard let other = identity.conflictingPool(among: found.pools, at: paths) else { return nil }
     let path = other.path ?? ""
-    let command =
-      (other.isActive ? host.virsh(["pool-destroy", other.name]) + " && " : "")
-      + host.virsh(["pool-undefine", other.name])
+    var command = host.virsh(["pool-undefine", other.name])
+    if other.isActive { command.steps.insert(["pool-destroy", other.name], at: 0) }
     let undefine = Remedy.external(
       .moveForeignObject,
       "if that pool was defined for this cluster, "
@@ -419,7 +420,7 @@ struct HostChecks {
       check.seen = "the cluster file requires KVM, which was not detected on \(host.name)"
       if host.domainTypes?.contains("kvm") == false {
         remedies = [
-          .external(.configureHost, "enable KVM: see `dcosforge explain kvm-unavailable`"),
+          .external(.configureHost, "enable KVM: see \(dcosforge: "explain kvm-unavailable")"),
           .edit("set hypervisor.accelerator to emulation, which is slow"),
         ]
       }
@@ -451,18 +452,6 @@ struct HostChecks {
 }
 
 extension HypervisorSpec {
-  /// Returns a shell command line that runs these `virsh` commands on this hypervisor.
-  ///
-  /// The arguments are quoted, because they may contain names that the hypervisor supplied.
-  func virsh(_ commands: [String]...) -> String {
-    func quoted(_ word: String) -> String {
-      let isPlain = word.allSatisfy { $0.isLetter || $0.isNumber || "-_./:+@".contains($0) }
-      return isPlain ? word : (try? ShellCommand.quoted(word)) ?? "''"
-    }
-    return commands.map { (["virsh", "-c", uri] + $0).map(quoted).joined(separator: " ") }
-      .joined(separator: " && ")
-  }
-
   func remedies(startingPool name: String) -> [Remedy] {
     [
       .external(.startPool, "start it", command: virsh(["pool-start", name])),

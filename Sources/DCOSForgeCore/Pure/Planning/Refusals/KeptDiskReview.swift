@@ -186,7 +186,7 @@ struct KeptDiskReview {
       $0 != inventory.placement[name] && inventory.pool(on: $0)?.isActive == false
         && inventory.volumes[$0] == nil
     }.map { host in
-      var refusal = ForgeError.inactivePool(blueprint.identity.poolName)
+      var refusal = ForgeError.inactivePool(blueprint.identity.poolName, at: spec.uri(of: host))
       refusal.observed = "\(name) has no VM, and may have its disks on \(host)"
       return refusal
     }
@@ -212,8 +212,7 @@ struct KeptDiskReview {
       .refused, "has more than one copy of a kept disk", on: node.name.description,
       observed: lines.joined(separator: "\n"),
       next: [.external(.removeCopy, "move the outdated copies of its disks out of their pools")],
-      advice: "`dcosforge disks` lists them with their dates"
-    )
+      note: "\(dcosforge: "disks") lists them with their dates")
   }
 
   /// Returns the data loss to show to the operator if a previously installed node would start with

@@ -33,7 +33,7 @@ struct MachineRefusals {
     return [
       ForgeError(
         .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",
-        advice: "install it: apt-get install xorriso (or dnf install xorriso)")
+        next: [.install(.xorriso)])
     ]
   }
 
@@ -150,7 +150,7 @@ struct MachineRefusals {
         next: [
           .revert(),
           .edit(
-            "remove \(name) from the cluster file, run `dcosforge up`, then add it back as an "
+            "remove \(name) from the cluster file, run \(dcosforge: "up"), then add it back as an "
               + "existing machine"),
         ]
       )
@@ -245,7 +245,8 @@ struct MachineRefusals {
           next: [
             .revert("add the node back"),
             .run(
-              "disks delete \($0)", to: "if they are of an earlier cluster", erasing: "its disks"),
+              ["disks", "delete", $0], to: "if they are of an earlier cluster", erasing: "its disks"
+            ),
           ])
       }
   }

@@ -121,12 +121,12 @@ struct MissingDiskReview {
         : missingVolumeList,
       next: [
         .external(.restoreVolume, "if the file was renamed, rename it back"),
-        .external(.restoreVolume, "copy the disk out of the VM", command: command ?? ""),
-        .run("stop \(node) --force", to: "give it up", erasing: "that disk"),
+        .external(.restoreVolume, "copy the disk out of the VM", command: command),
+        .run(["stop", node, "--force"], to: "give it up", erasing: "that disk"),
       ], disposition: .final)
   }
 
-  private func blockCopy(_ disk: DomainRecord.Disk, of vm: VM) -> String {
+  private func blockCopy(_ disk: DomainRecord.Disk, of vm: VM) -> AdvisedCommand {
     host.virsh([
       "blockcopy", vm.record.name, disk.target, disk.path, "--wait", "--pivot", "--transient-job",
     ])
@@ -164,7 +164,7 @@ struct MissingDiskReview {
     let poolRemedies = isDefined ? host.remedies(startingPool: id.pool) : undefinedPoolRemedies
     let restore = Remedy.external(.restoreVolume, "if its directory was moved, move it back first")
     let force = Remedy.run(
-      "stop \(node) --force", to: "skip this check", erasing: "any deleted disk")
+      ["stop", node, "--force"], to: "skip this check", erasing: "any deleted disk")
     return ForgeError(
       .refused,
       "is \(isDefined ? "inactive" : "not defined"), so the disks of \(node) cannot be verified",
@@ -188,19 +188,19 @@ struct MissingDiskReview {
         storage.lacks)
       let warning =
         "\(node) has lost \(lost.joined(separator: ", ")): if most masters have, rebuild them "
-        + "with `dcosforge wipe --force --rejoin` of all but one, then restore those stores"
+        + "with \(dcosforge: "wipe --force --rejoin") of all but one, then restore those stores"
       return lost.isEmpty || storage.hasLostMasterData ? [] : [warning]
     }
     guard storage.lacksCheckpoint else { return [] }
     let id = storage.metadata?.agentID ?? "OLD-AGENT-ID"
     let loss =
       "\(node) has lost its reservations, unless mesos_agent_work_dir is on a surviving disk; "
-      + "their apps wait until you run `dcos node decommission \(id)`"
+      + "their apps wait until you run \(command: .local(["dcos", "node", "decommission", id]))"
     return [loss]
       + storage.unreservedDisks.map {
         "without a reservation, \($0.mount) is not offered while it has files: save them with "
-          + "`dcosforge cp -r \(node):\($0.mount) DIRECTORY`, delete them, "
-          + "and run `dcosforge restart \(node)`"
+          + "\(dcosforge: ["cp", "-r", "\(node):\($0.mount)", "DIRECTORY"]), delete them, "
+          + "and run \(dcosforge: ["restart", node])"
       }
   }
 }

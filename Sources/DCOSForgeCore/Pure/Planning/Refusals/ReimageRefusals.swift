@@ -61,7 +61,7 @@ struct ReimageRefusals {
       refused(
         "cannot read its checkpoint: \(error.summary)\n\(error.observed)",
         [vm.metadata.isReimaging ? .run("up") : .run("diagnose", to: "find the cause"), force])
-    case nil: refused("its VM is not running", [.run("start \(name)"), force])
+    case nil: refused("its VM is not running", [.run(["start", name]), force])
     }
   }
 

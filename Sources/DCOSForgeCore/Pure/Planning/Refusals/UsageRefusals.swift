@@ -88,7 +88,7 @@ struct UsageRefusals {
       if disk.pool != inventory.blueprint.identity.poolName, found.dataPools[disk.pool] == nil,
         found.pools.contains(where: { $0.name == disk.pool })
       {
-        return .inactivePool(disk.pool)
+        return .inactivePool(disk.pool, at: inventory.spec.uri(of: disk.hypervisor))
       }
       let node = Set([loss.key.node.flatMap(inventory.vm)?.record.uuid].compactMap(\.self))
       let own = (own ?? node).union(copies.contains(disk) ? node : [])

@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
@@ -72,10 +73,10 @@ struct AttributePlanner {
       return "\(nodeState.node.name) (\(drift.brief))"
     }
     guard !drifted.isEmpty else { return [] }
+    let forget = AdvisedCommand.onNode("truncate -s 0 /var/lib/dcosforge/attributes-applied")
     return [
       "attributes that may have been set by hand are left alone on \(drifted.brief); to apply the "
-        + "cluster file, run `dcosforge exec NODE -- truncate -s 0 "
-        + "/var/lib/dcosforge/attributes-applied`, then `dcosforge up`"
+        + "cluster file, run \(command: forget), then \(dcosforge: "up")"
     ]
   }
 }

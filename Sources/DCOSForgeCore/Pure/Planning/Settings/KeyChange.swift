@@ -64,7 +64,8 @@ package struct KeyChange: Sendable {
   package func warnings(namingForeignKeys: Bool) -> [String] {
     removedByHand.map { key -> String in
       let cause = key.seedLine == nil ? "is not installed" : "was removed by hand"
-      return "key \(key.label) \(cause); to restore it, run `dcosforge up` without it, then with it"
+      return
+        "key \(key.label) \(cause); to restore it, run \(dcosforge: "up") without it, then with it"
     }
       + (namingForeignKeys ? foreign : []).map {
         "key \($0.label) stays authorized: dcosforge has no record of adding it"

@@ -56,7 +56,7 @@ extension WantedCluster {
         guard command == .up else {
           own.warnings.append(
             "ssh.authorized_keys is not applied: it lists the revoked key \(label), which only "
-              + "`dcosforge up` authorizes again")
+              + "\(dcosforge: "up") authorizes again")
           own.isFileOutdated = true
           return false
         }

@@ -90,7 +90,7 @@ struct SettingsPlanner {
     for (_, metadata) in owned
     where uninspected.contains(metadata.node) && blueprint.isDue(.login, in: metadata) {
       let text =
-        "pending until `dcosforge up` on all nodes: \(blueprint.keySummary(from: metadata))"
+        "pending until \(dcosforge: "up") on all nodes: \(blueprint.keySummary(from: metadata))"
       nodes[text, default: []].append("\(metadata.node)")
     }
     return blueprint.wanted.revocations.warnings
@@ -119,7 +119,7 @@ extension Plan {
   /// A refusal must not keep a leaked key valid.
   var blockedKeysWarnings: [String] {
     refusals.isEmpty || !steps.contains { $0.id.kind == .authorizedKeys }
-      ? [] : ["to change only the keys meanwhile, run `dcosforge start` with the running nodes"]
+      ? [] : ["to change only the keys meanwhile, run \(dcosforge: "start") with the running nodes"]
   }
 }
 

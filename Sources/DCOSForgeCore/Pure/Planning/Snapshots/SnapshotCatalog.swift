@@ -87,7 +87,7 @@ package struct SnapshotCatalog {
         .refused, "snapshot already exists", on: name,
         next: [
           .retry("choose another name"),
-          .run("snapshot delete \(name)", to: "delete it", erasing: "snapshot \(name)"),
+          .run(["snapshot", "delete", name], to: "delete it", erasing: "snapshot \(name)"),
         ])
     }
   }

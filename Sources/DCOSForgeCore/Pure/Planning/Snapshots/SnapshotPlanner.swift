@@ -2,12 +2,12 @@ package import ForgeModel
 
 extension Remedy {
   package static func resumeRestore(of snapshot: String) -> Remedy {
-    .run("snapshot restore \(snapshot)", to: "resume it")
+    .run(["snapshot", "restore", snapshot], to: "resume it")
   }
 
   package static func abandonRestore(of snapshot: String) -> Remedy {
     .run(
-      "snapshot delete \(snapshot)", to: "if the restore cannot finish, abandon it",
+      ["snapshot", "delete", snapshot], to: "if the restore cannot finish, abandon it",
       erasing: "snapshot \(snapshot), and persistent volumes that reverted masters do not know")
   }
 }
@@ -55,7 +55,7 @@ struct SnapshotPlanner {
       if phase == .restore,
         inventory.owned.contains(where: { $0.metadata.pendingSnapshotRestore == name })
       {
-        error.next = error.next.filter(\.command.isEmpty) + [.abandonRestore(of: name)]
+        error.next = error.next.filter { $0.command == nil } + [.abandonRestore(of: name)]
       }
       return Plan(refusing: error)
     }
@@ -73,7 +73,7 @@ struct SnapshotPlanner {
       Loss(.erase, .data, of: nil, "persistent volumes that the reverted masters do not know"))
     plan.warnings = [
       "abandoning the restore, which has not reverted \(waiting.joined(separator: ", ")); "
-        + "`dcosforge up` then starts all VMs as they are, and reverted masters destroy the "
+        + "\(dcosforge: "up") then starts all VMs as they are, and reverted masters destroy the "
         + "persistent volumes that are newer than the snapshot"
     ]
     return plan

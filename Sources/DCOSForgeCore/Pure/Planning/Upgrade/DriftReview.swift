@@ -69,7 +69,7 @@ struct DriftReview {
     if spec.imported != nil, missing.isEmpty, !drifts.isEmpty {
       warnings.append(
         "\(drifts.count.of("node")) changed outside dcosforge and match the files; "
-          + "`dcosforge adopt` updates their records")
+          + "\(dcosforge: "adopt") updates their records")
     }
     let agents = unlistedAgents
     if !agents.isEmpty {
@@ -86,8 +86,8 @@ extension ClusterSpec {
     guard imported != nil, let login = nodes(.master).first?.existing?.login else {
       return "put it into the cluster file and genconf/"
     }
-    return "run `dcosforge import \(login.host) --force`, which reads the masters, "
-      + "or edit the files; then `dcosforge adopt`"
+    return "run \(dcosforge: ["import", login.host, "--force"]), which reads the masters, "
+      + "or edit the files; then \(dcosforge: "adopt")"
   }
 
   /// Returns the refusal to start an upgrade while Mesos has agents that the cluster file lacks, or

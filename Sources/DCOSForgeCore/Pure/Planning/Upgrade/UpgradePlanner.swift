@@ -21,7 +21,7 @@ struct UpgradePlanner {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return [
         .revert(
-          "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
+          "set \(later) in the cluster file again and run \(dcosforge: "up"); rolling back to "
             + "\(spec.dcos.version) requires a snapshot, or a rebuild and the backup; "
             + "see the upgrading guide (`man dcosforge`)")
       ]
@@ -104,7 +104,7 @@ struct UpgradePlanner {
         refusal(
           "all masters and agents must run the same version and configuration before an upgrade",
           absent.map { "DC/OS is not installed on \($0.node.name)" },
-          [.revert("revert the change, run dcosforge up, then apply the change again")])
+          [.revert("revert the change, run \(dcosforge: "up"), then apply the change again")])
       ]
     }
     return drift.unlistedRefusal.map { [$0] } ?? []
@@ -123,7 +123,7 @@ struct UpgradePlanner {
       warnings += (upgrade.risks + (differ ? ["the nodes differ among themselves"] : []))
         .map { "accepted risk: \($0)" }
     }
-    if defersUpgrade { warnings.append("an upgrade is due, which only `dcosforge up` applies") }
+    if defersUpgrade { warnings.append("an upgrade is due, which only \(dcosforge: "up") applies") }
     warnings += steps.filter { seen.insert($0).inserted }
     if request.drains, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
       warnings.append(
@@ -214,8 +214,8 @@ struct UpgradePlanner {
         .revert(),
         .edit(
           "add a node with the role bootstrap, put dcos_generate_config.sh next to the "
-            + "cluster file (`dcosforge recover-installer` rebuilds a lost one) and run "
-            + "`dcosforge adopt`"),
+            + "cluster file (\(dcosforge: "recover-installer") rebuilds a lost one) and run "
+            + "\(dcosforge: "adopt")"),
       ])
   }
 }

@@ -139,7 +139,8 @@ struct SimulatedHealth: Hashable {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
     if hasEmptyReplica { records.append(.emptyReplica) }
-    let resolves = isHealthy && !failed.contains(.dnsForwarder)
+    // dcos-net answers for ready.spartan itself, also while the masters have no leader.
+    let resolves = (isHealthy || hasLostLeader) && !failed.contains(.dnsForwarder)
     records.append(
       .outcome(.dns, .init(status: resolves ? 0 : 9, text: resolves ? "127.0.0.1" : "")))
     records += request.resolvers.map {

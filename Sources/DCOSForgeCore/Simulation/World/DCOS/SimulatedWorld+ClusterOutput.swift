@@ -104,9 +104,12 @@ extension SimulatedWorld {
       #"{"id":"\#(agentID(address))","hostname":"\#(address)","#
         + #""pid":"slave(1)@\#(address):5051","active":true,"attributes":{}}"#
     }
-    let services = ["marathon", "metronome"].enumerated().map { index, name in
+    let isReplaced = faults.contains(.schedulerReplaced)
+    let isAway = isReplaced || faults.contains(.schedulerDisconnected)
+    let names = ["marathon", "metronome"] + (isReplaced ? ["marathon"] : [])
+    let services = names.enumerated().map { index, name in
       #"{"id":"M-\#(leader)-000\#(index)","name":"\#(name)","hostname":"\#(leader)","#
-        + #""active":\#(name != "marathon" || !faults.contains(.schedulerDisconnected)),"#
+        + #""active":\#(index > 0 || !isAway),"#
         + #""used_resources":{"cpus":0,"mem":0,"disk":0},"TASK_RUNNING":0}"#
     }
     return

@@ -216,7 +216,7 @@ extension SimulatedWorld {
   /// its tasks were killed.
   mutating func endDrain(_ agent: IPv4Address) {
     guard ensemble.draining.contains(agent) else { return }
-    guard !faults.contains(.schedulerDisconnected) else {
+    guard !faults.contains(.schedulerDisconnected), !faults.contains(.schedulerReplaced) else {
       schedule(.drainEnds(agent), after: .seconds(5))
       return
     }

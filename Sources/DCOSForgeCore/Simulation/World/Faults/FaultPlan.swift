@@ -109,6 +109,8 @@ package enum Fault: Hashable, Sendable {
   /// Marathon is disconnected from Mesos and acknowledges no status updates, so no drain can
   /// finish.
   case schedulerDisconnected
+  /// As `schedulerDisconnected`, but for good, because another Marathon has taken its place.
+  case schedulerReplaced
   /// After the first election, a second master claims to be the ZooKeeper leader for the given
   /// duration.
   case twoLeaders(lasting: Duration)

@@ -82,6 +82,7 @@ package struct FaultSyntax: Sendable {
   private static func malformed(_ text: String, _ observed: String) -> ForgeError {
     ForgeError(
       .configuration, "invalid fault", on: text, observed: observed,
-      advice: "`dcosforge rehearse --help` lists the valid faults", disposition: .final)
+      next: [.external(.changeArguments, "\(dcosforge: "rehearse --help") lists the valid faults")],
+      disposition: .final)
   }
 }

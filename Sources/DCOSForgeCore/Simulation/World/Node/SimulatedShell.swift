@@ -59,7 +59,8 @@ extension SimulatedWorld {
       throw ForgeError(
         .unreachable, "the host key does not match the expected key", on: endpoint.node.description,
         observed: "another Ed25519 key at \(endpoint.address)",
-        advice: "check which machine has that address", disposition: .final, code: .hostKeyChanged)
+        next: [.external(.fixNode, "check which machine has that address")], disposition: .final,
+        code: .hostKeyChanged)
     }
     if let identity = shell.identity, !node.authorizedKeys.contains(identity) {
       throw Self.refused(endpoint, observed: "login refused", .loginRefused)

@@ -4,13 +4,13 @@
 # read_small FILE: sets `text`; fails beyond 8 KiB or at a NUL. In bash 4.2, -N would stop at 0xFF.
 read_small() { ! { IFS= read -r -d '' -n 8193 text <"$1"; } 2>/dev/null; }
 
-# json_file FILE [BYTES]: sets REPLY to the end of a file as a JSON string with its quotes. What is
-# neither ASCII text nor an escape character becomes a question mark. A small file starts no
-# process.
+# json_file FILE [BYTES]: sets REPLY to the end of a file as a JSON string with its quotes. A control
+# character other than white space and escape becomes a question mark, and dcosforge replaces bytes
+# that are not UTF-8. A small file starts no process.
 json_file() {
   REPLY='""'
   [[ -s $1 ]] || return 0
-  local text='' odd=$'[^\t\n\r\e -~]' size=${2:-65536}
+  local text='' odd=$'[^\t\n\r\e -~\x80-\xff]' size=${2:-65536}
   if ! read_small "$1" || ((${#text} > size)); then
     json_large_file "$1" "$size"
     return
@@ -25,7 +25,7 @@ json_file() {
 json_large_file() {
   REPLY=$(
     tail -c "$2" -- "$1" |
-      tr -c '\11\12\15\33\40-\176' '?' |
+      tr -c '\11\12\15\33\40-\176\200-\377' '?' |
       sed -e 's/\\/\\\\/g' -e 's/"/\\"/g' -e 's/\t/\\t/g' -e 's/\r/\\r/g' -e 's/\x1b/\\u001b/g' |
       awk 'BEGIN { ORS = "\\n" } 1'
   )

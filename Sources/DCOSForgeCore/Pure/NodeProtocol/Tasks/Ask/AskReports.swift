@@ -123,7 +123,7 @@ extension ForgeError {
   static func queryFailure(from who: String, on node: NodeSpec, _ seen: String) -> Self {
     ForgeError(
       .step, "query to \(who) failed", on: node.name.description, observed: seen,
-      advice: "`dcosforge status` shows which component is unhealthy", disposition: .retry)
+      next: [.run("status", to: "see which component is unhealthy")], disposition: .retry)
   }
 }
 

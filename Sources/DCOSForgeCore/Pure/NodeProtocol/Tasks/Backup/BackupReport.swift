@@ -81,7 +81,7 @@ package struct BackupReport: Hashable, Sendable {
       throw ForgeError(
         .step, "backup failed", on: node.description,
         observed: ReportText.tail(record.log),
-        advice: "nothing was changed; fix the cause and run the command again",
+        next: [.external(.fixNode, "nothing was changed; fix the cause and run the command again")],
         disposition: .retry, code: record.status == Self.databaseDown ? .databaseDown : nil)
     }
     path = record.path

@@ -112,8 +112,8 @@ package struct CloudInitReport: Sendable {
         next: [
           .external(
             .fixNode,
-            "see `dcosforge exec --node \(node.name) -- cloud-init status --long`; "
-              + "fix it on the node or in the image, then run `dcosforge up` again")
+            "fix it on the node or in the image, then run \(dcosforge: "up") again; details",
+            command: .exec("cloud-init status --long", on: node.name))
         ],
         code: .cloudInit)
     }
@@ -148,7 +148,7 @@ package struct CloudInitReport: Sendable {
   }
 
   private static func line(_ text: String) -> String {
-    ReportText.lines(ReportText.plain(text)).joined(separator: " ")
+    ReportText.lines(text.cleaned).joined(separator: " ")
       .shortened(to: 200)
   }
 

@@ -99,7 +99,7 @@ package struct FetchReport: Hashable, Sendable {
         next: [
           .edit(
             "set bootstrap_url to \(ArtifactSource(url).place) in the DC/OS configuration and run "
-              + "`dcosforge up` again")
+              + "\(dcosforge: "up") again")
         ],
         code: .installationNotServed)
     }
@@ -113,7 +113,10 @@ package struct FetchReport: Hashable, Sendable {
       throw ForgeError(
         .step, "the bootstrap node is too slow", on: node.description,
         observed: "\(Int(bytesPerSecond / 1000)) kB/s",
-        advice: "DC/OS aborts below 100 kB/s; check the network and bootstrap node load",
+        next: [
+          .external(
+            .fixNode, "DC/OS aborts below 100 kB/s; check the network and bootstrap node load")
+        ],
         disposition: .retry, code: .installationNotServed)
     }
   }
@@ -133,20 +136,24 @@ package struct FetchReport: Hashable, Sendable {
 
   private static func missing(_ file: Record, url: String, on node: NodeName) -> ForgeError {
     let unanswered = file.http == 0
-    let advice =
+    let remedy: Remedy =
       switch file.http {
-      case 0: "check that the dcosforge-serve container is running and no firewall blocks it"
-      case 403: "the files must be world-readable: `chmod -R a+rX genconf/serve`"
+      case 0:
+        .external(
+          .fixNode, "check that the dcosforge-serve container is running and no firewall blocks it")
+      case 403: .external(.fixNode, "make the files in genconf/serve world-readable")
       case 404 where file.name == "script":
-        "the URL must serve the root of genconf/serve; "
-          + "recreate the container if that directory was replaced"
+        .external(
+          .fixNode,
+          "the URL must serve the root of genconf/serve; "
+            + "recreate the container if that directory was replaced")
       case 404:
-        "genconf/serve is incomplete: remove it on the bootstrap node, then run `dcosforge up`"
-      default: "see `docker logs dcosforge-serve` on the bootstrap node"
+        .run("up", to: "genconf/serve is incomplete: remove it on the bootstrap node, then run")
+      default: .run("logs --role bootstrap --component serve", to: "find the cause")
       }
     return ForgeError(
       .step, "could not fetch \(ArtifactSource(url).place)\(file.path)", on: node.description,
-      observed: file.reading.observation, advice: advice,
+      observed: file.reading.observation, next: [remedy],
       disposition: unanswered ? .retry : .afterFix, code: .installationNotServed)
   }
 

@@ -77,14 +77,15 @@ package struct GenerateReport: Hashable, Sendable {
     case "generated", "joined": self.init(changed: true)
     case "unproved":
       self.init(changed: false)
-      let log = ReportText.plain(record.log)
+      let log = record.log.cleaned
       let id = ReportText.lines(log).last { $0.hasPrefix("generated: ") }
       verificationFailure = id?.shortened(to: 200) ?? ReportText.tail(log)
     case "torn":
       throw ForgeError(
         .step, "dcos_generate_config.sh was killed", on: node.description,
         observed: ReportText.tail(record.log),
-        advice: "see `journalctl -u dcosforge-generate`; the usual cause is running out of memory",
+        next: [.readLogs(of: "generate", on: node)],
+        note: "the usual cause is running out of memory",
         disposition: .retry, code: .installationTorn)
     case "corrupt":
       throw ForgeError(
@@ -110,16 +111,21 @@ package struct GenerateReport: Hashable, Sendable {
     let lines = findings.map { finding in
       finding.parameter.isEmpty ? finding.message : "\(finding.parameter): \(finding.message)"
     }
-    let fallback =
+    let log = AdvisedCommand.exec("cat /var/lib/dcosforge/dcosforge-generate.log", on: node)
+    let fallback: Remedy =
       findings.contains { !$0.parameter.isEmpty }
-      ? "fix the DC/OS configuration in the genconf directory and run `dcosforge up` again"
-      : "see the full output: `dcosforge exec --node \(node) -- cat "
-        + "/var/lib/dcosforge/dcosforge-generate.log`"
-    let advice = findings.map(\.advice).first { !$0.isEmpty }?.replacing("NODE", with: "\(node)")
+      ? .edit(
+        "fix the DC/OS configuration in the genconf directory and run \(dcosforge: "up") again")
+      : .run(log, to: "see the full output")
+    let advised = findings.first { !$0.advice.isEmpty }
+    let remedy: Remedy =
+      advised.map {
+        $0.parameter.isEmpty ? .external(.fixNode, $0.advice) : .edit($0.advice)
+      } ?? fallback
     return ForgeError(
       .step, "dcos_generate_config.sh failed", on: node.description,
       observed: lines.joined(separator: "\n"),
-      advice: advice ?? fallback,
+      next: [remedy],
       code: .generationRejected)
   }
 
@@ -157,7 +163,7 @@ extension GenerateReport {
     var seen: Set<GenerationFinding> = []
     var traceback = false
     var lastOfTraceback = ""
-    for raw in ReportText.lines(ReportText.plain(log)) {
+    for raw in ReportText.lines(log.cleaned) {
       let line = ReportText.trimmed(raw)
       if line.hasPrefix("Traceback (most recent call last)") {
         traceback = true
@@ -262,7 +268,7 @@ extension GenerateReport {
       return GenerationFinding(
         line,
         advice: "Docker cannot start the generator's container; see its journal: "
-          + "`dcosforge logs NODE --component docker`")
+          + "\(dcosforge: "logs --role bootstrap --component docker")")
     }
     return nil
   }

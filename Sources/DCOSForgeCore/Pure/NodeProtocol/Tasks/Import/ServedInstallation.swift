@@ -35,18 +35,25 @@ package struct ServedInstallation: Hashable, Sendable {
       status: script.status, http: script.http, url: url, error: script.error)
     let ids: Configuration = try report.record(Configuration.kind, of: action, on: name)
     let alternative =
-      "or add a bootstrap node and the installer, which `dcosforge recover-installer` can rebuild"
+      "or add a bootstrap node and the installer, which \(dcosforge: "recover-installer") "
+      + "can rebuild"
     guard fetched.isGood, let sum = SHA256Sum(script.sum) else {
       throw ForgeError(
         .step, "cannot download \(url)/dcos_install.sh", on: name, observed: fetched.observation,
-        advice: "start the web server of the original bootstrap node, \(alternative)")
+        next: [
+          .external(.fixNode, "start the web server of the original bootstrap node, \(alternative)")
+        ])
     }
     guard !ids.served.isEmpty, ids.served == ids.active else {
       throw ForgeError(
         .step, "\(url) serves a DC/OS configuration that is not the cluster's", on: name,
         observed: "served: \(ids.served.isEmpty ? "unknown" : ids.served.shortened(to: 80)), "
           + "running: \(ids.active.shortened(to: 80))",
-        advice: "publish genconf/serve from the last installation or upgrade there, \(alternative)")
+        next: [
+          .external(
+            .fixNode,
+            "publish genconf/serve from the last installation or upgrade there, \(alternative)")
+        ])
     }
     installer = sum
   }

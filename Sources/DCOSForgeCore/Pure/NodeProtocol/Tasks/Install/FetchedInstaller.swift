@@ -33,7 +33,10 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
       throw ForgeError(
         .step, "could not fetch dcos_install.sh", on: node.description,
         observed: "\(url): \(reading.observation)",
-        advice: "check that the dcosforge-serve container is running on the bootstrap node",
+        next: [
+          .external(
+            .fixNode, "check that the dcosforge-serve container is running on the bootstrap node")
+        ],
         disposition: .retry, code: .installationNotServed)
     }
     let came = SHA256Sum(sum)
@@ -47,7 +50,7 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
           .external(
             .fixNode,
             "the file was modified in transit or on the bootstrap node: "
-              + "check which server responds at that address, then run `dcosforge up` again")
+              + "check which server responds at that address, then run \(dcosforge: "up") again")
         ])
     }
   }

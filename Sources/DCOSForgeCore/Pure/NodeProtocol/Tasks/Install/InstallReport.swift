@@ -110,7 +110,7 @@ package struct InstallReport: Hashable, Sendable {
     case "torn":
       return ForgeError(
         .step, "dcos_install.sh was killed", on: node.description,
-        observed: evidence(record), advice: "see `journalctl -u dcosforge-install`",
+        observed: evidence(record), next: [.readLogs(of: "install", on: node)],
         disposition: .retry, code: .installationTorn)
     default:
       return ForgeError(
@@ -119,7 +119,7 @@ package struct InstallReport: Hashable, Sendable {
           ? "dcos_install.sh succeeded, but setup has not finished"
           : "dcos_install.sh failed with status \(record.status.map(String.init) ?? "unknown")",
         on: node.description, observed: evidence(record),
-        next: [.external(.fixNode, advice(record))],
+        next: [remedy(for: record, on: node)],
         disposition: record.dcos == "installing" ? .retry : .afterFix, code: .installationFailed)
     }
   }
@@ -131,12 +131,15 @@ package struct InstallReport: Hashable, Sendable {
       .filter { !$0.isEmpty }.joined(separator: "\n")
   }
 
-  private static func advice(_ record: Record) -> String {
+  private static func remedy(for record: Record, on node: NodeName) -> Remedy {
     let text = record.log + record.journal
     if text.contains("curl:") {
-      return "check that the dcosforge-serve container is running on the bootstrap node"
+      return .external(
+        .fixNode, "check that the dcosforge-serve container is running on the bootstrap node")
     }
-    if text.contains("No space left") { return "give the node a larger disk" }
-    return "see `journalctl -u dcos-download -u dcos-setup` on the node, and fix the cause"
+    if text.contains("No space left") { return .external(.fixNode, "give the node a larger disk") }
+    return .external(
+      .fixNode, "fix the cause that the journal shows",
+      command: .dcosforge(["logs", node, "--component", "install"]))
   }
 }

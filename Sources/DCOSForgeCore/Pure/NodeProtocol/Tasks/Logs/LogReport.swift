@@ -135,7 +135,7 @@ package struct LogReport: Sendable {
     guard lines > ReportText.lineLimit else { return }
     throw ForgeError(
       .step, "sent more than \(ReportText.lineLimit) lines", on: node.description,
-      observed: "the rest was not read", advice: advice)
+      observed: "the rest was not read", next: [.external(.fixNode, advice)])
   }
 
   private mutating func take(_ line: ArraySlice<UInt8>, _ entries: inout [LogEntry]) {

@@ -23,10 +23,11 @@ package struct ResidentInstance: Hashable, Sendable {
   /// The shell command that makes Marathon forget the instance and its volumes.
   ///
   /// The command for a pod must be run on a node, because `dcos marathon pod kill` cannot wipe.
-  package var releaseCommand: String {
-    isPod
-      ? "curl -X DELETE 'http://marathon.mesos:8080\(podPath)?wipe=true'"
-      : "dcos marathon task stop --wipe \(id)"
+  package var releaseCommand: AdvisedCommand {
+    .local(
+      isPod
+        ? ["curl", "-X", "DELETE", "http://marathon.mesos:8080\(podPath)?wipe=true"]
+        : ["dcos", "marathon", "task", "stop", "--wipe", id])
   }
 
   /// Whether the ID and the path are safe in a URL, a JSON string and a shell command.

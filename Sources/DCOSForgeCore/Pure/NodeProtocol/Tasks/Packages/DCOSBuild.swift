@@ -46,7 +46,7 @@ package struct DCOSBuild: Hashable, Sendable {
     func unreadable(_ what: String) -> ForgeError {
       ForgeError(
         .step, "cannot read the DC/OS build", on: name, observed: "/opt/mesosphere/etc/\(what)",
-        advice: "choose another node with --node", disposition: .final)
+        next: [.external(.changeArguments, "choose another node with --node")], disposition: .final)
     }
     let about: [String: String] = decode(record.about) ?? [:]
     guard let version = about["version"].flatMap({ DCOSVersion($0) }),

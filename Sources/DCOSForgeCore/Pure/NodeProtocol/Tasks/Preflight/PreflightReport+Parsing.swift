@@ -1,5 +1,6 @@
 import ForgeDCOS
 import ForgeModel
+import ForgeSupport
 
 extension PreflightReport {
   private static let runManuallyAdvice =
@@ -15,7 +16,7 @@ extension PreflightReport {
   /// the lines do not explain.
   static func parse(_ run: RunRecord, for installation: Installation) -> [PreflightFinding] {
     var findings: [PreflightFinding] = []
-    for line in ReportText.lines(ReportText.plain(run.text)) {
+    for line in ReportText.lines(run.text.cleaned) {
       guard let finding = parse(line: ReportText.trimmed(line), of: run) else { continue }
       findings.append(finding)
     }
@@ -117,7 +118,7 @@ extension PreflightFinding {
     "wipe the node: DC/OS has no uninstaller, and old state breaks a new installation"
   static let avoidNetworkManager =
     "use another DC/OS version, or nodes without NetworkManager: see "
-    + "`dcosforge explain net-network-manager`"
+    + "\(dcosforge: "explain net-network-manager")"
   static let startDocker =
     "start Docker (`systemctl start docker`) and see `journalctl -u docker` if it does not stay up"
 

@@ -43,7 +43,7 @@ package struct PrepareReport: Hashable, Sendable {
     return ForgeError(
       .step, "prerequisites not met: \(names)", on: node.description,
       observed: bad.map { "\($0.item): \($0.detail)" }.joined(separator: "\n"),
-      advice: Self.advice(for: first.item, on: node),
+      next: [Self.remedy(for: first.item, on: node)],
       disposition: bad.contains { $0.cause == "yum" } ? .retry : .afterFix,
       code: first.cause == "yum" ? .yumFailed : Self.codes[first.item]
     ).addingAdvice(packages?.mirrorAdvice(forYumOutput: output) ?? "")
@@ -56,23 +56,29 @@ package struct PrepareReport: Hashable, Sendable {
     "mounts": .exhibitorNoexec, "ipv6": .netIPv6Off,
   ]
 
-  /// Returns advice for the operator about an unmet prerequisite.
-  static func advice(for item: String, on node: NodeName) -> String {
+  /// Returns the remedy for an unmet prerequisite.
+  static func remedy(for item: String, on node: NodeName) -> Remedy {
     switch item.hasPrefix("package:") ? "repositories" : item {
     case "cgroups":
-      "boot the kernel with systemd.unified_cgroup_hierarchy=0: in `image.kernel_arguments`, or "
-        + "in the image's boot loader"
+      .edit(
+        "boot the kernel with systemd.unified_cgroup_hierarchy=0: in `image.kernel_arguments`, or "
+          + "in the image's boot loader")
     case "selinux":
-      "remove enforcing=1 from the kernel's command line, or use an image without it"
+      .edit("remove enforcing=1 from the kernel's command line, or use an image without it")
     case "repositories", "docker":
-      "check that the node can reach its repositories; set `proxy.url` for a proxy, or "
-        + "`packages.repositories` for other repositories"
+      .edit(
+        "check that the node can reach its repositories; set `proxy.url` for a proxy, or "
+          + "`packages.repositories` for other repositories")
     case "docker:service", "docker:settings":
-      "see `dcosforge logs \(node) --component docker`; Docker must run on overlay2"
-    case "xfs": "recreate the image's file system with mkfs.xfs -n ftype=1"
-    case "port:53": "DC/OS serves DNS on port 53 of every node: stop the process that uses it"
-    case "hostname": "give the node a name that resolves, in /etc/hosts or in DNS"
-    default: "log in to the node and check the items listed above"
+      .run(
+        ["logs", node, "--component", "docker"], to: "Docker must run on overlay2; see its journal")
+    case "xfs": .external(.provideFile, "recreate the image's file system with mkfs.xfs -n ftype=1")
+    case "port:53":
+      .external(
+        .fixNode, "DC/OS serves DNS on port 53 of every node: stop the process that uses it")
+    case "hostname":
+      .external(.fixNode, "give the node a name that resolves, in /etc/hosts or in DNS")
+    default: .external(.fixNode, "log in to the node and check the items listed above")
     }
   }
 }

@@ -64,37 +64,39 @@ package struct ServeReport: Hashable, Sendable {
   ) -> ForgeError {
     let busy =
       record.detail.contains("already in use") || record.detail.contains("already allocated")
-    let (summary, advice) =
+    let (summary, remedy): (String, Remedy) =
       switch record.state {
       case "nothing":
-        (
-          "no generated DC/OS files to serve",
-          "run `dcosforge up` again to regenerate genconf/serve"
-        )
+        ("no generated DC/OS files to serve", .run("up", to: "regenerate genconf/serve"))
       case "no-image":
         (
           "image \(serving.image) is not available",
           serving.archive == nil
-            ? "set dcos.nginx.archive to a `docker save` archive of the image, "
-              + "or let the node reach a registry"
-            : "the archive must contain \(serving.image) (`docker save \(serving.image)`)"
+            ? .edit(
+              "set dcos.nginx.archive to a `docker save` archive of the image, "
+                + "or let the node reach a registry")
+            : .external(
+              .provideFile, "the archive must contain \(serving.image)",
+              command: .local(["docker", "save", "-o", "FILE", serving.image]))
         )
       case "no-container" where busy:
         (
           "port \(serving.port) is already in use",
-          "stop the process that listens on it, or choose another dcos.port"
+          .external(.fixNode, "stop the process that listens on it, or choose another dcos.port")
         )
-      case "no-container": ("the container did not start", "see `journalctl -u docker`")
+      case "no-container": ("the container did not start", .readLogs(of: "docker", on: node))
       default:
         (
           "the container does not serve dcos_install.sh",
           record.detail.contains("403")
-            ? "the files must be world-readable: `chmod -R a+rX \(serving.directory)/genconf/serve`"
-            : "see `docker logs dcosforge-serve`"
+            ? .run(
+              .exec(["chmod", "-R", "a+rX", serving.directory + "/genconf/serve"], on: node),
+              to: "the files must be world-readable")
+            : .readLogs(of: "serve", on: node)
         )
       }
     return ForgeError(
-      .step, summary, on: node.description, observed: record.detail, advice: advice,
+      .step, summary, on: node.description, observed: record.detail, next: [remedy],
       disposition: record.state == "no-answer" ? .retry : .afterFix)
   }
 }

@@ -95,6 +95,9 @@ package struct TrialResult: Hashable, Sendable {
 
   /// These fixes are suggested if the task that dcosforge launched to test the agent failed.
   package var next: [Remedy] {
-    [.external(.fixNode, "fix what `dcosforge logs \(node) --component mesos-agent` reports")]
+    [
+      .external(
+        .fixNode, "fix what \(dcosforge: ["logs", node, "--component", "mesos-agent"]) reports")
+    ]
   }
 }

@@ -80,7 +80,7 @@ package struct UpgradeReport: Hashable, Sendable {
       throw ForgeError(
         .refused, "not enough free space for another DC/OS version", on: name, observed: evidence,
         next: [.external(.fixNode, "free up space under /opt/mesosphere")],
-        advice: "nothing was changed on this node")
+        note: "nothing was changed on this node")
     case "network-manager":
       throw ForgeError(
         .refused, "dcos-net of the new DC/OS version cannot start with NetworkManager", on: name,
@@ -101,7 +101,8 @@ package struct UpgradeReport: Hashable, Sendable {
         .step, "the upgrade failed with status \(record.status.map(String.init) ?? "unknown")",
         on: name, observed: evidence,
         next: [
-          .external(.fixNode, "fix the reported problem, then run `dcosforge up` again to resume")
+          .external(
+            .fixNode, "fix the reported problem, then run \(dcosforge: "up") again to resume")
         ])
     }
   }
@@ -115,12 +116,16 @@ package struct UpgradeReport: Hashable, Sendable {
         on: node, observed: "\(came.url) returned SHA-256 \(came.sum)",
         next: [
           .external(
-            .fixNode, "check which server responds at that address, then run `dcosforge up` again")
+            .fixNode,
+            "check which server responds at that address, then run \(dcosforge: "up") again")
         ])
       : ForgeError(
         .step, "could not fetch dcos_node_upgrade.sh", on: node,
         observed: "\(came.url): \(reading.observation)",
-        advice: "check that the dcosforge-serve container is running on the bootstrap node",
+        next: [
+          .external(
+            .fixNode, "check that the dcosforge-serve container is running on the bootstrap node")
+        ],
         disposition: .retry, code: .installationNotServed)
   }
 

@@ -33,13 +33,13 @@ extension Remedy {
   /// The VM must be created again, because cloud-init does not run twice.
   package static func discardFirstBoot(_ node: String) -> Remedy {
     .run(
-      "stop \(node) --force",
+      ["stop", node, "--force"],
       to: "correct `image` or `ssh`, then stop the VM so that the next up creates it again")
   }
 
   package static func discardSavedState(_ node: String) -> Remedy {
     .run(
-      "stop \(node) --force",
+      ["stop", node, "--force"],
       to: "discard the saved memory, as a power cut would, so that the VM boots from its disks")
   }
 
@@ -51,28 +51,53 @@ extension Remedy {
     .reimageMachine, ExistingMachine.reimaging, erasing: "its system disk")
 
   package static func wipe(_ node: String) -> Remedy {
-    .run("wipe \(node) --rejoin", to: "reimage the node", erasing: "all of its disks")
+    .run(["wipe", node, "--rejoin"], to: "reimage the node", erasing: "all of its disks")
   }
 
-  package static func undoWipe(_ nodes: String, to purpose: String = "undo the wipe") -> Remedy {
-    .run("wipe \(nodes) --undo", to: purpose, erasing: "")
+  package static func undoWipe(_ nodes: some CommandArgument, to purpose: String = "undo the wipe")
+    -> Remedy
+  {
+    .run(["wipe", nodes, "--undo"], to: purpose, erasing: "")
   }
 
   package static func reimage(
-    _ agents: String, to purpose: String = "reimage it and keep its data disks"
+    _ agents: some CommandArgument, to purpose: String = "reimage it and keep its data disks"
   ) -> Remedy {
-    .run("wipe \(agents) --keep-data-disks", to: purpose, erasing: "the system disk")
+    .run(["wipe", agents, "--keep-data-disks"], to: purpose, erasing: "the system disk")
+  }
+
+  /// Returns the remedy of reading what `component` has logged on a node.
+  package static func readLogs(of component: String, on node: NodeName) -> Remedy {
+    .run(["logs", node, "--component", component], to: "find the cause")
   }
 
   package static func reimageWithoutCheckpoint(_ agent: NodeName) -> Remedy {
     .run(
-      "wipe \(agent) --keep-data-disks --force",
+      ["wipe", agent, "--keep-data-disks", "--force"],
       to: "if it is beyond repair, keep only the files on its data disks",
       erasing: "the system disk, with the reservations recorded there")
   }
 }
 
+extension AdvisedCommand {
+  /// Whether the command works only on a VM that dcosforge has created.
+  package var needsVM: Bool {
+    let commands = ["console", "wipe", "stop", "start", "restart", "snapshot", "disks"]
+    return isForHypervisor || commands.contains(subcommand ?? "")
+  }
+}
+
 extension [Remedy] {
+  /// The remedies that the running command's cluster does not refuse. An imported one has no VMs.
+  package var possible: [Remedy] {
+    guard AdvisedOptions.current.cluster?()?.imported != nil else { return self }
+    let left = filter { $0.command?.needsVM != true }
+    guard left.count < count else { return self }
+    if contains(where: { $0.command?.subcommand == "wipe" }), !left.contains(.reimageMachine) {
+      return left + [.reimageMachine]
+    }
+    return left.isEmpty ? [.external(.fixNode, "check the machine with your own tools")] : left
+  }
   /// Returns these remedies with `wipe --keep-data-disks` suggested before each full wipe of the
   /// node, if the node is an agent VM with data disks.
   package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {

@@ -4,21 +4,16 @@
 /// the operator repeats the command that advised it.
 package struct Remedy: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
-    /// The operator runs dcosforge with these arguments.
-    ///
-    /// They exclude the options that select the cluster, such as `-c`.
-    case run(String)
+    /// The operator runs dcosforge.
+    case run
     /// The operator repeats the same command with these options added.
-    case retry(options: String)
+    case retry(options: ArgumentList)
     /// The operator undoes an edit of the cluster file, or of a file that it refers to.
     case revert
     /// The operator makes a new edit to the cluster file, or to a file that it refers to.
     case edit
     /// The operator acts outside dcosforge.
-    ///
-    /// `command` is a shell command that performs the action, or is empty if no single command
-    /// does.
-    case external(ExternalAction, command: String)
+    case external(ExternalAction)
     /// The operator applies the manual fix of the known fault with this ID.
     case fix(String)
   }
@@ -31,14 +26,25 @@ package struct Remedy: Hashable, Sendable {
   /// This describes the data that the remedy destroys, and is empty if it destroys none.
   package var erases = ""
 
-  package static func run(_ command: String, to purpose: String = "", erasing: String = "")
+  /// The command that carries the remedy out, or nil if no single command does.
+  package var command: AdvisedCommand?
+
+  /// Returns a remedy that runs dcosforge, without the options that select the cluster.
+  package static func run(_ arguments: ArgumentList, to purpose: String = "", erasing: String = "")
     -> Remedy
   {
-    Remedy(action: .run(command), purpose: purpose, erases: erasing)
+    .run(.dcosforge(arguments), to: purpose, erasing: erasing)
+  }
+
+  package static func run(_ command: AdvisedCommand, to purpose: String = "", erasing: String = "")
+    -> Remedy
+  {
+    Remedy(action: .run, purpose: purpose, erases: erasing, command: command)
   }
 
   package static func retry(
-    _ purpose: String = "run the command again", with options: String = "", erasing: String = ""
+    _ purpose: String = "run the command again", with options: ArgumentList = [],
+    erasing: String = ""
   ) -> Remedy {
     Remedy(action: .retry(options: options), purpose: purpose, erases: erasing)
   }
@@ -50,37 +56,43 @@ package struct Remedy: Hashable, Sendable {
   package static func edit(_ purpose: String) -> Remedy { Remedy(action: .edit, purpose: purpose) }
 
   package static func external(
-    _ action: ExternalAction, _ purpose: String, command: String = "", erasing: String = ""
+    _ action: ExternalAction, _ purpose: String, command: AdvisedCommand? = nil,
+    erasing: String = ""
   ) -> Remedy {
-    Remedy(action: .external(action, command: command), purpose: purpose, erases: erasing)
+    Remedy(action: .external(action), purpose: purpose, erases: erasing, command: command)
   }
 
-  package static func fix(_ fault: String, _ purpose: String) -> Remedy {
-    Remedy(action: .fix(fault), purpose: purpose)
+  package static func fix(_ fault: String, _ purpose: String, command: AdvisedCommand? = nil)
+    -> Remedy
+  {
+    Remedy(action: .fix(fault), purpose: purpose, command: command)
   }
 
-  /// This is the shell command to type, and is empty if the remedy is not a command.
-  package var command: String {
-    switch action {
-    case .run(let line): "dcosforge \(line)"
-    case .external(_, let command): command
-    case .retry, .revert, .edit, .fix: ""
-    }
+  /// The options that a `retry` adds, quoted for a shell.
+  package var options: String {
+    if case .retry(let options) = action { AdvisedCommand.local(options).description } else { "" }
   }
 
   package var text: String {
-    var text = purpose
-    if case .retry(let options) = action, !options.isEmpty { text += " with \(options)" }
-    if !command.isEmpty { text = text.isEmpty ? "run `\(command)`" : "\(text): \(command)" }
+    var text = options.isEmpty ? purpose : "\(purpose) with \(options)"
+    if let command { text = text.isEmpty ? "run \(command: command)" : "\(text): \(command)" }
     return erases.isEmpty ? text : "\(text) (erases \(erases))"
   }
 }
 
 extension [Remedy] {
-  package var text: String { map(\.text).joined(separator: "; or ") }
+  package var text: String { map(\.text).asAlternatives }
 
-  /// This puts the remedies that erase nothing first, and otherwise preserves their order.
-  var harmlessFirst: [Remedy] { filter(\.erases.isEmpty) + filter { !$0.erases.isEmpty } }
+  /// The remedies that say anything, in their order, but with those that erase nothing first.
+  var harmlessFirst: [Remedy] {
+    let all = filter { !$0.purpose.isEmpty || $0.command != nil }
+    return all.filter(\.erases.isEmpty) + all.filter { !$0.erases.isEmpty }
+  }
+}
+
+extension [String] {
+  /// The choices in one sentence.
+  package var asAlternatives: String { joined(separator: "; or ") }
 }
 
 /// An action that the operator must take outside dcosforge.

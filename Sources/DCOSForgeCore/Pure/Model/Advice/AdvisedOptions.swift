@@ -1,0 +1,32 @@
+/// What an ``AdvisedCommand`` must know of the running command to act on the same cluster, as the
+/// same user.
+package struct AdvisedOptions: Sendable {
+  @TaskLocal package static var current = AdvisedOptions()
+
+  /// The options to add, such as `[["-c", "lab.yaml"]]`, by the words of each command's name.
+  private let commands: [[String]: [[String]]]
+  /// Returns the cluster, or nil until the cluster file has been read. Without this closure, no
+  /// command for a node gets `sudo`.
+  package let cluster: (@Sendable () -> ClusterSpec?)?
+  package var isRoot = true
+  package var packageManager = PackageManager.apt
+
+  package init(
+    _ commands: [[String]: [[String]]] = [:], cluster: (@Sendable () -> ClusterSpec?)? = nil
+  ) {
+    self.commands = commands
+    self.cluster = cluster
+  }
+
+  /// Returns the whole command, with the options after its name, unless it has them already.
+  func dcosforge(_ arguments: [String]) -> [String] {
+    for length in [2, 1] where arguments.count >= length {
+      let name = Array(arguments.prefix(length))
+      guard let options = commands[name] else { continue }
+      let rest = arguments.dropFirst(length)
+      let own = rest.prefix { $0 != "--" }
+      return ["dcosforge"] + name + options.filter { !own.contains($0[0]) }.joined() + rest
+    }
+    return ["dcosforge"] + arguments
+  }
+}
