@@ -1,12 +1,9 @@
 import Foundation
 import PackagePlugin
 
-/// Embeds the scripts in a target's `Scripts/` directory in the executable.
-///
-/// For example, `a-b.sh` becomes `PackageResources.a_b_sh`.
-///
-/// SwiftPM's `embedInCode` is not used because it writes an integer literal for each byte, which
-/// takes half a minute to compile.
+/// Embeds the scripts in a target's `Scripts/` directory in the executable. For example, `a-b.sh`
+/// becomes `PackageResources.a_b_sh`. SwiftPM's `embedInCode` is not used because it writes an
+/// integer literal for each byte, which takes half a minute to compile.
 @main struct EmbedScripts: BuildToolPlugin {
   private static let generator = #"""
     exec >"$0"

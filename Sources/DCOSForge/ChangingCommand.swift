@@ -14,9 +14,7 @@ protocol ChangingCommand: Sendable {
 
 extension ChangingCommand {
   /// Runs `body` under the cluster lock, shows its progress, and saves a diagnostic bundle on
-  /// failure.
-  ///
-  /// Unless `body` returns success, its status is thrown as the exit code.
+  /// failure. Unless `body` returns success, its status is thrown as the exit code.
   func change(
     _ opened: Session, as command: Command, _ confirmation: Confirmation, expected: Duration? = nil,
     _ body: @escaping @Sendable (Session, TerminalDelegate) async throws -> ExitStatus

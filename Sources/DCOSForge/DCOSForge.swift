@@ -70,9 +70,8 @@ struct DCOSForge: AsyncParsableCommand {
         ]),
     ])
 
-  /// Runs the command and exits with its exit code.
-  ///
-  /// A failure to write the output takes precedence over the command's own exit code.
+  /// Runs the command and exits with its exit code. A failure to write the output takes precedence
+  /// over the command's own exit code.
   static func main() async {
     checkProcess(files: ct_prepare())
     let status = await parseAndRun()
@@ -94,10 +93,9 @@ struct DCOSForge: AsyncParsableCommand {
   /// A command needs this many file descriptors in addition to those for its connections to nodes.
   private static let neededFiles = 64
 
-  /// Exits if the open file limit is too low or /proc is not mounted.
-  ///
-  /// libdispatch traps when it cannot open the /proc entry of a worker thread. This check must
-  /// therefore run before the first suspension point, and it cannot use the output queue.
+  /// Exits if the open file limit is too low or /proc is not mounted. libdispatch traps when it
+  /// cannot open the /proc entry of a worker thread. This check must therefore run before the first
+  /// suspension point, and it cannot use the output queue.
   private static func checkProcess(files: UInt) {
     func fail(_ status: ExitStatus, _ message: String) -> Never {
       let line = "error: \(message)\n"

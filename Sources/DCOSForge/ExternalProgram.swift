@@ -18,9 +18,8 @@ enum ExternalProgram {
       && FileManager.default.isExecutableFile(atPath: path)
   }
 
-  /// Replaces this process with the program `words[0]`, as execv(3) does.
-  ///
-  /// Returns only if the program is not in `PATH`.
+  /// Replaces this process with the program `words[0]`, as execv(3) does. Returns only if the
+  /// program is not in `PATH`.
   static func exec(_ words: [String]) throws {
     guard let path = find(words[0]) else { return }
     _ = OutputQueue.standard.finish()

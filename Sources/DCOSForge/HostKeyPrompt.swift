@@ -9,10 +9,9 @@ enum HostKeyPrompt {
   /// beyond ten (`MaxStartups`).
   private static let maxConcurrentScans = 8
 
-  /// Shows the hosts' keys and adds them to known_hosts.
-  ///
-  /// Throws a `refused` error unless `accepting` is true or the operator types yes. A host that
-  /// offers no key is skipped and remains unknown.
+  /// Shows the hosts' keys and adds them to known_hosts. Throws a `refused` error unless
+  /// `accepting` is true or the operator types yes. A host that offers no key is skipped and
+  /// remains unknown.
   static func verify(_ hosts: [OperatorLogin], accepting: Bool) async throws(ForgeError) {
     let keys = await withTaskGroup(of: OpenSSH.OfferedKey?.self) { group in
       var keys: [OpenSSH.OfferedKey] = []

@@ -24,9 +24,8 @@ struct ImportedFiles {
   let config: String
 
   /// This file in `genconf/` records the DC/OS configuration that the last import found on the
-  /// cluster.
-  ///
-  /// The next import compares the files in `genconf/` against it to detect the operator's edits.
+  /// cluster. The next import compares the files in `genconf/` against it to detect the operator's
+  /// edits.
   private static let baseName = ".imported"
 
   private var directory: FilePath { FilePath(config).removingLastComponent() }
@@ -38,10 +37,8 @@ struct ImportedFiles {
       .read(bytes, file: config, baseDirectory: base.lexicallyNormalized().string)
   }
 
-  /// Reads the files of an earlier import.
-  ///
-  /// Returns nil unless the cluster file and `genconf/` both exist, are readable, and describe an
-  /// imported cluster.
+  /// Reads the files of an earlier import. Returns nil unless the cluster file and `genconf/` both
+  /// exist, are readable, and describe an imported cluster.
   func earlier() -> Earlier? {
     guard let bytes = try? Copy.contents(of: config), let spec = read(bytes).cluster,
       spec.imported != nil
@@ -64,10 +61,9 @@ struct ImportedFiles {
       ])
   }
 
-  /// Merges a new import into the files of an earlier one.
-  ///
-  /// Returns nil if the earlier files describe a different cluster. Throws if the record of the
-  /// earlier import is unreadable, because the operator's edits would then be replaced.
+  /// Merges a new import into the files of an earlier one. Returns nil if the earlier files
+  /// describe a different cluster. Throws if the record of the earlier import is unreadable,
+  /// because the operator's edits would then be replaced.
   func merging(
     _ cluster: ImportedCluster, into earlier: Earlier, options: OperatorLogin
   ) throws(ForgeError) -> Reimport? {
@@ -89,7 +85,6 @@ struct ImportedFiles {
   }
 
   /// Returns the DC/OS configuration that the last import found, or nil if there is no such record.
-  ///
   /// Throws a `refused` error if the record may exist, but cannot be read.
   static func base(of spec: ClusterSpec) throws(ForgeError) -> String? {
     let path = "\(spec.dcos.genconf)/\(baseName)"
@@ -108,7 +103,6 @@ struct ImportedFiles {
   }
 
   /// Throws a `refused` error if `genconf/` contains the `.imported` file of an earlier import.
-  ///
   /// Call this method after failing to read that import's files. They may contain the operator's
   /// edits, which a new import would replace.
   func refuseUnreadable() throws(ForgeError) {
@@ -122,14 +116,10 @@ struct ImportedFiles {
       ])
   }
 
-  /// Writes the cluster file and `genconf/`.
-  ///
-  /// Returns the paths of all written files, starting with the DC/OS configuration, and the paths
-  /// of the files whose contents changed.
-  ///
-  /// The cluster file is written after `genconf/`, so that its presence implies that the other
-  /// files exist. The `.imported` record is written last, so that an interrupted update is
-  /// repeated.
+  /// Writes the cluster file and `genconf/`. Returns the paths of all written files, starting with
+  /// the DC/OS configuration, and the paths of the files whose contents changed. The cluster file
+  /// is written after `genconf/`, so that its presence implies that the other files exist. The
+  /// `.imported` record is written last, so that an interrupted update is repeated.
   func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> (
     paths: [String], changed: [String]
   ) {

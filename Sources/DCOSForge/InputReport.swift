@@ -16,17 +16,15 @@ struct InputReport {
   private(set) var findings: [Finding] = []
   /// These records contain the same findings as ``findings``, for machine-readable output.
   private(set) var records: [FindingRecord] = []
-  /// The verdict says whether the DC/OS installer would accept the configuration.
-  ///
-  /// It is nil if no configuration was evaluated.
+  /// The verdict says whether the DC/OS installer would accept the configuration. It is nil if no
+  /// configuration was evaluated.
   private(set) var verdict: GenconfEvaluation.Verdict?
   private var version = DCOSVersion.default
   private var upgrade: UpgradeFindings?
   private var name = ""
 
-  /// Validates a genconf directory without a cluster file.
-  ///
-  /// To check an upgrade as well, pass the version that the nodes currently run as `installed`.
+  /// Validates a genconf directory without a cluster file. To check an upgrade as well, pass the
+  /// version that the nodes currently run as `installed`.
   init(
     genconf: String, _ version: DCOSVersion, from installed: DCOSVersion?, _ silenced: Set<String>
   ) throws(ForgeError) {
@@ -50,9 +48,8 @@ struct InputReport {
     add(review, contents, silenced)
   }
 
-  /// Validates a cluster file and its genconf directory.
-  ///
-  /// If `genconf` is not nil, it overrides the directory that the cluster file names.
+  /// Validates a cluster file and its genconf directory. If `genconf` is not nil, it overrides the
+  /// directory that the cluster file names.
   init(
     _ options: ClusterOptions, genconf: String?, version: DCOSVersion?,
     from installed: DCOSVersion?, _ silenced: Set<String>
@@ -122,9 +119,7 @@ struct InputReport {
     records += review.evaluation.findings.map { FindingRecord($0, in: contents.configPath) }
   }
 
-  /// Returns true if `validate` must fail.
-  ///
-  /// In strict mode, warnings count as errors.
+  /// Returns true if `validate` must fail. In strict mode, warnings count as errors.
   func fails(isStrict: Bool) -> Bool { findings.contains { $0.severity == .error || isStrict } }
 
   /// Returns the summary lines that follow the findings in text output.

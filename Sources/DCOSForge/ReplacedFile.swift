@@ -1,9 +1,8 @@
 import ForgeModel
 import ForgeState
 
-/// Writes a local file atomically.
-///
-/// If a file with different contents already exists, it is kept as a numbered copy.
+/// Writes a local file atomically. If a file with different contents already exists, it is kept as
+/// a numbered copy.
 func replaceFile(_ path: String, with bytes: [UInt8], mode: UInt16) throws(ForgeError) {
   let file = try AtomicFile(at: path)
   try file.write(bytes)

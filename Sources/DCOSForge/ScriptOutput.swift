@@ -5,10 +5,9 @@ import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// The end of a command's JSON output, which carries the error that the command ends in.
-///
-/// A result that is one document is held back until then and gets the field `error`, so that
-/// standard output stays one document. Otherwise the error is one more line.
+/// The end of a command's JSON output, which carries the error that the command ends in. A result
+/// that is one document is held back until then and gets the field `error`, so that standard output
+/// stays one document. Otherwise the error is one more line.
 struct ScriptOutput {
   private var document: (any Encodable & Sendable)?
   private var error: ForgeError?

@@ -12,9 +12,8 @@ extension Session {
     Redaction(privateKeys: stateDirectory.secrets(user: user, keys))
   }
 
-  /// Collects a diagnostic bundle from the nodes and the hypervisors.
-  ///
-  /// Throws only if the SSH client cannot be set up at all.
+  /// Collects a diagnostic bundle from the nodes and the hypervisors. Throws only if the SSH client
+  /// cannot be set up at all.
   func evidence(occasion: String) async throws(ForgeError) -> EvidenceBundle {
     let evidence = Evidence(
       spec, keys: keys, context: try context(), redaction: redaction)
@@ -30,11 +29,10 @@ extension Session {
       ])
   }
 
-  /// Runs a command that changes the cluster, and saves files that describe the result.
-  ///
-  /// If the command fails because of a problem in the cluster, this saves a diagnostic bundle and
-  /// an HTML report. After a successful `up` that changed something, it saves only the report. A
-  /// failure to save either one does not change the command's result.
+  /// Runs a command that changes the cluster, and saves files that describe the result. If the
+  /// command fails because of a problem in the cluster, this saves a diagnostic bundle and an HTML
+  /// report. After a successful `up` that changed something, it saves only the report. A failure to
+  /// save either one does not change the command's result.
   func runSavingEvidence(
     _ command: Command, _ body: () async throws -> (ExitStatus, ClusterHealth?)
   ) async throws -> ExitStatus {

@@ -101,10 +101,8 @@ extension Session {
   }
 
   /// Returns the images recorded in the VMs' metadata, or nil if no reachable hypervisor has a VM
-  /// or a pool of this cluster.
-  ///
-  /// If `needsAllHosts` is true, an unreachable hypervisor throws the error that planning would
-  /// throw later, so that nothing is downloaded in vain.
+  /// or a pool of this cluster. If `needsAllHosts` is true, an unreachable hypervisor throws the
+  /// error that planning would throw later, so that nothing is downloaded in vain.
   private func imagesInUse(needsAllHosts: Bool) async throws(ForgeError) -> [String]? {
     guard spec.imported == nil else { return [] }
     let identity = ClusterIdentity(spec)
@@ -142,11 +140,9 @@ extension Session {
   }
 
   /// Returns the DC/OS configuration for the installer, with the values derived from the cluster's
-  /// nodes filled in.
-  ///
-  /// Returns nil if the genconf directory cannot be read. Prints any warnings, and throws
-  /// ``InvalidConfiguration`` if DC/OS would reject the configuration or the configuration would
-  /// break nodes.
+  /// nodes filled in. Returns nil if the genconf directory cannot be read. Prints any warnings, and
+  /// throws ``InvalidConfiguration`` if DC/OS would reject the configuration or the configuration
+  /// would break nodes.
   private func evaluatedConfig() throws -> [UInt8]? {
     guard let contents = try? GenconfDirectory(of: spec).contents() else {
       return nil

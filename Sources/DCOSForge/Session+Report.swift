@@ -9,16 +9,14 @@ import ForgeReporting
 import ForgeState
 
 extension Session {
-  /// Estimates the plan's duration from the journal of earlier runs.
-  ///
-  /// Returns nil if no estimate is available.
+  /// Estimates the plan's duration from the journal of earlier runs. Returns nil if no estimate is
+  /// available.
   func estimate(_ plan: Plan) -> RunEstimate? {
     try? stateDirectory.history().estimate(plan, of: spec)
   }
 
-  /// Diagnoses the cluster, writes the HTML report, and returns the report's path.
-  ///
-  /// If `file` is nil, the report goes into the state directory.
+  /// Diagnoses the cluster, writes the HTML report, and returns the report's path. If `file` is
+  /// nil, the report goes into the state directory.
   func writeReport(
     to file: String? = nil, nodeTimeout: Duration? = nil, health: ClusterHealth? = nil
   ) async throws(ForgeError) -> String {
@@ -32,9 +30,8 @@ extension Session {
   }
 
   /// Writes the HTML report after a run that failed because of a problem in the cluster, or after a
-  /// successful `up` that changed something.
-  ///
-  /// Returns a note with the report's path or the error, or nil if the run needs no report.
+  /// successful `up` that changed something. Returns a note with the report's path or the error, or
+  /// nil if the run needs no report.
   func saveReport(of command: Command, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {

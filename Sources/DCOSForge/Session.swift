@@ -18,25 +18,20 @@ import FoundationEssentials
 struct Session {
   var spec: ClusterSpec
   let file: ClusterFileInput
-  /// These are the cluster file's warnings.
-  ///
-  /// Only commands that create a plan print them.
+  /// These are the cluster file's warnings. Only commands that create a plan print them.
   let warnings: [Finding]
   private(set) var stateDirectory: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
   /// Maps the name of each hypervisor on which the run could not acquire the cluster's lease to the
-  /// error that prevented it.
-  ///
-  /// The run avoids these hypervisors even if they become reachable again.
+  /// error that prevented it. The run avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
   /// The time limit of a command that only reads the hypervisors, and its connections to them.
   var limit: (duration: Duration, hypervisors: Hypervisors)?
 
-  /// Returns the session for a command that waits at most `duration` for a hypervisor.
-  ///
-  /// All its contexts share the connections, so that a silent hypervisor costs that time only once.
+  /// Returns the session for a command that waits at most `duration` for a hypervisor. All its
+  /// contexts share the connections, so that a silent hypervisor costs that time only once.
   func limited(to duration: Duration?) -> Session {
     guard let duration, duration > .zero else { return self }
     var session = self
@@ -84,9 +79,8 @@ struct Session {
     try stateDirectory.record(names, of: spec)
   }
 
-  /// Creates keys for the VMs that do not exist yet, and returns a session that includes them.
-  ///
-  /// A key that a node already has is never replaced.
+  /// Creates keys for the VMs that do not exist yet, and returns a session that includes them. A
+  /// key that a node already has is never replaced.
   private func preparingKeys(
     for command: Command, _ policy: LeasePolicy
   ) async throws(ForgeError) -> Session {
@@ -108,10 +102,8 @@ struct Session {
     return try current.withMissingKeys(ownership)
   }
 
-  /// Checks that the VMs belong to this cluster.
-  ///
-  /// If the state directory has none of the VMs' keys, this also throws a refusal or prints a
-  /// warning, depending on the command.
+  /// Checks that the VMs belong to this cluster. If the state directory has none of the VMs' keys,
+  /// this also throws a refusal or prints a warning, depending on the command.
   func checkOwnership(for command: Command) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await checkOwnership(comparingIDs: command.comparesClusterIDs)
     if command.withoutKeys == .refuses, let error = ownership.obstacle { throw error.asRefusal }
@@ -131,10 +123,8 @@ struct Session {
   }
 
   /// Runs `body` while holding the cluster's local lock and its leases, so that no other run on any
-  /// workstation can work on the cluster.
-  ///
-  /// Before `body` is called, the keys of all VMs that are yet to be created are saved in the state
-  /// directory.
+  /// workstation can work on the cluster. Before `body` is called, the keys of all VMs that are yet
+  /// to be created are saved in the state directory.
   func locked<Value: Sendable>(
     _ command: Command, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
@@ -185,9 +175,8 @@ struct Session {
     }
   }
 
-  /// Returns a context that is connected to the hypervisors in the cluster file.
-  ///
-  /// SSH logins to the nodes use `identity`, or the cluster's own user key if `identity` is nil.
+  /// Returns a context that is connected to the hypervisors in the cluster file. SSH logins to the
+  /// nodes use `identity`, or the cluster's own user key if `identity` is nil.
   func context(
     identity: KeyPair? = nil, sink: @escaping @Sendable (Event) -> Void = { _ in }
   ) throws(ForgeError) -> ForgeContext {

@@ -15,9 +15,8 @@ enum UnknownCommand {
     "revert": ["restore"],
   ]
 
-  /// Returns an "unknown command" error with suggestions.
-  ///
-  /// Returns nil if the arguments begin with a known command or with an option.
+  /// Returns an "unknown command" error with suggestions. Returns nil if the arguments begin with a
+  /// known command or with an option.
   static func error(
     in arguments: ArraySlice<String>, of parent: any ParsableCommand.Type = DCOSForge.self,
     named path: String = "dcosforge"

@@ -6,7 +6,6 @@ import ForgeSupport
 import FoundationEssentials
 
 /// These options are shared by the commands that work on a cluster and print either text or JSON.
-///
 /// The option groups here must not contain further groups, because each level of nesting makes
 /// ArgumentParser's checks take four times as long in a debug build.
 struct SessionOptions: ParsableArguments {
@@ -42,10 +41,8 @@ struct ClusterOptions: ParsableArguments {
 
   func validate() { GivenOptions.parsed.withLock { $0.config = config } }
 
-  /// Reads the cluster file.
-  ///
-  /// If there is no cluster file and the built-in cluster is used, prints a note, because the
-  /// operator may be in the wrong directory.
+  /// Reads the cluster file. If there is no cluster file and the built-in cluster is used, prints a
+  /// note, because the operator may be in the wrong directory.
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: config, environment: environment)
@@ -59,12 +56,9 @@ struct ClusterOptions: ParsableArguments {
     return (input, reading)
   }
 
-  /// Returns the cluster, its file and the file's warnings.
-  ///
-  /// Throws ``InvalidConfiguration`` if the file has errors.
-  ///
-  /// Warnings about VM sizes are omitted unless `checkingSizes` is true, because the plan that
-  /// creates or resizes such a VM reports them.
+  /// Returns the cluster, its file and the file's warnings. Throws ``InvalidConfiguration`` if the
+  /// file has errors. Warnings about VM sizes are omitted unless `checkingSizes` is true, because
+  /// the plan that creates or resizes such a VM reports them.
   func cluster(checkingSizes: Bool = false) throws -> (
     spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]
   ) {

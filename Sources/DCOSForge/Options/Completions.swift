@@ -8,10 +8,9 @@ import ForgeSimulation
 import ForgeState
 import FoundationEssentials
 
-/// Provides shell completions for option and argument values.
-///
-/// Completions read only the cluster file and the journal, and never contact a hypervisor or a
-/// node. If a file cannot be read, they offer nothing and print no error.
+/// Provides shell completions for option and argument values. Completions read only the cluster
+/// file and the journal, and never contact a hypervisor or a node. If a file cannot be read, they
+/// offer nothing and print no error.
 enum Completions {
   /// Completes node names, including the next name in a comma-separated node set such as `lxzk01,`.
   static let nodes = CompletionKind.custom { words, _, typed in
@@ -56,10 +55,8 @@ enum Completions {
     return input.reading(environment: environment).cluster
   }
 
-  /// Returns the value of `-c` or `--config` in the command line being completed.
-  ///
-  /// Quotes are removed and `~/` is expanded, because shells pass the words exactly as they were
-  /// typed.
+  /// Returns the value of `-c` or `--config` in the command line being completed. Quotes are
+  /// removed and `~/` is expanded, because shells pass the words exactly as they were typed.
   private static func file(in line: [String]) -> String? {
     let words = Array(line.prefix { $0 != "--" })
     // For `dcosforge ssh`, `--config` is an unrelated flag.

@@ -10,11 +10,9 @@ struct Confirmation: ParsableArguments {
 
   init(yes: Bool) { self.yes = yes }
 
-  /// Prompts the operator to type the cluster's name, unless `--yes` was given.
-  ///
-  /// With `acceptingYes`, the word "yes" also confirms.
-  ///
-  /// Throws a `refused` error if the response is wrong or standard input is not a terminal.
+  /// Prompts the operator to type the cluster's name, unless `--yes` was given. With
+  /// `acceptingYes`, the word "yes" also confirms. Throws a `refused` error if the response is
+  /// wrong or standard input is not a terminal.
   func confirm(_ what: String, _ spec: ClusterSpec, acceptingYes: Bool = false)
     async throws(ForgeError)
   {

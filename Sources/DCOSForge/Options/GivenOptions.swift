@@ -19,15 +19,12 @@ struct GivenOptions {
   private static let withoutState = [
     "validate", "rehearse", "config show", "render config", "endpoints", "dcos-cli",
   ]
-  /// These commands write the cluster file.
-  ///
-  /// They ignore `$DCOSFORGE_CONFIG`, and for them `-c -` does not mean standard input.
+  /// These commands write the cluster file. They ignore `$DCOSFORGE_CONFIG`, and for them `-c -`
+  /// does not mean standard input.
   private static let writers = ["init", "import"]
 
   /// Returns the `-c` and `--state-dir` options to add to each `dcosforge` command that a message
-  /// may suggest.
-  ///
-  /// `variable` is the value of `$DCOSFORGE_CONFIG`.
+  /// may suggest. `variable` is the value of `$DCOSFORGE_CONFIG`.
   func advised(variable: String?, cluster: (@Sendable () -> ClusterSpec?)? = nil) -> AdvisedOptions
   {
     var commands: [[String]: [[String]]] = [:]

@@ -20,9 +20,8 @@ struct NodeSelection: ParsableArguments {
   @Flag(help: "Select all nodes.")
   var all = false
 
-  /// Returns the cluster without the agents that are not selected.
-  ///
-  /// If the selection is empty, returns the whole cluster.
+  /// Returns the cluster without the agents that are not selected. If the selection is empty,
+  /// returns the whole cluster.
   func narrowed(_ session: Session) async throws(ForgeError) -> ClusterSpec {
     var spec = session.spec
     guard !isEmpty else { return spec }
@@ -34,9 +33,7 @@ struct NodeSelection: ParsableArguments {
   var isEmpty: Bool { names.isEmpty && roles.isEmpty && !all }
 
   /// Returns the nodes that the options select or that `others` names, in the order of the cluster
-  /// file.
-  ///
-  /// Throws a `configuration` error if a name is not in the cluster file, or if no node is
+  /// file. Throws a `configuration` error if a name is not in the cluster file, or if no node is
   /// selected.
   func nodes(named others: [String] = [], of session: Session, erasing: Bool = false)
     async throws(ForgeError) -> [NodeSpec]
@@ -53,9 +50,8 @@ struct NodeSelection: ParsableArguments {
     return chosen
   }
 
-  /// Returns the single selected node.
-  ///
-  /// Throws a `configuration` error unless exactly one node is selected.
+  /// Returns the single selected node. Throws a `configuration` error unless exactly one node is
+  /// selected.
   func node(
     named other: String?, of session: Session, for command: String
   ) async throws(ForgeError) -> NodeSpec {
@@ -72,9 +68,8 @@ struct NodeSelection: ParsableArguments {
   }
 }
 
-/// These arguments limit a command to some of the agents.
-///
-/// Without them, the command applies to the whole cluster.
+/// These arguments limit a command to some of the agents. Without them, the command applies to the
+/// whole cluster.
 struct AgentSelection: ParsableArguments {
   @Argument(
     help: ArgumentHelp("Nodes or node sets, as for --node.", valueName: "node"),

@@ -1,9 +1,8 @@
 import ArgumentParser
 import ForgeSupport
 
-/// Earlier releases accepted these options on commands where they have no effect.
-///
-/// For compatibility, they are still parsed, but they are ignored and hidden from the help.
+/// Earlier releases accepted these options on commands where they have no effect. For
+/// compatibility, they are still parsed, but they are ignored and hidden from the help.
 enum Obsolete {
   struct Verbose: ParsableArguments {
     @Flag(name: .shortAndLong, help: .private) var verbose = false

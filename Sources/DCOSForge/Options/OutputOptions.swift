@@ -19,10 +19,9 @@ struct FormatOption: ParsableArguments {
   var output = OutputFormat.text
 }
 
-/// Declares `--no-color` so that the parser accepts it and the help lists it.
-///
-/// ``Console/standard`` reads the flag directly from the process's arguments, because it must also
-/// apply to errors in the command line itself.
+/// Declares `--no-color` so that the parser accepts it and the help lists it. ``Console/standard``
+/// reads the flag directly from the process's arguments, because it must also apply to errors in
+/// the command line itself.
 struct ColorOptions: ParsableArguments {
   @Flag(name: .customLong("no-color"), help: "Disable colored output.")
   var noColor = false

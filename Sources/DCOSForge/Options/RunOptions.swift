@@ -11,9 +11,8 @@ struct ExtentOptions: ParsableArguments {
   @OptionGroup var agents: AgentSelection
 
   /// Returns the nodes that `up` covers and the stage after which it stops, according to the
-  /// command-line options.
-  ///
-  /// Throws a `configuration` error if a node name is not in the cluster file.
+  /// command-line options. Throws a `configuration` error if a node name is not in the cluster
+  /// file.
   func extent(of session: Session) async throws(ForgeError) -> RunExtent {
     let selection = agents.selection
     guard !selection.isEmpty, !selection.all else { return .cluster(until: until) }

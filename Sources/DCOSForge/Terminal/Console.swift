@@ -7,10 +7,9 @@ import ForgeReporting
 import ForgeSupport
 import Glibc
 
-/// Prints results to standard output, and all other messages to standard error.
-///
-/// All output goes through this type. It neutralizes control sequences in untrusted text, so that a
-/// terminal interprets only those that dcosforge itself generates.
+/// Prints results to standard output, and all other messages to standard error. All output goes
+/// through this type. It neutralizes control sequences in untrusted text, so that a terminal
+/// interprets only those that dcosforge itself generates.
 struct Console {
   var usesColor: Bool
 
@@ -35,7 +34,6 @@ struct Console {
   var isInteractive: Bool { isatty(STDIN_FILENO) == 1 }
 
   /// Reads a line from standard input on a separate thread, so that other tasks keep running.
-  ///
   /// Returns nil at the end of the input, or immediately if the task is canceled.
   func readAnswer() async -> String? {
     let (answers, continuation) = AsyncStream<String>.makeStream()
@@ -50,9 +48,8 @@ struct Console {
 
   func printResult(_ text: TerminalText) { write(text.content, to: STDOUT_FILENO) }
 
-  /// Prints machine-readable output unchanged to standard output.
-  ///
-  /// On a terminal, control characters are replaced with JSON-style escapes.
+  /// Prints machine-readable output unchanged to standard output. On a terminal, control characters
+  /// are replaced with JSON-style escapes.
   func printData(_ text: String) {
     ScriptOutput.noteData()
     write(isatty(STDOUT_FILENO) == 1 ? text.escaped : text, to: STDOUT_FILENO)
@@ -61,16 +58,13 @@ struct Console {
   /// Prints a command's only JSON document when the command ends, with any error that ends it.
   func printDocument(_ document: some Encodable & Sendable) { ScriptOutput.hold(document) }
 
-  /// Clears the screen.
-  ///
-  /// This does nothing if standard output is not a terminal.
+  /// Clears the screen. This does nothing if standard output is not a terminal.
   func clearScreen() {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.clearScreen, to: STDOUT_FILENO) }
   }
 
-  /// Undoes any terminal modes that a VM's serial console has set.
-  ///
-  /// This does nothing if standard output is not a terminal.
+  /// Undoes any terminal modes that a VM's serial console has set. This does nothing if standard
+  /// output is not a terminal.
   func resetTerminal() {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.softReset, to: STDOUT_FILENO) }
   }
@@ -101,9 +95,7 @@ struct Console {
     printNote(TerminalText(lines.joined(separator: "\n  ")))
   }
 
-  /// Prints warnings about nodes.
-  ///
-  /// A warning that several nodes share is printed once.
+  /// Prints warnings about nodes. A warning that several nodes share is printed once.
   func printWarnings(_ errors: [ForgeError], in spec: ClusterSpec) {
     for warning in SharedFailure.all(errors, in: spec) {
       let lines = ["warning: \(warning.headline)"] + warning.detailLines
@@ -111,9 +103,7 @@ struct Console {
     }
   }
 
-  /// Prints errors from nodes.
-  ///
-  /// An error that several nodes share is printed once.
+  /// Prints errors from nodes. An error that several nodes share is printed once.
   func printErrors(_ errors: [ForgeError], in spec: ClusterSpec) {
     errors.forEach(ScriptOutput.note)
     for failure in SharedFailure.all(errors.map(\.redacted), in: spec) {
@@ -128,10 +118,9 @@ struct Console {
   }
 
   /// Prints one line of a remote command's output to standard output or standard error, prefixed
-  /// with the node's name.
-  ///
-  /// The line is written in one piece, after waiting for a slow reader to catch up. Its bytes are
-  /// passed through unchanged, except on a terminal, where they are sanitized.
+  /// with the node's name. The line is written in one piece, after waiting for a slow reader to
+  /// catch up. Its bytes are passed through unchanged, except on a terminal, where they are
+  /// sanitized.
   func print(_ line: Execute.Line) async {
     await OutputQueue.standard.waitForCapacity()
     let descriptor = line.isError ? STDERR_FILENO : STDOUT_FILENO

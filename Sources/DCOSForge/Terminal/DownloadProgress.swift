@@ -4,9 +4,8 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows the progress of a transfer.
-///
-/// On a terminal, a single line is updated in place. Otherwise, a new line is printed periodically.
+/// Shows the progress of a transfer. On a terminal, a single line is updated in place. Otherwise, a
+/// new line is printed periodically.
 final class DownloadProgress: Sendable {
   private let shown = Locked<Moment?>(nil)
   private let clock: any ForgeClock
@@ -17,9 +16,8 @@ final class DownloadProgress: Sendable {
 
   init(clock: any ForgeClock) { self.clock = clock }
 
-  /// Shows that `done` of `total` bytes have been transferred.
-  ///
-  /// `total` is 0 if the size is unknown. Both are 0 for an activity that is not measured in bytes.
+  /// Shows that `done` of `total` bytes have been transferred. `total` is 0 if the size is unknown.
+  /// Both are 0 for an activity that is not measured in bytes.
   @Sendable func show(_ what: String, _ done: Int64, _ total: Int64) {
     shown.withLock { shown in
       let columns = Int(ct_columns(2))

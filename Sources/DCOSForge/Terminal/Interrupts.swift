@@ -9,10 +9,9 @@ import Glibc
 /// The error of a command that the operator cancels with Ctrl-C or a termination signal.
 struct Interrupted: Error {}
 
-/// Runs `body`, and throws ``Interrupted`` if a signal cancels it or has arrived before.
-///
-/// If `run` is nil, the first signal cancels `body`. Otherwise, the first lets the running steps
-/// finish, and the second cancels them. Calls may be nested; the innermost hears the signal.
+/// Runs `body`, and throws ``Interrupted`` if a signal cancels it or has arrived before. If `run`
+/// is nil, the first signal cancels `body`. Otherwise, the first lets the running steps finish, and
+/// the second cancels them. Calls may be nested; the innermost hears the signal.
 func withInterrupts<Value: Sendable>(
   to run: ForgeContext? = nil, _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
@@ -32,9 +31,8 @@ func withInterrupts<Value: Sendable>(
   }
 }
 
-/// The process's handler of SIGINT, SIGTERM and SIGHUP.
-///
-/// It stays until the process ends, so that no signal falls between two runs of a command.
+/// The process's handler of SIGINT, SIGTERM and SIGHUP. It stays until the process ends, so that no
+/// signal falls between two runs of a command.
 enum Interrupts {
   fileprivate struct Listener {
     let run: ForgeContext?
@@ -45,9 +43,7 @@ enum Interrupts {
   static let stop = StopSignal()
 
   /// The time that canceled work has to release its lease and end its remote commands, which get
-  /// SIGKILL after 5 s.
-  ///
-  /// A call into libvirt cannot be canceled.
+  /// SIGKILL after 5 s. A call into libvirt cannot be canceled.
   private static let cancellationLimit = DispatchTimeInterval.seconds(8)
 
   private static let state = Locked<(listeners: [Listener], isCanceled: Bool)>(([], false))

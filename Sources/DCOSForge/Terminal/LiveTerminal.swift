@@ -6,17 +6,13 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows the progress of a run.
-///
-/// On a terminal, it redraws a table of the nodes' progress in place. Failures, and the
-/// observations that ended a wait, are printed above the table as permanent lines. Without a
-/// terminal, it prints events as plain lines.
+/// Shows the progress of a run. On a terminal, it redraws a table of the nodes' progress in place.
+/// Failures, and the observations that ended a wait, are printed above the table as permanent
+/// lines. Without a terminal, it prints events as plain lines.
 final class LiveTerminal: Sendable {
   private struct State {
     var board: LiveBoard?
-    /// This filter selects the events to print.
-    ///
-    /// If it is nil, all events are printed.
+    /// This filter selects the events to print. If it is nil, all events are printed.
     var filter: PlainFilter?
     var reminder = WaitReminder()
     var drawn = 0
@@ -51,10 +47,8 @@ final class LiveTerminal: Sendable {
     state = Locked(State(filter: isVerbose ? nil : PlainFilter(spec), latestAt: clock.now))
   }
 
-  /// Starts showing the progress table for a plan.
-  ///
-  /// `expected` is the plan's estimated duration, and is used only if the operator did not specify
-  /// a duration.
+  /// Starts showing the progress table for a plan. `expected` is the plan's estimated duration, and
+  /// is used only if the operator did not specify a duration.
   func begin(_ spec: ClusterSpec, _ plan: Plan, expected: Duration? = nil) {
     guard isLive else { return }
     let expected = self.expected ?? expected
@@ -86,11 +80,8 @@ final class LiveTerminal: Sendable {
   }
 
   /// Redraws the progress table, so that its elapsed times advance, or without a table says what
-  /// the slow steps wait for.
-  ///
-  /// Call this method once per ``interval``.
-  ///
-  /// It does nothing while the previous frame is still waiting to be written.
+  /// the slow steps wait for. Call this method once per ``interval``. It does nothing while the
+  /// previous frame is still waiting to be written.
   func tick() {
     guard OutputQueue.standard.isEmpty else { return }
     state.withLock { state in
@@ -113,7 +104,6 @@ final class LiveTerminal: Sendable {
   }
 
   /// Erases the previous frame, prints `lines` permanently, and draws the new frame below them.
-  ///
   /// Everything is sent in a single write to avoid flicker.
   private func draw(_ state: inout State, below lines: [TerminalText]) {
     let erased = state.drawn > 0 ? TerminalText.clear(lines: state.drawn) : ""

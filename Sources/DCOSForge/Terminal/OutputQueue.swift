@@ -2,10 +2,8 @@ import Dispatch
 import ForgeSupport
 import Glibc
 
-/// Writes the command's output in order on a dedicated thread.
-///
-/// A reader that stalls therefore blocks no task, and cannot delay lease renewals, timeouts or
-/// signal handling.
+/// Writes the command's output in order on a dedicated thread. A reader that stalls therefore
+/// blocks no task, and cannot delay lease renewals, timeouts or signal handling.
 final class OutputQueue: Sendable {
   /// This queue serves both standard output and standard error.
   static let standard = OutputQueue()
@@ -17,9 +15,8 @@ final class OutputQueue: Sendable {
 
   private struct State {
     var waiting = 0
-    /// Maps each file descriptor to the errno of its first failed write.
-    ///
-    /// Nothing more is written to such a descriptor.
+    /// Maps each file descriptor to the errno of its first failed write. Nothing more is written to
+    /// such a descriptor.
     var faults: [Int32: Int32] = [:]
     var callers: [Int: CheckedContinuation<Void, Never>] = [:]
     var nextCaller = 0
@@ -46,9 +43,8 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// This is true if no output is queued.
-  ///
-  /// Progress displays skip a frame while it is false, because nobody would see that frame.
+  /// This is true if no output is queued. Progress displays skip a frame while it is false, because
+  /// nobody would see that frame.
   var isEmpty: Bool { state.withLock { $0.waiting == 0 } }
 
   /// Waits until the reader of the output has caught up, or until the task is canceled.
@@ -71,10 +67,9 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// Blocks until all queued output is written, or for at most `seconds`.
-  ///
-  /// Returns 0 on success, `ETIMEDOUT` on a timeout, or the errno of a failed write to standard
-  /// output. A signal that arrives during the wait terminates the process.
+  /// Blocks until all queued output is written, or for at most `seconds`. Returns 0 on success,
+  /// `ETIMEDOUT` on a timeout, or the errno of a failed write to standard output. A signal that
+  /// arrives during the wait terminates the process.
   func finish(within seconds: Int? = nil) -> Int32 {
     let end = DispatchWorkItem {}
     thread.async(execute: end)
@@ -83,9 +78,8 @@ final class OutputQueue: Sendable {
     return state.withLock { $0.faults[STDOUT_FILENO] ?? 0 }
   }
 
-  /// Returns true if a write to the descriptor has failed.
-  ///
-  /// All further output to that descriptor is discarded.
+  /// Returns true if a write to the descriptor has failed. All further output to that descriptor is
+  /// discarded.
   func hasWriteError(_ descriptor: Int32) -> Bool {
     state.withLock { $0.faults[descriptor] != nil }
   }
@@ -103,9 +97,8 @@ final class OutputQueue: Sendable {
     for caller in callers { caller.resume() }
   }
 
-  /// Writes all of the bytes, even if the descriptor is nonblocking.
-  ///
-  /// Returns errno on failure, and nil on success.
+  /// Writes all of the bytes, even if the descriptor is nonblocking. Returns errno on failure, and
+  /// nil on success.
   private static func put(_ bytes: [UInt8], to descriptor: Int32) -> Int32? {
     var rest = bytes[...]
     while !rest.isEmpty {

@@ -4,9 +4,8 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows the progress of `cp` on a single terminal line.
-///
-/// It prints nothing if standard error is not a terminal.
+/// Shows the progress of `cp` on a single terminal line. It prints nothing if standard error is not
+/// a terminal.
 final class ProgressLine: Sendable {
   private struct State {
     var copies: [NodeName: (done: Int64, total: Int64)] = [:]

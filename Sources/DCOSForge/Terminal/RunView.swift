@@ -9,10 +9,9 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// Connects a run to the terminal and the journal.
-///
-/// Events are appended to the journal, and are shown on the terminal or printed as JSON lines.
-/// Ctrl-C is forwarded to the run, and the final summary goes to standard output.
+/// Connects a run to the terminal and the journal. Events are appended to the journal, and are
+/// shown on the terminal or printed as JSON lines. Ctrl-C is forwarded to the run, and the final
+/// summary goes to standard output.
 struct RunView {
   private let session: Session
   let isJSON: Bool

@@ -17,7 +17,6 @@ import Testing
     }, source: "10.1.1.49")
 
   /// When 100 callers want the agent list at once, only one of them queries the Mesos leader.
-  ///
   /// Callers that need a newer list must wait for the next query.
   @Test func concurrentCallersShareOneQueryForTheAgentList() throws {
     let (first, second, later, questions) = try Simulation.run(seed: 1) { cluster in

@@ -317,9 +317,8 @@ import Testing
 
   // MARK: Late renewals
 
-  /// Each argument is the time in milliseconds at which the hypervisor stops responding.
-  ///
-  /// The values fall before `up` reads the lease, before its first step, and between later steps.
+  /// Each argument is the time in milliseconds at which the hypervisor stops responding. The values
+  /// fall before `up` reads the lease, before its first step, and between later steps.
   @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
   func upSurvivesA36SecondHypervisorStall(_ milliseconds: Int) throws {
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
@@ -330,9 +329,8 @@ import Testing
   }
 
   /// Only the hypervisor that stores the lease stalls, and the tested hypervisor call, node command
-  /// and step do not use it.
-  ///
-  /// Any delay therefore comes from the rule that nothing new starts while a lease renewal is late.
+  /// and step do not use it. Any delay therefore comes from the rule that nothing new starts while
+  /// a lease renewal is late.
   @Test(arguments: ["call", "node", "step"])
   func newWorkIsPausedWhileLeaseRenewalIsLate(_ work: String) throws {
     let cluster = SimulatedCluster(seed: 31)
@@ -444,9 +442,8 @@ import Testing
 
   // MARK: Failed calls and killed runs
 
-  /// The hypervisor call fails either before or after it takes effect.
-  ///
-  /// In both cases, no lease may remain to block the next run.
+  /// The hypervisor call fails either before or after it takes effect. In both cases, no lease may
+  /// remain to block the next run.
   @Test(arguments: 1...12, [false, true])
   func runSucceedsAndReleasesLeaseWhenAnyOneHypervisorCallFails(_ number: Int, _ afterEffect: Bool)
     throws
@@ -495,9 +492,8 @@ import Testing
 }
 
 private enum OtherHolders {
-  /// Returns the lease of a run on another workstation that has just sent a heartbeat.
-  ///
-  /// That workstation's clock is fast by `ahead`.
+  /// Returns the lease of a run on another workstation that has just sent a heartbeat. That
+  /// workstation's clock is fast by `ahead`.
   static func alice(on cluster: SimulatedCluster, ahead: Duration = .zero) -> Lease {
     let now = cluster.clock.wallMilliseconds
     return Lease(

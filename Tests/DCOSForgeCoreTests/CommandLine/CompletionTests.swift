@@ -7,9 +7,8 @@ import Testing
 
 /// Tests shell tab completion.
 @Suite(.limited(.io)) struct CompletionTests {
-  /// Returns the completions that bash offers for the last word of `line`.
-  ///
-  /// The generated script in the file `completion` is called the way bash's readline calls it.
+  /// Returns the completions that bash offers for the last word of `line`. The generated script in
+  /// the file `completion` is called the way bash's readline calls it.
   private func completions(_ line: [String], in tool: Executable) async throws -> [String] {
     let script = """
       tool=$1; shift; export DCOSFORGE_STATE_DIR=$PWD/state

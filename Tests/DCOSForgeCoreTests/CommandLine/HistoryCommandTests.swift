@@ -9,9 +9,8 @@ import Testing
 
 /// Tests the `history`, `timeline` and `events` commands.
 @Suite(.limited(.io)) struct HistoryCommandTests {
-  /// Returns the events of a one-step run that starts `second` seconds after a fixed date.
-  ///
-  /// A killed run has no finish events.
+  /// Returns the events of a one-step run that starts `second` seconds after a fixed date. A killed
+  /// run has no finish events.
   private static func run(at second: Int, isKilled: Bool) -> [Event] {
     let id = StepID(.pool)
     var kinds: [Event.Kind] = [

@@ -42,9 +42,8 @@ import Testing
     }
   }
 
-  /// The exact message shows that the path is checked before any node is contacted.
-  ///
-  /// A later write failure has a different message.
+  /// The exact message shows that the path is checked before any node is contacted. A later write
+  /// failure has a different message.
   @Test func logsRejectsUnwritableBundlePathBeforeContactingNodes() async throws {
     try await Executable.withUnreachableCluster { tool in
       let pipe = tool.directory.appending(path: "pipe").path(percentEncoded: false)

@@ -69,12 +69,9 @@ import Testing
   }
 
   /// The fake `ssh` prints the last four hex digits of its mask of ignored signals, which include
-  /// the bit for SIGPIPE.
-  ///
-  /// It omits the higher digits because they cover two signals that the C library ignores.
-  ///
-  /// The first entry of `PATH` contains a directory named `ssh`, which the search for the program
-  /// must skip.
+  /// the bit for SIGPIPE. It omits the higher digits because they cover two signals that the C
+  /// library ignores. The first entry of `PATH` contains a directory named `ssh`, which the search
+  /// for the program must skip.
   @Test func sshRestoresSignalsAndOpenFileLimitBeforeExecutingOpenSSH() async throws {
     try await Executable.inDirectory { tool in
       try installFakeProgram(

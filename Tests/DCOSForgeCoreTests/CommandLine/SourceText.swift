@@ -4,9 +4,7 @@ import Foundation
 
 enum SourceText {
   /// Returns the first capture group of each match in the Swift source files whose paths contain
-  /// `part`.
-  ///
-  /// Before matching, comment lines are dropped, concatenated literals are joined, and each
+  /// `part`. Before matching, comment lines are dropped, concatenated literals are joined, and each
   /// interpolation is replaced with `§`.
   static func matches(
     of pattern: String, in part: String = ".swift", keepingInterpolations: Bool = false

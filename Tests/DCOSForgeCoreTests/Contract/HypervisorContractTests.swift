@@ -157,9 +157,7 @@ import Testing
   }
 
   /// A prepared layer is a disk image that node disks use as their backing file, and is itself a
-  /// qcow2 overlay.
-  ///
-  /// Its seal is an empty volume that marks the layer as complete.
+  /// qcow2 overlay. Its seal is an empty volume that marks the layer as complete.
   @Test(arguments: HypervisorBackEnd.all)
   func qcow2OverlayCanBeBackedByAPreparedImageThatIsItselfAnOverlay(_ backEnd: HypervisorBackEnd)
     async throws

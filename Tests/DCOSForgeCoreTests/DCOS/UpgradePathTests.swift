@@ -6,7 +6,6 @@ import Testing
 /// Compares the supported upgrades, cell by cell, with the tables in DC/OS's documentation.
 @Suite struct UpgradePathTests {
   /// This transcribes the upgrade tables in DC/OS's documentation, without their empty rows.
-  ///
   /// Upstream, the last row of the "Patching" table for 1.13 is labeled 1.13.7 a second time. It
   /// appears here as 1.13.9.
   private static let upstreamTables = """
@@ -182,9 +181,8 @@ import Testing
     #expect(try path("2.2.1", "2.2.2") == nil, "a release that never was")
   }
 
-  /// This upgrade path is longer than the shortest one.
-  ///
-  /// It skips 1.13.0 to 1.13.8, and DC/OS's tables allow each of its steps.
+  /// This upgrade path is longer than the shortest one. It skips 1.13.0 to 1.13.8, and DC/OS's
+  /// tables allow each of its steps.
   @Test func longerPathThatSkipsProblematicReleasesIsDocumentedAtEveryStep() {
     let path = [
       DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4), DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5),

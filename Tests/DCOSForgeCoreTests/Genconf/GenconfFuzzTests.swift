@@ -8,10 +8,8 @@ import Testing
 @testable import ForgeTestSamples
 
 /// Checks that the evaluator of DC/OS's `config.yaml` handles randomly mutated files quickly and
-/// explains every rejection.
-///
-/// `DCOSFORGE_FUZZ` sets the number of inputs. The sequence of inputs is the same in every run of a
-/// build.
+/// explains every rejection. `DCOSFORGE_FUZZ` sets the number of inputs. The sequence of inputs is
+/// the same in every run of a build.
 @Suite(.limited(.cpu)) struct GenconfFuzzTests {
   private static let count = TestSize.fuzzInputs(default: 300)
 

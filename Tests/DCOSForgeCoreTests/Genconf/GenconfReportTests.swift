@@ -52,9 +52,7 @@ import Testing
   }
 
   /// Each argument has the changes to a valid `config.yaml`, the DC/OS version, and the expected
-  /// line and key of each finding.
-  ///
-  /// The unchanged file has 8 lines.
+  /// line and key of each finding. The unchanged file has 8 lines.
   @Test(
     arguments: [
       (

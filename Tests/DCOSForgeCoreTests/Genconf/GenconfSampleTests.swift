@@ -36,10 +36,8 @@ import Testing
   }
 
   /// Returns one line for each DC/OS configuration that dcosforge judges differently from the
-  /// recorded verdict of a real DC/OS release.
-  ///
-  /// With `edges`, only the first and last release of each group with the same verdict are
-  /// evaluated.
+  /// recorded verdict of a real DC/OS release. With `edges`, only the first and last release of
+  /// each group with the same verdict are evaluated.
   static func differences(_ cases: [Case], edges: Bool = false) -> [String] {
     var evaluators: [String: GenconfEvaluator] = [:]
     return cases.flatMap { sample in
@@ -76,9 +74,8 @@ import Testing
   }
 
   /// `own_verdicts.json` records whether each of 41 DC/OS releases accepts a configuration, with
-  /// the releases grouped by verdict.
-  ///
-  /// Only the first and last release of each group are evaluated, because the rules change there.
+  /// the releases grouped by verdict. Only the first and last release of each group are evaluated,
+  /// because the rules change there.
   @Test func handwrittenConfigsAreAcceptedOrRejectedAsByRealDCOSReleases() throws {
     let cases = try Self.cases("own_verdicts.json")
     #expect(cases.count > 200)

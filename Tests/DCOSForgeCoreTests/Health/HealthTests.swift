@@ -16,9 +16,8 @@ import Testing
     #expect(health.nodes.allSatisfy { $0.state == .ok })
   }
 
-  /// The node's health report is cut off after each line in turn.
-  ///
-  /// Completed checks keep their results, the rest are unknown, and none is reported as failed.
+  /// The node's health report is cut off after each line in turn. Completed checks keep their
+  /// results, the rest are unknown, and none is reported as failed.
   @Test(arguments: ["lxzk02", "lxb001"])
   func slowNodesTruncatedHealthOutputLeavesItsRemainingChecksUnknown(
     _ name: String

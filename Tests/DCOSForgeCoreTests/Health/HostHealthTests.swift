@@ -115,7 +115,6 @@ import Testing
   }
 
   /// If another node took a node's IP address, the node that took it is reported as the root cause.
-  ///
   /// If a host outside the cluster took it, the failure is reported on the address's rightful
   /// owner.
   @Test func duplicateIPAddressIsDetectedAndItsOtherUserIsNamed() {

@@ -24,9 +24,8 @@ enum FaultInjection: Sendable {
   /// Injects faults into a running simulated cluster, and optionally adds a line to a node's
   /// journal.
   case faults([Fault], journal: (unit: String, text: String)? = nil)
-  /// Acts on a node's domain in a running simulated cluster.
-  ///
-  /// The closure receives the domain's UUID.
+  /// Acts on a node's domain in a running simulated cluster. The closure receives the domain's
+  /// UUID.
   case domain(@Sendable (any Hypervisor, String) async throws -> Void)
   /// Edits the observed health data directly, for faults that the simulation does not model.
   case seen(@Sendable (inout HealthSample) -> Void)
@@ -104,9 +103,8 @@ enum FaultInjection: Sendable {
     .error(ForgeError(category, "failed", observed: text, code: code))
   }
 
-  /// This lists how the tests provoke each known fault.
-  ///
-  /// Together with the sample log messages in `messages.tsv`, it must cover every known fault.
+  /// This lists how the tests provoke each known fault. Together with the sample log messages in
+  /// `messages.tsv`, it must cover every known fault.
   static let injections = generalInjections + journalInjections + upgradeInjections
 
   private static let generalInjections: [(id: String, plant: FaultInjection)] = [

@@ -25,10 +25,9 @@ import Testing
     return sample
   }
 
-  /// Each argument lists the sequence numbers of a peer's ping replies.
-  ///
-  /// In order, the peer is silent, is slow, starts late, replies twice, loses only four pings, and
-  /// sends invalid sequence numbers.
+  /// Each argument lists the sequence numbers of a peer's ping replies. In order, the peer is
+  /// silent, is slow, starts late, replies twice, loses only four pings, and sends invalid sequence
+  /// numbers.
   @Test(arguments: [[], [1, 2], [40, 41], [2, 1, 1], [1, 6], [-9, 1, 1 << 62]])
   func harmlessPingPatternsAreNotReportedAsPacketLoss(_ numbers: [Int]) {
     let error = "From 10.1.1.49 icmp_seq=90 Destination Host Unreachable\n"

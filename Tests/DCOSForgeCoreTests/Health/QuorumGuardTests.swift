@@ -33,9 +33,8 @@ import Testing
   }
 
   /// Returns the quorum guard's refusal to wipe the masters at the indices `going` and the nodes
-  /// `others`, or nil if it allows that.
-  ///
-  /// `standings` gives each master's status in the ZooKeeper ensemble, in order.
+  /// `others`, or nil if it allows that. `standings` gives each master's status in the ZooKeeper
+  /// ensemble, in order.
   private func refusal(
     _ going: [Int], of standings: [Standing], also others: [String] = []
   ) -> ForgeError? {
@@ -63,9 +62,8 @@ import Testing
     #expect(refusal([4], of: [.leads, .follows, dead, dead, .follows]) != nil)
   }
 
-  /// The wipe is refused even if a majority of the masters would remain.
-  ///
-  /// Wiping a master that is not serving is still allowed, because it costs the quorum nothing.
+  /// The wipe is refused even if a majority of the masters would remain. Wiping a master that is
+  /// not serving is still allowed, because it costs the quorum nothing.
   @Test(arguments: [Standing.neverInstalled, .unproved("no answer")])
   private func wipingASecondMasterIsRefusedUntilTheFirstHasRejoined(_ first: Standing) {
     let five: [Standing] = [first, .leads, .follows, .follows, .follows]

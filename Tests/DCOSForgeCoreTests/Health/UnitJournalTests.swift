@@ -9,9 +9,8 @@ import Testing
 @Suite(.limited(.cpu)) struct UnitJournalTests {
   private static let exit = "Main process exited, code=exited, status=1/FAILURE"
 
-  /// Returns a journal with one line per second that ends at second 1000 of the node's clock.
-  ///
-  /// A leading `>` marks a line from systemd.
+  /// Returns a journal with one line per second that ends at second 1000 of the node's clock. A
+  /// leading `>` marks a line from systemd.
   private func journal(_ lines: [String]) -> UnitJournal {
     let entries = lines.enumerated().map { index, line in
       LogEntry(

@@ -303,9 +303,8 @@ extension Bench {
     }
   }
 
-  /// Returns snapshots of the simulated world taken every `interval` while `work` runs.
-  ///
-  /// Diagnosing the snapshots afterward ensures that a slow diagnosis misses no moment.
+  /// Returns snapshots of the simulated world taken every `interval` while `work` runs. Diagnosing
+  /// the snapshots afterward ensures that a slow diagnosis misses no moment.
   fileprivate func worlds(
     every interval: Duration,
     during work: @escaping @Sendable (SimulatedCluster) async throws -> Void

@@ -106,9 +106,8 @@ import Testing
     #expect(try await world.volumes() == ["seed.iso"])
   }
 
-  /// An empty `NAME.partial` volume flags a disk as incomplete.
-  ///
-  /// dcosforge 0.3.0 and earlier left that flag behind when they failed to create a disk.
+  /// An empty `NAME.partial` volume flags a disk as incomplete. dcosforge 0.3.0 and earlier left
+  /// that flag behind when they failed to create a disk.
   @Test func failingToCreateAnExistingDiskClearsItsLeftoverIncompleteFlag() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}

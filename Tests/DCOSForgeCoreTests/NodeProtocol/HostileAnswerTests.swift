@@ -11,9 +11,8 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// Checks that the parser of every node task handles malicious output quickly, returning a value or
-/// throwing a `ForgeError`.
-///
-/// With `DCOSFORGE_TEST_LARGE`, oversized outputs grow to each task's output limit.
+/// throwing a `ForgeError`. With `DCOSFORGE_TEST_LARGE`, oversized outputs grow to each task's
+/// output limit.
 @Suite(.limited(.cpu)) struct HostileAnswerTests {
   @Test func everyTaskParserHandlesMaliciousOutputQuicklyWithoutCrashing() throws {
     let samples = try HostileNumberTests.samples()

@@ -14,10 +14,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Replaces the numbers in a healthy node's output with extreme or invalid values.
-///
-/// No value may crash the process, and an invalid value may only invalidate its own measurement.
-///
+/// Replaces the numbers in a healthy node's output with extreme or invalid values. No value may
+/// crash the process, and an invalid value may only invalidate its own measurement.
 /// `DCOSFORGE_FUZZ` sets the number of outputs. The sequence of outputs is the same in every run of
 /// a build.
 @Suite(.limited(.cpu)) struct HostileNumberTests {

@@ -13,9 +13,7 @@ import Testing
 @testable import ForgeTestSamples
 
 /// Inserts terminal control characters into a healthy node's output, and checks that none of them
-/// reaches the terminal in any output format.
-///
-/// `DCOSFORGE_FUZZ` sets the number of outputs.
+/// reaches the terminal in any output format. `DCOSFORGE_FUZZ` sets the number of outputs.
 @Suite(.limited(.cpu)) struct HostileTextTests {
   /// This text contains color sequences, a single-character CSI, bidirectional overrides, and
   /// control characters such as CR and BEL.
@@ -44,10 +42,9 @@ import Testing
 
   // MARK: Inserting control characters
 
-  /// Returns the positions at which to insert control characters.
-  ///
-  /// These are the ends of all JSON strings except keys and record kinds, the ends of lines and
-  /// nested strings within those strings, and the ends of lines that are not JSON.
+  /// Returns the positions at which to insert control characters. These are the ends of all JSON
+  /// strings except keys and record kinds, the ends of lines and nested strings within those
+  /// strings, and the ends of lines that are not JSON.
   private static func places(in output: [UInt8]) -> [Place] {
     var places: [Place] = []
     var start = 0

@@ -17,9 +17,7 @@ import Testing
   private static let node = Samples.spec.nodes(.master)[1]
 
   /// Replaces the text `printed` with the invalid text `wild` in the second master's health script
-  /// output.
-  ///
-  /// Returns the resulting health of `component` on that master, or nil if it is OK.
+  /// output. Returns the resulting health of `component` on that master, or nil if it is OK.
   private func part(
     _ component: HealthComponent, _ printed: String, instead wild: String
   ) throws -> ComponentHealth? {

@@ -8,11 +8,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Checks the bash syntax of every complete script as a node receives it.
-///
-/// `make lint` runs shellcheck on the source files.
-///
-/// Set `DCOSFORGE_TEST_SCRIPTS` to a directory to save the scripts there and run them by hand.
+/// Checks the bash syntax of every complete script as a node receives it. `make lint` runs
+/// shellcheck on the source files. Set `DCOSFORGE_TEST_SCRIPTS` to a directory to save the scripts
+/// there and run them by hand.
 @Suite(.limited(.io)) struct ScriptSyntaxTests {
   private static let maintenance: [(String, NodeTask)] = [
     (

@@ -46,10 +46,9 @@ import Testing
     inputs(config).text.split(separator: "\n").dropFirst(3).joined(separator: "\n")
   }
 
-  /// Returns the names of the parameters whose values differ between `config` and `lines`.
-  ///
-  /// The `lines` were recorded by an earlier dcosforge release, and are first converted to the
-  /// current format.
+  /// Returns the names of the parameters whose values differ between `config` and `lines`. The
+  /// `lines` were recorded by an earlier dcosforge release, and are first converted to the current
+  /// format.
   private func changes(from lines: String, to config: String) -> [String] {
     var wanted = Samples.wanted()
     wanted.genconf = wanted.genconf.with(config: Array(config.utf8))

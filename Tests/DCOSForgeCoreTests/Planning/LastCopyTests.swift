@@ -6,9 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 
 /// These tests check that a VM is not powered off without `--force` while a file in its backing
-/// chain cannot be found.
-///
-/// The running VM may have the last copy of that file.
+/// chain cannot be found. The running VM may have the last copy of that file.
 @Suite struct LastCopyTests {
   private static let stop = Request.Action.power(.stop, [Samples.name("lxb001")])
 

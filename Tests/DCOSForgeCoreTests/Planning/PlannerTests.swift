@@ -184,9 +184,8 @@ import Testing
     #expect(step(self.plan(observed), .installAgent, "lxb002") != nil)
   }
 
-  /// A power cut during the first boot leaves partially written files.
-  ///
-  /// Only a VM that never responded is recreated.
+  /// A power cut during the first boot leaves partially written files. Only a VM that never
+  /// responded is recreated.
   @Test(arguments: [DomainRecord.State.shutoff, .crashed])
   func vmInterruptedDuringItsFirstBootIsRecreated(_ state: DomainRecord.State) throws {
     var observed = Samples.complete()
@@ -203,9 +202,7 @@ import Testing
   }
 
   /// Without metadata saying that the VM was once reachable, a later power cut would look like an
-  /// interrupted first boot.
-  ///
-  /// The VM would then be recreated, and the installation lost.
+  /// interrupted first boot. The VM would then be recreated, and the installation lost.
   @Test func planWaitsForSSHOnAnInstalledVMWhoseFirstBootIsNotMarkedAsComplete() throws {
     var observed = Samples.complete()
     observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
@@ -423,9 +420,8 @@ import Testing
     #expect(steps.contains(StepID(.drain, agent)) == isDrained)
   }
 
-  /// `--force` does not extend to another node's unfinished wipe.
-  ///
-  /// The test also checks that the quorum is checked after the agents are drained.
+  /// `--force` does not extend to another node's unfinished wipe. The test also checks that the
+  /// quorum is checked after the agents are drained.
   @Test func forcedWipeSkipsTheDrainAndTheQuorumCheckOnlyForTheNamedNodes() {
     var wanted = Samples.wanted()
     let agent = Samples.name("lxb001")

@@ -64,10 +64,8 @@ import Testing
     #expect(refusals.first?.advice.contains("requires a snapshot") == true)
   }
 
-  /// One master runs the newer version.
-  ///
-  /// It cannot have become the leader if the other masters' services have been running since before
-  /// its upgrade.
+  /// One master runs the newer version. It cannot have become the leader if the other masters'
+  /// services have been running since before its upgrade.
   @Test(arguments: [
     ([200, 100, 100], true), ([0, 100, 100], true), ([200, 100, 150], false),
     ([200, 100, 0], false), ([200, 100], false),

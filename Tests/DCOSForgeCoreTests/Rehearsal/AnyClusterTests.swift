@@ -15,7 +15,6 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// These tests simulate clusters with random nodes, timeouts, parallelism and DC/OS version.
-///
 /// `DCOSFORGE_SEEDS` sets the number of runs on several hypervisors, and a fifth as many run on a
 /// single hypervisor. `DCOSFORGE_CLUSTER` selects one seed and prints its run.
 @Suite(.limited(.cpu)) struct AnyClusterTests {
@@ -112,9 +111,8 @@ extension ClusterSpec {
     DCOSVersion(2, 0, 6), DCOSVersion(2, 1, 0), DCOSVersion(2, 1, 1), DCOSVersion(2, 2, 1),
   ]
 
-  /// Returns the random cluster that `number` seeds.
-  ///
-  /// Where the cluster file format sets no upper limit on a count, the count is at most ten.
+  /// Returns the random cluster that `number` seeds. Where the cluster file format sets no upper
+  /// limit on a count, the count is at most ten.
   fileprivate static func drawn(_ number: UInt64) -> ClusterSpec {
     var draw = SeededGenerator(seed: number, stream: "cluster")
     func one<Value>(of values: [Value], _ draw: inout SeededGenerator) -> Value {

@@ -10,12 +10,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests enumerate sets of faults that can hit a run, and simulate each fault separately.
-///
-/// The next `up` must succeed, and `destroy` must leave nothing behind.
-///
-/// Each set is sampled unless `DCOSFORGE_EXHAUSTIVE` is set. The tests print how many cases they
-/// tried.
+/// These tests enumerate sets of faults that can hit a run, and simulate each fault separately. The
+/// next `up` must succeed, and `destroy` must leave nothing behind. Each set is sampled unless
+/// `DCOSFORGE_EXHAUSTIVE` is set. The tests print how many cases they tried.
 @Suite(.limited(.cpu)) struct ExhaustiveTests {
   /// This many cases are sampled from each set of faults unless `DCOSFORGE_EXHAUSTIVE` is set.
   private static let sample = min(5, TestSize.seeds(default: 1))
@@ -32,10 +29,9 @@ import Testing
 
   private static let healthyCluster = rehearsal.healthyCluster()
 
-  /// The command into which faults are injected.
-  ///
-  /// `up` starts from nothing, and the others start from a healthy cluster. `wipe` uses `--rejoin`
-  /// on a master and an agent, and `repair` starts a master that is off.
+  /// The command into which faults are injected. `up` starts from nothing, and the others start
+  /// from a healthy cluster. `wipe` uses `--rejoin` on a master and an agent, and `repair` starts a
+  /// master that is off.
   enum Subject: String, CaseIterable, Sendable {
     case up, wipe, repair, upgrade, destroy
 
@@ -68,10 +64,8 @@ import Testing
     }
 
     /// The fault-free run must have at least this many hypervisor calls, mutations, journal records
-    /// and awaits.
-    ///
-    /// Faults are injected at those points, so a drop would silently reduce the number of test
-    /// cases.
+    /// and awaits. Faults are injected at those points, so a drop would silently reduce the number
+    /// of test cases.
     var minimumCounts: (calls: Int, changes: Int, records: Int, awaits: Int) {
       switch self {
       case .up: (200, 50, 40, 1800)

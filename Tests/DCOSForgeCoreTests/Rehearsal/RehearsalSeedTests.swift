@@ -26,9 +26,8 @@ import Testing
   }
 
   /// The bootstrap node loses power in the second between a master's check of the served files and
-  /// the start of its installation.
-  ///
-  /// The simulated installation must then fail instead of continuing without a configuration.
+  /// the start of its installation. The simulated installation must then fail instead of continuing
+  /// without a configuration.
   @Test func upRecoversWhenTheBootstrapNodeLosesPowerAsAnInstallStarts() throws {
     let bootstrap = Samples.name("lxcm02")
     let masters = Samples.spec.nodes(.master).map(\.name)
@@ -75,9 +74,8 @@ import Testing
     }
   }
 
-  /// The first `up` must itself recover from a power cut that precedes its final health check.
-  ///
-  /// Only a later power cut may leave work for the next `up`.
+  /// The first `up` must itself recover from a power cut that precedes its final health check. Only
+  /// a later power cut may leave work for the next `up`.
   @Test func firstUpEndsHealthyDespiteAPowerCutBeforeItsFinalHealthCheck() {
     let run = Simulated.rehearsal.trial(
       Scenario(seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: .zero)]))
@@ -109,10 +107,8 @@ import Testing
     }
   }
 
-  /// Two of three masters fail to install in the first `up`.
-  ///
-  /// No ZooKeeper ensemble has ever formed, so the check that protects the quorum must not block
-  /// later runs from replacing them.
+  /// Two of three masters fail to install in the first `up`. No ZooKeeper ensemble has ever formed,
+  /// so the check that protects the quorum must not block later runs from replacing them.
   @Test func majorityOfMastersCanBeReplacedIfTheirEnsembleNeverFormed() {
     let wide = Rehearsal(Samples.cluster(masters: 3, agents: 3, publicAgents: 2))
 
@@ -132,10 +128,8 @@ import Testing
     }
   }
 
-  /// An agent is off when an upgrade starts.
-  ///
-  /// Even with only one step running at a time, the check that precedes the upgrade must not run
-  /// before the agent is started.
+  /// An agent is off when an upgrade starts. Even with only one step running at a time, the check
+  /// that precedes the upgrade must not run before the agent is started.
   @Test func preUpgradeCheckRunsAfterAPoweredOffAgentIsStarted() {
     var spec = Samples.cluster(masters: 3, agents: 3, publicAgents: 0)
     spec.name = "mm"
@@ -159,10 +153,8 @@ import Testing
   }
 
   /// A wipe that is killed after its last change to the cluster, but before it increments the
-  /// node's wipe counter, must not count as finished.
-  ///
-  /// Otherwise the next `up` would recreate a disk that has already booted, with the old SSH host
-  /// key.
+  /// node's wipe counter, must not count as finished. Otherwise the next `up` would recreate a disk
+  /// that has already booted, with the old SSH host key.
   @Test(arguments: ["lxb002", "lxzk01"])
   func clusterRecoversFromAWipeThatIsKilledAfterAnyOfItsChanges(node: String) {
     var kills = 0

@@ -195,10 +195,9 @@ import Testing
     ]
   }
 
-  /// These plans build disk images with the prerequisites preinstalled.
-  ///
-  /// Two images also wait for the DC/OS packages, one in a first `up` and one in a wipe, and
-  /// another is built on two hypervisors.
+  /// These plans build disk images with the prerequisites preinstalled. Two images also wait for
+  /// the DC/OS packages, one in a first `up` and one in a wipe, and another is built on two
+  /// hypervisors.
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
     let wipedNodes = ["lxcm02", "lxb001"].map(Samples.name)

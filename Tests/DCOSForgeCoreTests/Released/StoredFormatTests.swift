@@ -24,11 +24,9 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// A cluster that an earlier dcosforge release created, loaded into the simulation exactly as it
-/// was stored.
-///
-/// Commits 96dbb5d and 52b4c04 created their clusters in the lab, and later releases in their own
-/// simulation. The keys are throwaway keys. The stored metadata says `disk` where the lab used a
-/// direct kernel boot.
+/// was stored. Commits 96dbb5d and 52b4c04 created their clusters in the lab, and later releases in
+/// their own simulation. The keys are throwaway keys. The stored metadata says `disk` where the lab
+/// used a direct kernel boot.
 private struct StoredCluster: Sendable {
   typealias Record = Release.Stored
 

@@ -15,9 +15,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests cover the HTML page about a cluster.
-///
-/// Untrusted text must never become markup, and secrets must not appear.
+/// These tests cover the HTML page about a cluster. Untrusted text must never become markup, and
+/// secrets must not appear.
 @Suite(.limited(.cpu)) struct ClusterPageTests {
   private static let hostile =
     "</style></script><img src=x onerror=alert(1)> \" ' & \u{202E}password: hunter2"

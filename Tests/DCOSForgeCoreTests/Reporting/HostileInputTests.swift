@@ -7,10 +7,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests fuzz the cluster file reader.
-///
-/// For any input, it must finish quickly and return either a cluster or an error with a source
-/// position.
+/// These tests fuzz the cluster file reader. For any input, it must finish quickly and return
+/// either a cluster or an error with a source position.
 @Suite(.limited(.cpu)) struct HostileInputTests {
   private func readsSafely(_ bytes: [UInt8], isShown: Bool = true) -> Bool {
     let reading = ClusterFileReader(environment: ["A": "x"])

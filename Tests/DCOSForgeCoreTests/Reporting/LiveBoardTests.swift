@@ -14,9 +14,8 @@ import Testing
 
 /// These tests cover the status board that is redrawn on the terminal during a run.
 @Suite(.limited(.cpu)) struct LiveBoardTests {
-  /// Returns a progress display with rows for seven nodes and for the cluster as a whole.
-  ///
-  /// A step has failed on the last master, and a step is running on the last agent.
+  /// Returns a progress display with rows for seven nodes and for the cluster as a whole. A step
+  /// has failed on the last master, and a step is running on the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()

@@ -5,10 +5,9 @@ import Testing
 @testable import ForgeRedaction
 @testable import ForgeTestBasics
 
-/// These tests compare redacted output with the samples in `Goldens/redaction.txt`.
-///
-/// In that file, input lines start with `- `, expected output lines start with `+ `, and an empty
-/// line separates two samples.
+/// These tests compare redacted output with the samples in `Goldens/redaction.txt`. In that file,
+/// input lines start with `- `, expected output lines start with `+ `, and an empty line separates
+/// two samples.
 @Suite(.limited(.cpu)) struct RedactionSampleTests {
   private static let path = ProjectTree.tests + "/Goldens/redaction.txt"
 

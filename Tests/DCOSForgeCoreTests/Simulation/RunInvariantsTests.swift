@@ -22,9 +22,8 @@ import Testing
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let machine = StepID(.machine, Samples.name("lxb001"))
 
-  /// Emits each event at its time on a new simulated cluster, then runs `body`.
-  ///
-  /// Returns the resulting violation, or nil if there is none.
+  /// Emits each event at its time on a new simulated cluster, then runs `body`. Returns the
+  /// resulting violation, or nil if there is none.
   private func violation(
     _ spec: ClusterSpec, _ act: Invariants.Act, _ events: [(Duration, Event.Kind)],
     _ body: @escaping @Sendable (SimulatedCluster, Invariants) async throws -> Void
@@ -189,9 +188,8 @@ import Testing
     }
   }
 
-  /// Runs `body`, and returns the message of the invariant violation that aborts it.
-  ///
-  /// Any other outcome fails the test.
+  /// Runs `body`, and returns the message of the invariant violation that aborts it. Any other
+  /// outcome fails the test.
   private func violation(of body: () throws -> Void) throws -> String {
     let failure = try #require(throws: Simulation.Failure.self, performing: body)
     guard case .violation(let text) = failure.reason else { throw failure }

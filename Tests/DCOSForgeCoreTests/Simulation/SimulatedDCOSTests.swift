@@ -7,9 +7,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
 
-/// These tests drive the simulated DC/OS with node tasks directly, without a workflow.
-///
-/// Node n1 is the bootstrap node, n2 to n4 are masters, and n5 is an agent.
+/// These tests drive the simulated DC/OS with node tasks directly, without a workflow. Node n1 is
+/// the bootstrap node, n2 to n4 are masters, and n5 is an agent.
 @Suite(.limited(.cpu)) struct SimulatedDCOSTests {
   @Test func mastersFormAnEnsembleAndTheAgentRegisters() throws {
     for seed: UInt64 in 1...10 {

@@ -53,9 +53,8 @@ import Testing
     return QuorumRound(readings)
   }
 
-  /// Feeds the masters' reports to the quorum check for at most `rounds` rounds.
-  ///
-  /// Returns the leader once the check passes, or nil if it never does.
+  /// Feeds the masters' reports to the quorum check for at most `rounds` rounds. Returns the leader
+  /// once the check passes, or nil if it never does.
   private static func gate(
     _ cluster: SimulatedCluster, rounds: Int = 400
   ) async throws -> NodeName? {

@@ -70,9 +70,8 @@ import Testing
     }
   }
 
-  /// The whole query is removed, because any parameter may be a signature.
-  ///
-  /// A `#` that starts a YAML comment is not a URL fragment, so the comment stays.
+  /// The whole query is removed, because any parameter may be a signature. A `#` that starts a YAML
+  /// comment is not a URL fragment, so the comment stays.
   @Test func queriesAndFragmentsOfHTTPURLsAreRemovedForTheDiagnosticBundle() {
     let file = """
       image: {source: "http://h/i.qcow2?a=1&sig=S3cr3tS", sha256: ab} # http://h/b

@@ -56,10 +56,9 @@ import Testing
     }
   }
 
-  /// A lock's origin is a digest of the boot ID and the lock file's device and inode.
-  ///
-  /// It is unique only among lock files that exist at the same time. A deleted lock file may share
-  /// its origin with a later one, but nobody holds its lock.
+  /// A lock's origin is a digest of the boot ID and the lock file's device and inode. It is unique
+  /// only among lock files that exist at the same time. A deleted lock file may share its origin
+  /// with a later one, but nobody holds its lock.
   @Test func lockIdentityIsStablePerStateDirectoryAndDiffersBetweenDirectories() async throws {
     try await inDirectory { one in
       try await inDirectory { other in

@@ -131,9 +131,8 @@ import Testing
     }
   }
 
-  /// `docker export` writes a root file system instead of an image.
-  ///
-  /// Before Docker 1.10, `docker save` wrote no manifest.
+  /// `docker export` writes a root file system instead of an image. Before Docker 1.10, `docker
+  /// save` wrote no manifest.
   @Test(arguments: [
     (["nginx.conf": "{}"], false), (["repositories": "https://"], false),
     (["repositories": "{}"], true),

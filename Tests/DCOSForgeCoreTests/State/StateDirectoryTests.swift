@@ -69,9 +69,8 @@ import Testing
     #expect(try NumberedCopy.keep(path, unlessItIs: nil) == "\(directory).disk.~1~")
   }
 
-  /// The node's VM may have been created from another state directory.
-  ///
-  /// The node's next generation (its wipe counter) must still be higher than that VM's.
+  /// The node's VM may have been created from another state directory. The node's next generation
+  /// (its wipe counter) must still be higher than that VM's.
   @Test func wipeAdvancesANodesWipeCounterPastThatOfItsExistingVM() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
@@ -141,9 +140,8 @@ import Testing
     #expect(throws: ForgeError.self) { try directory(scratch) }
   }
 
-  /// Anyone who can write to a parent directory can replace the state directory.
-  ///
-  /// In a sticky directory, only the owner can.
+  /// Anyone who can write to a parent directory can replace the state directory. In a sticky
+  /// directory, only the owner can.
   @Test(arguments: [(0o777, false), (0o1777, true), (0o755, true)])
   func worldWritableParentDirectoryIsRefusedUnlessSticky(_ mode: Int, _ isGood: Bool) throws {
     let scratch = try Scratch()
@@ -209,9 +207,7 @@ import Testing
   }
 
   /// The node's old generation (its wipe counter) must stay valid until the new host key is on
-  /// disk.
-  ///
-  /// A directory at the key's path makes the write fail.
+  /// disk. A directory at the key's path makes the write fail.
   @Test func wipeWritesANodesNewHostKeyBeforeIncrementingItsWipeCounter() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)

@@ -1,7 +1,6 @@
-/// This rule allows each C library to be imported in only one directory.
-///
-/// A direct call from elsewhere would bypass the rules that keep pure code free of side effects and
-/// that route destructive calls through `LossGate`.
+/// This rule allows each C library to be imported in only one directory. A direct call from
+/// elsewhere would bypass the rules that keep pure code free of side effects and that route
+/// destructive calls through `LossGate`.
 enum LibraryRule {
   private static let importers = [
     "CLibvirt": "Libvirt", "CSSH2": "SSH", "CYAML": "Configuration", "CKeys": "Keys",

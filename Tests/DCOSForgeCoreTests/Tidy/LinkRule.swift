@@ -1,9 +1,8 @@
 /// This rule finds broken links in Markdown files.
 enum LinkRule {
   struct Link {
-    /// This is the path of the link's target, relative to the repository root.
-    ///
-    /// It is nil if the link leads outside the repository.
+    /// This is the path of the link's target, relative to the repository root. It is nil if the
+    /// link leads outside the repository.
     var path: String?
     /// This is the text after `#`, or empty if the link has no anchor.
     var anchor: String

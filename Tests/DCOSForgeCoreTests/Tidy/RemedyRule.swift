@@ -13,9 +13,8 @@ enum RemedyRule {
     }
   }
 
-  /// Reports each call to `code` that lacks an argument named `label`.
-  ///
-  /// Only calls whose first argument has a token that satisfies `needs` are checked.
+  /// Reports each call to `code` that lacks an argument named `label`. Only calls whose first
+  /// argument has a token that satisfies `needs` are checked.
   private static func calls(
     of code: String, in file: SourceFile, lacking label: String, needs: (Token) -> Bool
   ) -> [TidyFinding] {

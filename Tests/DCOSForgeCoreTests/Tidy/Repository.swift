@@ -45,9 +45,8 @@ struct SourceFile: Sendable {
 
   func isUnder(_ directory: String) -> Bool { path.hasPrefix(directory + "/") }
 
-  /// Returns the index of the first token of each occurrence of `code`.
-  ///
-  /// Tokens must be separated by whitespace exactly where they are in `code`.
+  /// Returns the index of the first token of each occurrence of `code`. Tokens must be separated by
+  /// whitespace exactly where they are in `code`.
   func matches(of code: String) -> [Int] {
     let pattern = SwiftLexer.tokens(of: code)
     guard let anchor = pattern.firstIndex(where: { $0.kind == .word }) else { return [] }

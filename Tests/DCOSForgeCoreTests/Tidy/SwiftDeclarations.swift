@@ -20,9 +20,8 @@ struct Declaration {
   var line: Int
   var token: Int
   var owner: Owner
-  /// These are the token indices of the body, including its braces.
-  ///
-  /// The range is empty if there is no body.
+  /// These are the token indices of the body, including its braces. The range is empty if there is
+  /// no body.
   var body: Range<Int> = 0..<0
 
   var nameToken: Int { keyword == .case ? token : token + 1 }
@@ -48,10 +47,8 @@ struct DeclarationFinder {
   /// This maps the token index of an opening brace to the index of the declaration whose body the
   /// brace opens.
   private var bodies: [Int: Int] = [:]
-  /// This stack has an entry for each open brace.
-  ///
-  /// An entry is the index of the enclosing declaration, or nil if the brace does not open a
-  /// declaration's body.
+  /// This stack has an entry for each open brace. An entry is the index of the enclosing
+  /// declaration, or nil if the brace does not open a declaration's body.
   private var enclosingDeclarations: [Int?] = []
 
   static func declarations(in tokens: [Token]) -> [Declaration] {

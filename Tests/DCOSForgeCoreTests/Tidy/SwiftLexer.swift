@@ -1,6 +1,4 @@
-/// A token is a word, a symbol or a string literal in Swift code.
-///
-/// Comments produce no tokens.
+/// A token is a word, a symbol or a string literal in Swift code. Comments produce no tokens.
 struct Token: Hashable {
   enum Kind { case word, symbol, string }
 
@@ -13,18 +11,16 @@ struct Token: Hashable {
   /// This is true if whitespace or a comment precedes the token.
   var followsWhitespace = false
 
-  /// Returns true if the token has the same kind and text as `pattern`.
-  ///
-  /// With `spaced`, the two must also agree on whether whitespace precedes them.
+  /// Returns true if the token has the same kind and text as `pattern`. With `spaced`, the two must
+  /// also agree on whether whitespace precedes them.
   func matches(_ pattern: Token, spaced: Bool) -> Bool {
     kind == pattern.kind && text == pattern.text
       && (!spaced || followsWhitespace == pattern.followsWhitespace)
   }
 }
 
-/// This lexer splits Swift code into tokens, including the code in string interpolations.
-///
-/// It does not recognize regular expression literals.
+/// This lexer splits Swift code into tokens, including the code in string interpolations. It does
+/// not recognize regular expression literals.
 struct SwiftLexer {
   private static let symbols = (UInt8.min...127).map { String(Character(Unicode.Scalar($0))) }
 

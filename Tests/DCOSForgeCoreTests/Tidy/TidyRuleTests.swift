@@ -1,9 +1,7 @@
 import Testing
 
-/// Contains example source files that test one of the repository's lint rules.
-///
-/// The rule must report the messages in `found` for the `planted` files, and nothing for the
-/// `clean` files.
+/// Contains example source files that test one of the repository's lint rules. The rule must report
+/// the messages in `found` for the `planted` files, and nothing for the `clean` files.
 struct TidySample: Sendable, CustomTestStringConvertible {
   let rule: String
   let planted: [String: String]

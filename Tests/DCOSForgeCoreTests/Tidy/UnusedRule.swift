@@ -1,7 +1,5 @@
-/// This rule finds declarations in `Sources` that no code in `Sources` uses.
-///
-/// It compares only names, so everything that it reports is unused, but it can miss unused
-/// declarations.
+/// This rule finds declarations in `Sources` that no code in `Sources` uses. It compares only
+/// names, so everything that it reports is unused, but it can miss unused declarations.
 enum UnusedRule {
   /// This maps each name that only the compiler or a library uses to a description of what uses it.
   static let usedElsewhere = [
@@ -60,9 +58,8 @@ enum UnusedRule {
     return found.filter { !used.contains($0.key) }
   }
 
-  /// Returns the subset of `names` that the files use.
-  ///
-  /// A use inside a declaration of the same name does not count.
+  /// Returns the subset of `names` that the files use. A use inside a declaration of the same name
+  /// does not count.
   private static func used(_ names: some Collection<String>, in files: [SourceFile]) -> Set<String>
   {
     let names = Set(names)

@@ -10,21 +10,15 @@ import Testing
 @testable import ForgeTestSandboxes
 
 /// These tests run the executable against a cluster in which one node sends malformed or excessive
-/// output.
-///
-/// Only that node's result may be affected, and memory use must stay within a limit. With
+/// output. Only that node's result may be affected, and memory use must stay within a limit. With
 /// `DCOSFORGE_TEST_LARGE`, the tests try every kind of response.
 @Suite(.limited(.io), .needs(.root, .namespaces, .ip, .sshd, .python))
 struct HostileNodeCommandTests {
-  /// The executable may use this much memory, in KiB.
-  ///
-  /// Its libraries account for 30 MiB.
+  /// The executable may use this much memory, in KiB. Its libraries account for 30 MiB.
   private static let memoryLimit = 100 << 10
 
   /// These are the kinds of malformed or excessive node output with which the `logs` command is
-  /// tested.
-  ///
-  /// A silent node is excluded because `logs` would wait for its whole timeout.
+  /// tested. A silent node is excluded because `logs` would wait for its whole timeout.
   /// `HostileJournalTests` covers that case with a virtual clock.
   private static let journals = HostileResponse.allCases.filter { $0 != .silence }
 
@@ -36,10 +30,8 @@ struct HostileNodeCommandTests {
     """
 
   /// This script starts sshd for two of the seven nodes, then runs dcosforge with the remaining
-  /// arguments.
-  ///
-  /// Setting `SHLVL` keeps bash from reading `.bashrc`, which can block for longer than a command's
-  /// timeout.
+  /// arguments. Setting `SHLVL` keeps bash from reading `.bashrc`, which can block for longer than
+  /// a command's timeout.
   private static let script = """
     exe=$1 hostile=$2 address=$3 measure=$4
     shift 4

@@ -62,10 +62,9 @@ import Testing
     #expect(seconds < 5)
   }
 
-  /// Eight times as much text may take this many times as long, which is 2.5 per doubling.
-  ///
-  /// The margin allows for larger texts not fitting in the CPU caches. Quadratic growth would give
-  /// a factor of 64.
+  /// Eight times as much text may take this many times as long, which is 2.5 per doubling. The
+  /// margin allows for larger texts not fitting in the CPU caches. Quadratic growth would give a
+  /// factor of 64.
   private static let limit = 2.5 * 2.5 * 2.5
 
   /// Returns the best CPU times, in seconds, for redacting 64 KiB of text and eight times as much.

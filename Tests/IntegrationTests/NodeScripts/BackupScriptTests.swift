@@ -121,10 +121,9 @@ import Testing
     #expect(try await BackupArchive.read(node.root.path + partial.path).stores == [.zooKeeper])
   }
 
-  /// Damages a new archive with the given shell commands and returns the error from reading it.
-  ///
-  /// In the commands, `keep` repacks the archive with its old checksums. `pack` recomputes them
-  /// first, as a master would after a bad copy.
+  /// Damages a new archive with the given shell commands and returns the error from reading it. In
+  /// the commands, `keep` repacks the archive with its old checksums. `pack` recomputes them first,
+  /// as a master would after a bad copy.
   private func refusal(after damage: String) async throws -> ForgeError? {
     let path = try await box.archive()
     try await box.shell(

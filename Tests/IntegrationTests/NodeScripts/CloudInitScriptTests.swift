@@ -23,9 +23,8 @@ import Testing
       "usr/local/sbin/df", "echo head; echo /dev/vda1 \(gibibytes << 20) 1 1 1% /")
   }
 
-  /// Runs the script that waits for cloud-init as if on `node`.
-  ///
-  /// The default node is the one whose name matches the sandbox's hostname.
+  /// Runs the script that waits for cloud-init as if on `node`. The default node is the one whose
+  /// name matches the sandbox's hostname.
   private func wait(
     on node: NodeSpec = Samples.spec.nodes[1], limit: Int = 600, before: String = ""
   ) async throws -> CloudInitReport {

@@ -24,9 +24,8 @@ import Testing
     try String(contentsOfFile: ProjectTree.root + "/genconf/ip-detect", encoding: .utf8)
   }
 
-  /// Returns shell commands that create a veth interface with the given address.
-  ///
-  /// The peer end stays in the same namespace.
+  /// Returns shell commands that create a veth interface with the given address. The peer end stays
+  /// in the same namespace.
   private static func interface(_ name: String, _ address: String) -> String {
     "ip link add \(name) type veth peer name \(name)p; ip link set \(name)p up; "
       + "ip link set \(name) up; ip address add \(address) dev \(name)\n"

@@ -14,9 +14,8 @@ import Testing
   enum Shortage: CaseIterable {
     case blocks, inodes
 
-    /// Returns shell code that puts a full tmpfs over each directory.
-    ///
-    /// `BASH_COMPAT` makes bash 5.2 write here-strings to files, as bash 4.2 does.
+    /// Returns shell code that puts a full tmpfs over each directory. `BASH_COMPAT` makes bash 5.2
+    /// write here-strings to files, as bash 4.2 does.
     func filling(_ directories: String = "/tmp /var/tmp /var/lib/dcosforge") -> String {
       """
       export BASH_COMPAT=42

@@ -108,10 +108,8 @@ import Testing
     #expect(recorded == "two\n" && sandbox.runs.count == 2)
   }
 
-  /// The packages that nodes currently run must stay available next to the new ones.
-  ///
-  /// The upgrade script's path comes from the installer's output, and its checksum comes from the
-  /// file.
+  /// The packages that nodes currently run must stay available next to the new ones. The upgrade
+  /// script's path comes from the installer's output, and its checksum comes from the file.
   @Test func generatingUpgradeScriptsKeepsExistingPackages() async throws {
     _ = try await run()
     try sandbox.node.write("root/dcos/genconf/serve/packages/old", "of the first run")

@@ -22,9 +22,8 @@ import Testing
     try systemd(wants: ["dcos-net.service": "active running"])
   }
 
-  /// Creates the units of `dcos.target`, each with the given active state and substate.
-  ///
-  /// The stub `systemctl` knows no other units.
+  /// Creates the units of `dcos.target`, each with the given active state and substate. The stub
+  /// `systemctl` knows no other units.
   private func systemd(wants units: [String: String], release: String = "1.11.2") throws {
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
     for name in units.keys {
@@ -120,9 +119,8 @@ import Testing
     #expect(failedPortProbes == expected)
   }
 
-  /// A slow server also delays small requests, which distinguishes it from packet loss.
-  ///
-  /// The iptables rules drop either large requests or large responses.
+  /// A slow server also delays small requests, which distinguishes it from packet loss. The
+  /// iptables rules drop either large requests or large responses.
   @Test(
     .needs(.virtualNetwork),
     arguments: [("", "0"), ("", "1.5"), ("--dport", "0"), ("--sport", "0")])
@@ -339,9 +337,8 @@ import Testing
     #expect(part.state == state && part.evidence.contains(evidence), "\(part)")
   }
 
-  /// A leader returns 5.7 KB of metrics for each framework.
-  ///
-  /// Mesos 1.5 escapes the slashes in their names.
+  /// A leader returns 5.7 KB of metrics for each framework. Mesos 1.5 escapes the slashes in their
+  /// names.
   @Test(arguments: ["/", #"\/"#])
   func metricsOfLeaderWithManyFrameworksAreParsed(slash: String) async throws {
     let frameworks = (0..<9000).map { #""master/frameworks/spark/F\#($0)/calls/accept":1.0"# }
@@ -362,9 +359,8 @@ import Testing
     #expect(part?.state == .fail && part?.evidence.contains("larger than 262144 bytes") == true)
   }
 
-  /// Calico adds thousands of rules after those of the INPUT chain.
-  ///
-  /// Port 2380 belongs to etcd, which DC/OS has included since 2.1.
+  /// Calico adds thousands of rules after those of the INPUT chain. Port 2380 belongs to etcd,
+  /// which DC/OS has included since 2.1.
   @Test(arguments: [
     ("2.1.2", 2380, HealthState.fail), ("1.11.2", 2380, .ok), ("1.11.2", 80, .fail),
   ])

@@ -7,9 +7,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that set up data disks and reset ZooKeeper.
-///
-/// `lab/run day-two advice` tests them with real disks.
+/// These tests cover the scripts that set up data disks and reset ZooKeeper. `lab/run day-two
+/// advice` tests them with real disks.
 @Suite(.limited(.io), .needs(.sandbox)) struct MaintenanceScriptTests {
   private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
   private let node: NodeSandbox

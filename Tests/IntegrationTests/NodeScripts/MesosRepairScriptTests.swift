@@ -5,9 +5,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that repairs the state of Mesos masters and agents.
-///
-/// `lab/run advice` also runs this script against real Mesos.
+/// These tests cover the script that repairs the state of Mesos masters and agents. `lab/run
+/// advice` also runs this script against real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct MesosRepairScriptTests {
   private let node: NodeSandbox
 

@@ -51,9 +51,8 @@ import Testing
     #expect(reports["selinux"]?.detail.contains("enforcing=1") == true)
   }
 
-  /// In the first case, all controllers use cgroup v2, as on Debian 12.
-  ///
-  /// In the second, the kernel was booted without the memory controller.
+  /// In the first case, all controllers use cgroup v2, as on Debian 12. In the second, the kernel
+  /// was booted without the memory controller.
   @Test(arguments: [([0, 0, 0, 0], "cpu cpuacct memory"), ([3, 4, 4, 0], "memory")])
   func prepareFailsWhenCgroupV1ControllersAreMissing(_ hierarchies: [Int], _ absent: String)
     async throws
@@ -137,9 +136,8 @@ import Testing
     #expect(try sandbox.takeCalls().filter { $0.hasPrefix("yum") } == [])
   }
 
-  /// Docker may still be starting after a boot.
-  ///
-  /// `systemctl start` waits for it, whereas a restart would stop its containers.
+  /// Docker may still be starting after a boot. `systemctl start` waits for it, whereas a restart
+  /// would stop its containers.
   @Test(arguments: [false, true])
   func inactiveDockerIsStartedAndNotRestarted(underDCOS: Bool) async throws {
     let sandbox = try PrepareFixtures.sandbox()

@@ -9,9 +9,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that `restore` runs on the nodes.
-///
-/// `lab/run drill` runs it against real ZooKeeper and etcd.
+/// These tests cover the script that `restore` runs on the nodes. `lab/run drill` runs it against
+/// real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
   private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
   private static let later = BackupSandbox.logs + "/log.900000001"
@@ -103,11 +102,10 @@ import Testing
     try await box.shell(#"grep -aq 'cockroach/nodes.*"nodes": ..}' $l/log.*"#)
   }
 
-  /// Uploads a ZooKeeper 3.4.14 backup that comes from different masters and has no manifest.
-  ///
-  /// The data has three open sessions, one ephemeral node in the snapshot and another in the log.
-  /// With `expected.log` added, ZooKeeper 3.4.14 and 3.8.0 were verified to serve neither ephemeral
-  /// node and to list the sample cluster's masters in `/etcd/nodes`.
+  /// Uploads a ZooKeeper 3.4.14 backup that comes from different masters and has no manifest. The
+  /// data has three open sessions, one ephemeral node in the snapshot and another in the log. With
+  /// `expected.log` added, ZooKeeper 3.4.14 and 3.8.0 were verified to serve neither ephemeral node
+  /// and to list the sample cluster's masters in `/etcd/nodes`.
   private func uploadForeignData(after change: String) async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
     try await box.shell(
@@ -220,9 +218,8 @@ import Testing
   }
 
   /// A backup that release f3c29dd wrote has no etcd v2 keys, so the restore keeps the cluster's
-  /// current ones.
-  ///
-  /// A second run must not replace those with keys that clients wrote to the restored etcd.
+  /// current ones. A second run must not replace those with keys that clients wrote to the restored
+  /// etcd.
   @Test func restoringOldBackupWithoutEtcdV2KeysKeepsTheClustersCurrentV2Keys() async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
     try await box.shell("cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
@@ -237,9 +234,8 @@ import Testing
     #expect(node.read("var/lib/dcos/etcd/default.etcd/db") == "etcd\n")
   }
 
-  /// Release 52b4c04 writes a directory with one archive per node.
-  ///
-  /// The archives have no manifest, and their dcos-version.json is a symbolic link.
+  /// Release 52b4c04 writes a directory with one archive per node. The archives have no manifest,
+  /// and their dcos-version.json is a symbolic link.
   @Test func backupInOldPerNodeFormatIsRestored() async throws {
     try node.write(
       "answers/packages", "/opt/mesosphere/packages/mesos--1\n/p/dcos-config--setup_1\n")

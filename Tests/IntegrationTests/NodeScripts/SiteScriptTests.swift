@@ -56,9 +56,7 @@ import Testing
   }
 
   /// The certificates `a`, `b` and `own` have the same subject, and therefore the same OpenSSL
-  /// hash.
-  ///
-  /// `own` is installed by hand.
+  /// hash. `own` is installed by hand.
   @Test func mesosTrustsConfiguredCertificatesAndKeepsManuallyAddedOnes() async throws {
     let (sandbox, first) = try await prepared()
     var preparation = first

@@ -119,9 +119,8 @@ import Testing
 
   // MARK: reading
 
-  /// Each case has the kernel's clock reading, the output of `chronyc` and the expected record.
-  ///
-  /// The kernel's reading consists of the state, the status bits and the estimated error in
+  /// Each case has the kernel's clock reading, the output of `chronyc` and the expected record. The
+  /// kernel's reading consists of the state, the status bits and the estimated error in
   /// microseconds.
   static let readings: [(kernel: String, chronyc: String, reading: ClockRecord)] = [
     (

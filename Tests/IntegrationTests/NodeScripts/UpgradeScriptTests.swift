@@ -184,9 +184,8 @@ import Testing
     #expect(try await run(before: "").get().changed)
   }
 
-  /// The test simulates a power cut between two renames.
-  ///
-  /// `bin` and `environment.export` are missing, and half of the active packages are new.
+  /// The test simulates a power cut between two renames. `bin` and `environment.export` are
+  /// missing, and half of the active packages are new.
   @Test func upgradeFinishesAPackageActivationThatAPowerCutInterrupted() async throws {
     let cut = """
       cd /opt/mesosphere; mv bin bin.old; mv environment.export environment.export.old
@@ -205,9 +204,8 @@ import Testing
 
     """
 
-  /// The test simulates a power cut after the new packages were activated.
-  ///
-  /// DC/OS's upgrade script would refuse to run on the new version.
+  /// The test simulates a power cut after the new packages were activated. DC/OS's upgrade script
+  /// would refuse to run on the new version.
   @Test func upgradeWhosePackagesAreAlreadyActiveStartsServicesAndChangesNothingElse() async throws
   {
     #expect(

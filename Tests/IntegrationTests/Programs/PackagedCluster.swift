@@ -13,9 +13,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// This fake cluster has two sandboxed agents whose packages are laid out as in DC/OS.
-///
-/// All other nodes are unreachable.
+/// This fake cluster has two sandboxed agents whose packages are laid out as in DC/OS. All other
+/// nodes are unreachable.
 final class PackagedCluster: RemoteShell {
   /// Unsynchronized access is safe because only one script at a time runs in each sandbox.
   nonisolated(unsafe) private let sandboxes: [NodeName: NodeSandbox]
@@ -27,10 +26,8 @@ final class PackagedCluster: RemoteShell {
 
   static let secret = "planted-secret"
 
-  /// This script creates a fake DC/OS installation.
-  ///
-  /// Its generator prints the inputs that the real one reads, and copies the artifacts as the real
-  /// one does.
+  /// This script creates a fake DC/OS installation. Its generator prints the inputs that the real
+  /// one reads, and copies the artifacts as the real one does.
   private static let installation = #"""
     set -e; cd /opt; mkdir -p mesosphere/{packages,active,etc} /etc/mesosphere/roles
     : >/etc/mesosphere/roles/slave; cd mesosphere/packages
@@ -73,10 +70,8 @@ final class PackagedCluster: RemoteShell {
 
   var path: String { scratch.file("dcos_generate_config.sh") }
 
-  /// Runs shell commands in a node's package directory and returns their output.
-  ///
-  /// The commands can use `write FILE TEXT` to write a file with a timestamp later than the
-  /// installation.
+  /// Runs shell commands in a node's package directory and returns their output. The commands can
+  /// use `write FILE TEXT` to write a file with a timestamp later than the installation.
   @discardableResult func on(_ node: String, _ commands: String) async throws -> String {
     let script = """
       set -e; cd /opt/mesosphere/packages
@@ -102,9 +97,8 @@ final class PackagedCluster: RemoteShell {
     return warnings.withLock { $0 }
   }
 
-  /// Runs shell commands in the directory of the recovered installer.
-  ///
-  /// The commands can use `unpack` to extract each of its packages to `all/NAME`.
+  /// Runs shell commands in the directory of the recovered installer. The commands can use `unpack`
+  /// to extract each of its packages to `all/NAME`.
   func runLocally(_ commands: String) async throws -> CommandResult {
     let unpack = """
       unpack() {

@@ -12,11 +12,9 @@ import Testing
 
 private let environment = ProcessInfo.processInfo.environment
 
-/// These tests cover behavior that only a real libvirtd and QEMU show.
-///
-/// They run only if `DCOSFORGE_TEST_LIBVIRT_URI` is set. `DCOSFORGE_TEST_LIBVIRT_KERNEL` names a
-/// kernel on the hypervisor. Each test creates objects under its own names and removes them
-/// afterward.
+/// These tests cover behavior that only a real libvirtd and QEMU show. They run only if
+/// `DCOSFORGE_TEST_LIBVIRT_URI` is set. `DCOSFORGE_TEST_LIBVIRT_KERNEL` names a kernel on the
+/// hypervisor. Each test creates objects under its own names and removes them afterward.
 @Suite(.serialized, .enabled(if: environment["DCOSFORGE_TEST_LIBVIRT_URI"] != nil))
 struct RealLibvirtTests {
   private let backEnd = HypervisorBackEnd.real(environment["DCOSFORGE_TEST_LIBVIRT_URI"] ?? "")
@@ -159,9 +157,8 @@ struct RealLibvirtTests {
   }
 
   /// An earlier run was killed while inspecting an existing directory, and left behind the libvirt
-  /// pool that it had opened for that purpose.
-  ///
-  /// The next run must not take that pool as proof that the directory is the cluster's.
+  /// pool that it had opened for that purpose. The next run must not take that pool as proof that
+  /// the directory is the cluster's.
   @Test(.timeLimit(.minutes(5)), arguments: [true, false])
   func existingPoolDirectoryIsNeverDeletedAndIsRefusedIfNotEmpty(isUsed: Bool) async throws {
     try await backEnd.inWorld { world in

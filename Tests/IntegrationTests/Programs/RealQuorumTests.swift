@@ -6,9 +6,8 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 
-/// These tests run the quorum check against a real ZooKeeper ensemble.
-///
-/// They take half a minute, so they run only when `DCOSFORGE_TEST_LARGE` is set.
+/// These tests run the quorum check against a real ZooKeeper ensemble. They take half a minute, so
+/// they run only when `DCOSFORGE_TEST_LARGE` is set.
 @Suite(
   .enabled(if: RealEnsemble.isAvailable),
   .enabled(if: TestSize.isLarge, "slow: make test-long"), .serialized)

@@ -21,7 +21,6 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// This suite writes the files in `Released/Recorded/`, against which later versions are tested.
-///
 /// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. The value
 /// `COMMIT=EXECUTABLE` records only the interface of an earlier release's executable, which is
 /// needed after a command line is added to `ReleasedInterfaceTests`.

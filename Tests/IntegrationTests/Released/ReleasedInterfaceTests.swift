@@ -8,9 +8,8 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// These tests check that scripts written for an earlier release keep working.
-///
-/// ``ReleaseRecorder`` adds each release's commands, options, exit codes and output fields to
+/// These tests check that scripts written for an earlier release keep working. ``ReleaseRecorder``
+/// adds each release's commands, options, exit codes and output fields to
 /// `Released/Recorded/interface.txt`.
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
   private static let calls = [

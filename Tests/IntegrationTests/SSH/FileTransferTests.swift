@@ -11,10 +11,8 @@ import Testing
 
 extension SSHServerTests {
   @Suite(.serialized, .needs(.sudo)) struct FileTransferTests {
-    /// Waits until the directory contains exactly the given files.
-    ///
-    /// The wait is needed because the node removes its temporary file after the upload call has
-    /// returned.
+    /// Waits until the directory contains exactly the given files. The wait is needed because the
+    /// node removes its temporary file after the upload call has returned.
     private func expectFiles(
       _ names: [String], in scratch: Scratch, sourceLocation: SourceLocation = #_sourceLocation
     ) async {

@@ -12,9 +12,8 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// These tests reach a node through an SSH tunnel to its hypervisor.
-  ///
-  /// The tests start their own sshd for each of the two.
+  /// These tests reach a node through an SSH tunnel to its hypervisor. The tests start their own
+  /// sshd for each of the two.
   @Suite(.serialized) struct HostLinkTests {
     private let scratch: Scratch
     private let host: SSHServer

@@ -65,9 +65,8 @@ extension SSHServerTests {
       #expect(error?.category == .timeout)
     }
 
-    /// libssh2 buffers packets that nobody has read.
-    ///
-    /// For a channel, it buffers as much data as the channel's window allows.
+    /// libssh2 buffers packets that nobody has read. For a channel, it buffers as much data as the
+    /// channel's window allows.
     @Test func connectionFailsWhenUnreadPacketsExceedMemoryLimit() async throws {
       let node = try await HostileNode(HostileResponse.endless.script)
       var settings = SSHSettings()

@@ -337,9 +337,8 @@ extension SSHServerTests {
       #expect(try FileManager.default.contentsOfDirectory(atPath: cluster.scratch.path).isEmpty)
     }
 
-    /// A special file or a dangling link is never replaced, on the node or locally.
-    ///
-    /// For a link to a regular file, the link stays and the file is replaced.
+    /// A special file or a dangling link is never replaced, on the node or locally. For a link to a
+    /// regular file, the link stays and the file is replaced.
     @Test func copyReplacesOnlyRegularFilesAndFollowsSymlinks() async throws {
       let cluster = try await LoopbackCluster()
       let source = cluster.scratch.file("source")

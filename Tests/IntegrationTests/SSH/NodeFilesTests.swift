@@ -144,9 +144,8 @@ extension SSHServerTests {
       #expect(!FileManager.default.fileExists(atPath: cluster.scratch.file("much")))
     }
 
-    /// An archive from a node is untrusted.
-    ///
-    /// Unpacking it must not write outside the target or create special files.
+    /// An archive from a node is untrusted. Unpacking it must not write outside the target or
+    /// create special files.
     @Test func directoryDownloadRejectsSpecialFileAndLeavesNothing() async throws {
       let cluster = try await LoopbackCluster()
       let directory = cluster.scratch.file("evil")

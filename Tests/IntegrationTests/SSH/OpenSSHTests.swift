@@ -10,9 +10,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests cover logins through the user's own `ssh` program.
-///
-/// `RemoteShellContractTests` covers commands and file transfers.
+/// These tests cover logins through the user's own `ssh` program. `RemoteShellContractTests` covers
+/// commands and file transfers.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct OpenSSHTests {
   private let server: SSHServer
 

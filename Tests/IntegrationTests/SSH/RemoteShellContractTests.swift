@@ -41,9 +41,8 @@ extension RemoteShellBackEnd {
         breakConnections: { killSessions(of: server) }))
   }
 
-  /// Waits until `sleep` is running on the server.
-  ///
-  /// OpenSSH logs in only with its first command, which takes seconds on a busy machine.
+  /// Waits until `sleep` is running on the server. OpenSSH logs in only with its first command,
+  /// which takes seconds on a busy machine.
   private static func waitForSleep(on server: SSHServer) async {
     _ = await eventually {
       server.sessionProcesses.contains {
@@ -75,10 +74,8 @@ extension SSHServerTests {
       try await RemoteShellContract.connectReportsSilentAddressAsUnreachable(on: backEnd)
     }
 
-    /// This test covers only the libssh2 back end.
-    ///
-    /// The OpenSSH back end uses its own known_hosts file, so `OpenSSHTests` tests it with a wrong
-    /// host key.
+    /// This test covers only the libssh2 back end. The OpenSSH back end uses its own known_hosts
+    /// file, so `OpenSSHTests` tests it with a wrong host key.
     @Test func wrongHostKeyFailsWithoutRetry() async throws {
       try await RemoteShellContract.wrongHostKeyFailsWithoutRetry(on: .real)
     }

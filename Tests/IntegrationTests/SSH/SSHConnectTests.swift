@@ -260,9 +260,8 @@ extension SSHServerTests {
       }
     }
 
-    /// The kernel completes 65 connections to a listener that never calls `accept`.
-    ///
-    /// To further connections, the listener looks like a powered-off host.
+    /// The kernel completes 65 connections to a listener that never calls `accept`. To further
+    /// connections, the listener looks like a powered-off host.
     @Test func poweredOffHostsDoNotBlockConnectionsToOtherHosts() async throws {
       let full = try Listener()
       defer { full.close() }
@@ -283,10 +282,8 @@ extension SSHServerTests {
       }
     }
 
-    /// Only a limited number of handshakes run at once.
-    ///
-    /// A canceled connection passes its turn to the next in the queue, which may be canceled at the
-    /// same time.
+    /// Only a limited number of handshakes run at once. A canceled connection passes its turn to
+    /// the next in the queue, which may be canceled at the same time.
     @Test func canceledConnectionsStopCountingTowardLimitOnConcurrentHandshakes() async throws {
       let silent = try Listener()
       defer { silent.close() }

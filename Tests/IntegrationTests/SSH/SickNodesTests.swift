@@ -41,9 +41,8 @@ private enum NodeFault: Int, CaseIterable {
     }
   }
 
-  /// This closure handles connections in place of sshd.
-  ///
-  /// It is nil if the node has a real sshd or no listener at all.
+  /// This closure handles connections in place of sshd. It is nil if the node has a real sshd or no
+  /// listener at all.
   var peer: (@Sendable (Int32) -> Void)? {
     switch self {
     case .silent: return { _ in }
@@ -72,9 +71,8 @@ extension SSHServerTests {
     private static let faultyCount = TestSize.isLarge ? 100 : 14
 
     /// This shell command hangs on the nodes that simulate a hang, prints endlessly on those that
-    /// simulate endless output, and prints `fine` elsewhere.
-    ///
-    /// It tells the nodes apart by their address.
+    /// simulate endless output, and prints `fine` elsewhere. It tells the nodes apart by their
+    /// address.
     private static let command = """
       case $SSH_CONNECTION in
         *' 127.\(NodeFault.hanging.rawValue).'*) exec sleep 600;;
@@ -83,11 +81,9 @@ extension SSHServerTests {
       echo fine
       """
 
-    /// Returns a mix of healthy and faulty nodes.
-    ///
-    /// The nodes that need an sshd each have their own address and are spread over `servers`.
-    /// Several servers are needed because sshd accepts connections one at a time, and the kernel
-    /// queues only 128.
+    /// Returns a mix of healthy and faulty nodes. The nodes that need an sshd each have their own
+    /// address and are spread over `servers`. Several servers are needed because sshd accepts
+    /// connections one at a time, and the kernel queues only 128.
     private func mixed(
       _ servers: [SSHServer], _ peers: [NodeFault: Listener]
     ) throws -> [(node: NodeSpec, fault: NodeFault?)] {

@@ -20,9 +20,7 @@ extension Executable {
       ], directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs a bash script as root without a network.
-  ///
-  /// The script's `$1` is the path of `dcosforge`.
+  /// Runs a bash script as root without a network. The script's `$1` is the path of `dcosforge`.
   func runScriptWithoutNetwork(_ script: String, _ arguments: [String]) async throws
     -> CommandResult
   {

@@ -23,10 +23,8 @@ final class HostileNode: Sendable {
     server = try await SSHServer(["ForceCommand /bin/sh \(script)"], directory: directory)
   }
 
-  /// Wraps `answer` in a script that follows the SSH client's framing protocol.
-  ///
-  /// The script extracts the nonce from the command line and prints the start marker on both output
-  /// streams.
+  /// Wraps `answer` in a script that follows the SSH client's framing protocol. The script extracts
+  /// the nonce from the command line and prints the start marker on both output streams.
   static func text(_ answer: String) -> String {
     """
     nonce=${SSH_ORIGINAL_COMMAND#*036}

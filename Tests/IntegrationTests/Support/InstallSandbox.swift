@@ -34,19 +34,17 @@ struct InstallSandbox {
 
   func setStubBehavior(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
 
-  /// This shell code makes a stub DC/OS script wait until a second node script follows its log.
-  ///
-  /// It uses POSIX syntax because a script without a shebang is run by `sh`.
+  /// This shell code makes a stub DC/OS script wait until a second node script follows its log. It
+  /// uses POSIX syntax because a script without a shebang is run by `sh`.
   static let waitUntilLogIsFollowed = """
     i=0; until [ -e /var/stub/followed ] || [ $((i += 1)) -gt 3000 ]; do sleep 0.1; done
 
     """
 
   /// Returns shell code that simulates a lost SSH connection, to pass as `before` when running a
-  /// script in the sandbox.
-  ///
-  /// The code starts `script` and kills it once the stub DC/OS script is running in `unit`. A stub
-  /// that calls ``waitUntilLogIsFollowed`` then blocks until the retry starts to follow its log.
+  /// script in the sandbox. The code starts `script` and kills it once the stub DC/OS script is
+  /// running in `unit`. A stub that calls ``waitUntilLogIsFollowed`` then blocks until the retry
+  /// starts to follow its log.
   func simulateLostConnection(_ script: String, unit: String) throws -> String {
     try node.write("var/stub/first", script)
     return """
@@ -66,9 +64,7 @@ struct InstallSandbox {
   }
 
   /// Returns shell code that serves a directory over HTTP, to pass as `before` when running a
-  /// script in the sandbox.
-  ///
-  /// The default port is that of ``url``.
+  /// script in the sandbox. The default port is that of ``url``.
   static func serve(_ directory: String, port: Int = 8000) -> String {
     """
     python3 -m http.server \(port) --directory \(directory) >/dev/null 2>&1 &
@@ -120,9 +116,8 @@ struct InstallSandbox {
     echo "Running as unit: $unit.service" >&2
     """
 
-  /// This Docker stub supports one container and one image.
-  ///
-  /// If `/var/stub/docker-fault` exists, `docker run` fails with that file's text.
+  /// This Docker stub supports one container and one image. If `/var/stub/docker-fault` exists,
+  /// `docker run` fails with that file's text.
   private static let docker = """
     d=/var/stub/container
     echo "docker $1 $2" >>/var/stub/calls

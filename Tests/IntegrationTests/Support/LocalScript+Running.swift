@@ -4,9 +4,8 @@ import Foundation
 @testable import ForgeTestHosts
 
 extension LocalScript {
-  /// `DCOSFORGE_TEST_CURL` selects a different curl binary.
-  ///
-  /// `make test-el7` sets it to an old version.
+  /// `DCOSFORGE_TEST_CURL` selects a different curl binary. `make test-el7` sets it to an old
+  /// version.
   static var curl: String? { ProcessInfo.processInfo.environment["DCOSFORGE_TEST_CURL"] }
 
   /// Rewrites a script to behave as in bash 4.2, where `set -u` treats an empty array as an unbound
@@ -15,9 +14,8 @@ extension LocalScript {
     script.replacing(/\$\{(\w+\[[@*]\])\}/) { "${\($0.1)?unbound variable}" }
   }
 
-  /// This command prefix makes a process root in its own user namespace.
-  ///
-  /// It is empty if the tests already run as root.
+  /// This command prefix makes a process root in its own user namespace. It is empty if the tests
+  /// already run as root.
   static var root: [String] { geteuid() == 0 ? [] : ["/usr/bin/unshare", "--map-root-user"] }
 
   /// Runs a node script locally as a node would, evaluated by bash with standard input from

@@ -29,9 +29,8 @@ final class NetworkNamespace: Sendable {
     try await Self.run("ip -n \(name) link set lo up")
   }
 
-  /// Creates a network namespace with a random number in its name and returns the number.
-  ///
-  /// It retries with other numbers, because another test or a killed run may already have taken the
+  /// Creates a network namespace with a random number in its name and returns the number. It
+  /// retries with other numbers, because another test or a killed run may already have taken the
   /// chosen one.
   private static func create(attempts: Int = 20) async throws -> Int {
     let number = Int.random(in: 0..<250)

@@ -70,9 +70,7 @@ final class NodeSandbox {
 
   deinit { try? FileManager.default.removeItem(at: root) }
 
-  /// Runs a script as a node would.
-  ///
-  /// `before` is shell code that runs first, inside the sandbox.
+  /// Runs a script as a node would. `before` is shell code that runs first, inside the sandbox.
   func run(_ script: String, before: String = "") async throws -> CommandResult {
     try write("var/stub/before", before + "\n")
     let setup = """
@@ -98,9 +96,7 @@ final class NodeSandbox {
   }
 
   /// Makes the sandbox resemble CoreOS, where bash has no `/dev/tcp` or `/dev/udp` and there is no
-  /// Perl.
-  ///
-  /// It also adds the Python that comes with DC/OS.
+  /// Perl. It also adds the Python that comes with DC/OS.
   func imitateCoreOS() throws {
     hasSockets = false
     try remove("usr/bin/perl")
@@ -168,9 +164,7 @@ final class NodeSandbox {
     try write("var/stub/units/\(name).service", "loaded \(active) \(file)\n")
   }
 
-  /// Marks an RPM package as installed.
-  ///
-  /// `version` has the form VERSION-RELEASE.
+  /// Marks an RPM package as installed. `version` has the form VERSION-RELEASE.
   func package(_ name: String, _ version: String) throws {
     try write("var/stub/rpm/\(name)", version + "\n")
   }
@@ -192,10 +186,9 @@ enum NodeStubs {
     ("groupadd", groupadd), ("journalctl", journalctl), ("chronyc", chronyc),
   ].filter { !$0.1.isEmpty }
 
-  /// This shell code defines `check_properties UNIT` for a stub of `systemctl show`.
-  ///
-  /// The function imitates Red Hat's systemd 219, which exits silently after the first unit that
-  /// lacks a requested property (`show_one` in `systemctl.c`).
+  /// This shell code defines `check_properties UNIT` for a stub of `systemctl show`. The function
+  /// imitates Red Hat's systemd 219, which exits silently after the first unit that lacks a
+  /// requested property (`show_one` in `systemctl.c`).
   static let systemd219 = """
     requested= previous=
     for word; do [ "$previous" != -p ] || requested+=" ${word//,/ }"; previous=$word; done
@@ -271,10 +264,9 @@ enum NodeStubs {
     exit $status
     """
 
-  /// This yum stub consumes one line of `/var/stub/yum-faults` per call to decide how to fail.
-  ///
-  /// A line is `mirror`, `lock` (dnf), `lock3` (yum 3), `absent` or `ok`, and the call succeeds if
-  /// no line is left. Like yum 3, the stub skips a requested version that no package has
+  /// This yum stub consumes one line of `/var/stub/yum-faults` per call to decide how to fail. A
+  /// line is `mirror`, `lock` (dnf), `lock3` (yum 3), `absent` or `ok`, and the call succeeds if no
+  /// line is left. Like yum 3, the stub skips a requested version that no package has
   /// (`buildPkgRefDict` in yum/packages.py).
   static let yum = """
     echo "yum $*" >>/var/stub/calls

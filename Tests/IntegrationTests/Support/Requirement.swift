@@ -4,11 +4,10 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// This trait skips a test unless a required program or privilege is available.
-///
-/// Tests must declare whatever they need beyond the build's libraries and Debian's essential
-/// packages. With `DCOSFORGE_TEST_NO_SKIP=1`, a missing program fails the test instead. A missing
-/// privilege still skips the test, because a privilege cannot be installed.
+/// This trait skips a test unless a required program or privilege is available. Tests must declare
+/// whatever they need beyond the build's libraries and Debian's essential packages. With
+/// `DCOSFORGE_TEST_NO_SKIP=1`, a missing program fails the test instead. A missing privilege still
+/// skips the test, because a privilege cannot be installed.
 struct Requirement: SuiteTrait, TestTrait {
   private struct Probe {
     let name: String
@@ -29,9 +28,8 @@ struct Requirement: SuiteTrait, TestTrait {
     "python3-jsonschema", probe: "python3 -c 'import jsonschema'")
   static let pythonYAML = program("python3-yaml", probe: "python3 -c 'import yaml'")
   static let ssh = program("ssh", from: "openssh-client", probe: "test -x /usr/bin/ssh")
-  /// A test needs this to start sshd.
-  ///
-  /// It includes the SSH client, on which the server's package depends.
+  /// A test needs this to start sshd. It includes the SSH client, on which the server's package
+  /// depends.
   static let sshd = all([
     program("sshd", from: "openssh-server", probe: "test -x /usr/sbin/sshd"), ssh,
   ])
@@ -41,18 +39,15 @@ struct Requirement: SuiteTrait, TestTrait {
   static let root = privilege("root", probe: "[ $(id -u) = 0 ]")
   static let sudo = privilege(
     "root or passwordless sudo", probe: "[ $(id -u) = 0 ] || sudo -n true")
-  /// A test needs this to create Linux namespaces.
-  ///
-  /// Root can do so outside containers, and so can ordinary users on most desktops.
+  /// A test needs this to create Linux namespaces. Root can do so outside containers, and so can
+  /// ordinary users on most desktops.
   static let namespaces = privilege(
     "permission to create namespaces",
     probe: "unshare \(NodeSandbox.namespaces.joined(separator: " ")) --mount-proc true")
 
   /// A test needs this to run a command that writes to the state directory inside a namespace
-  /// without a network.
-  ///
-  /// Root is required because in an ordinary user's namespace `/` belongs to `nobody`, so no
-  /// directory below it counts as private.
+  /// without a network. Root is required because in an ordinary user's namespace `/` belongs to
+  /// `nobody`, so no directory below it counts as private.
   static let isolatedState = all([root, namespaces])
 
   /// A test needs this to run node scripts in a ``NodeSandbox``.

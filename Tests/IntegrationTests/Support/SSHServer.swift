@@ -22,18 +22,15 @@ final class SSHServer: Sendable {
   static let account = NSUserName()
 
   /// This task returns true if sshd supports `PerSourcePenalties`, which would block the loopback
-  /// address after refused logins.
-  ///
-  /// OpenSSH before 9.8 rejects that option.
+  /// address after refused logins. OpenSSH before 9.8 rejects that option.
   private static let hasPenalties = Task {
     let check = "/usr/sbin/sshd -t -f /dev/null -o PerSourcePenalties=no 2>&1"
     let result = try await LocalProgram.run(["/bin/sh", "-c", check])
     return !result.standardOutput.contains("Bad configuration option")
   }
 
-  /// Starts sshd and waits until it is listening.
-  ///
-  /// The lines in `extra` are appended to its configuration.
+  /// Starts sshd and waits until it is listening. The lines in `extra` are appended to its
+  /// configuration.
   init(
     _ extra: [String] = [], hostKeyFile: String? = nil, prefix: [String] = [],
     address: String = "127.0.0.1", port chosen: Int? = nil,

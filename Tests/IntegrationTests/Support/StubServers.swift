@@ -80,9 +80,8 @@ extension InstallSandbox {
     try node.write("var/stub/answers/\(at)\(name)", text)
   }
 
-  /// Runs the script that reads workloads from the first master.
-  ///
-  /// The test must first write ``server`` to `var/stub/server.py`.
+  /// Runs the script that reads workloads from the first master. The test must first write
+  /// ``server`` to `var/stub/server.py`.
   func readWorkloads(apps: String, jobs: String) async throws -> CommandResult {
     try answer("10.1.1.49:8080", "/v2/apps", apps)
     try answer("10.1.1.49:8080", "/v2/pods", WorkloadSamples.pods)

@@ -57,9 +57,8 @@ struct EndpointsCommand: AsyncParsableCommand {
     if answering == nil, !noCheck { throw ExitCode(ExitStatus.unreachable.rawValue) }
   }
 
-  /// Probes each endpoint over HTTP.
-  ///
-  /// If `host` is not nil, the requests are tunneled through that hypervisor.
+  /// Probes each endpoint over HTTP. If `host` is not nil, the requests are tunneled through that
+  /// hypervisor.
   private static func ask(
     _ endpoints: [Endpoint], behind host: HypervisorHost?
   ) async throws -> [HTTPResult] {

@@ -91,10 +91,9 @@ struct ExecCommand: AsyncParsableCommand {
     if worst != .success { throw ExitCode(worst.rawValue) }
   }
 
-  /// Returns the command line to run on each node, and the input to send to that command.
-  ///
-  /// The input consists of the `--script` file followed by the local standard input. It is nil if
-  /// neither `--script` nor `--stdin` was given.
+  /// Returns the command line to run on each node, and the input to send to that command. The input
+  /// consists of the `--script` file followed by the local standard input. It is nil if neither
+  /// `--script` nor `--stdin` was given.
   private func commandAndInput() throws(ForgeError) -> (line: String, input: Spool?) {
     guard script != nil || stdin else { return (try ShellCommand.commandLine(command), nil) }
     let input = try Spool()

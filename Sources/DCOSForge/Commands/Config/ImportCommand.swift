@@ -160,9 +160,8 @@ struct ImportCommand: AsyncParsableCommand {
     return try await reader.run(from: recorded ?? given, listed: listed)
   }
 
-  /// Prints what has changed in the cluster since the previous import.
-  ///
-  /// Throws a `refused` error unless `--force` was given.
+  /// Prints what has changed in the cluster since the previous import. Throws a `refused` error
+  /// unless `--force` was given.
   private func show(_ update: Reimport) throws {
     let kept = update.kept.isEmpty ? [] : ["Your edits stay: \(update.kept.brief)."]
     let lines =
@@ -180,7 +179,6 @@ struct ImportCommand: AsyncParsableCommand {
   }
 
   /// Returns a warning for each `host_vars` or `group_vars` directory next to an inventory file.
-  ///
   /// Ansible reads variables from these directories, but `import` does not.
   private var variableWarnings: [String] {
     let directories = inventory.flatMap { file in

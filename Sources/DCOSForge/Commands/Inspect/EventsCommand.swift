@@ -54,9 +54,8 @@ struct EventsCommand: AsyncParsableCommand {
     for gap in history.gaps { Console.standard.printNote(gap) }
   }
 
-  /// Prints new events until no run holds the cluster lock.
-  ///
-  /// Returns the last event printed, or nil if there was none.
+  /// Prints new events until no run holds the cluster lock. Returns the last event printed, or nil
+  /// if there was none.
   private func followJournal(
     _ reader: inout JournalReader, _ opened: Session, _ printer: inout Printer
   ) async throws -> Event? {
@@ -76,9 +75,7 @@ struct EventsCommand: AsyncParsableCommand {
 /// Prints journal events as text or as JSON lines.
 private struct Printer {
   let text: PlainText
-  /// This filter selects the events to print.
-  ///
-  /// If it is nil, all events are printed.
+  /// This filter selects the events to print. If it is nil, all events are printed.
   var filter: PlainFilter?
   let output: OutputFormat
 

@@ -71,10 +71,9 @@ struct StatusCommand: AsyncParsableCommand {
     while try await report(on: session, every: watchInterval) { session = try session.current }
   }
 
-  /// Prints the cluster's health once, or repeatedly if `watchInterval` is not nil.
-  ///
-  /// Returns true if another run has created new host keys during the watch. The caller must then
-  /// reload the session and continue to watch.
+  /// Prints the cluster's health once, or repeatedly if `watchInterval` is not nil. Returns true if
+  /// another run has created new host keys during the watch. The caller must then reload the
+  /// session and continue to watch.
   private func report(on session: Session, every watchInterval: Duration?) async throws -> Bool {
     var needsKeys = false
     try await session.status(of: agents.selection, reading).watch { health in

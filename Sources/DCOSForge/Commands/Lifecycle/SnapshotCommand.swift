@@ -25,10 +25,9 @@ struct SnapshotCommand: AsyncParsableCommand {
     ])
 }
 
-/// Validates a snapshot name from the command line, so that libvirt also accepts it.
-///
-/// The name must begin with a letter, because QEMU interprets a number as a position in its own
-/// list of snapshots.
+/// Validates a snapshot name from the command line, so that libvirt also accepts it. The name must
+/// begin with a letter, because QEMU interprets a number as a position in its own list of
+/// snapshots.
 struct SnapshotName: ExpressibleByArgument, Sendable {
   let text: String
 

@@ -8,9 +8,8 @@ extension Event {
   /// years.
   private static let timeLimit: Int64 = 1 << 40
 
-  /// Parses a line of the journal.
-  ///
-  /// Returns nil if the line is not a record that this release of dcosforge could have written.
+  /// Parses a line of the journal. Returns nil if the line is not a record that this release of
+  /// dcosforge could have written.
   init?(line: some Sequence<UInt8>) {
     guard let record = try? ForeignJSON.decode(EventRecord.self, from: Data(line)),
       let elapsed = Self.duration(record.elapsedMilliseconds),

@@ -4,10 +4,8 @@ package import ForgePlanning
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Describes something that happened during a run.
-///
-/// A single stream of events feeds the terminal's progress display, the plain text output, the JSON
-/// output and the journal.
+/// Describes something that happened during a run. A single stream of events feeds the terminal's
+/// progress display, the plain text output, the JSON output and the journal.
 package struct Event: Hashable, Sendable {
   /// This is the time from the start of the run to the event.
   package var elapsed: Duration
@@ -15,9 +13,8 @@ package struct Event: Hashable, Sendable {
   package var wallMilliseconds: Int64
   package var kind: Kind
   /// For a finished step, this is the total of the polling pauses that directly preceded a
-  /// successful check.
-  ///
-  /// It is an upper bound on how long the step kept waiting after its conditions were met.
+  /// successful check. It is an upper bound on how long the step kept waiting after its conditions
+  /// were met.
   package var idle = Duration.zero
 
   package init(elapsed: Duration, wallMilliseconds: Int64, kind: Kind) {
@@ -27,39 +24,30 @@ package struct Event: Hashable, Sendable {
   }
 
   package enum Kind: Hashable, Sendable {
-    /// A run started.
-    ///
-    /// `steps` is the number of planned steps.
+    /// A run started. `steps` is the number of planned steps.
     case runStarted(command: String, cluster: String, steps: Int)
-    /// A step started an attempt.
-    ///
-    /// `limit` is the step's timeout. On the first attempt, `after` lists the steps that it waited
-    /// for.
+    /// A step started an attempt. `limit` is the step's timeout. On the first attempt, `after`
+    /// lists the steps that it waited for.
     case stepStarted(StepID, limit: Duration, attempt: Int, after: [StepID] = [])
-    /// A step reports what it is doing or waiting for.
-    ///
-    /// `detail` is its latest observation, and `code` identifies the problem that the observation
-    /// shows, if any.
+    /// A step reports what it is doing or waiting for. `detail` is its latest observation, and
+    /// `code` identifies the problem that the observation shows, if any.
     case stepProgress(StepID, detail: String, code: FaultCode? = nil)
     /// A step failed and will be retried after `delay`.
     case stepRetrying(StepID, ForgeError, delay: Duration)
     case stepFinished(StepID, StepOutcome)
-    /// The condition that a waiting step (a gate) polls for was met.
-    ///
-    /// `evidence` lists the observations that show this.
+    /// The condition that a waiting step (a gate) polls for was met. `evidence` lists the
+    /// observations that show this.
     case gateOpened(StepID, evidence: [String])
-    /// The operator interrupted the run.
-    ///
-    /// `again` is true for a second interrupt, which cancels the running steps.
+    /// The operator interrupted the run. `again` is true for a second interrupt, which cancels the
+    /// running steps.
     case interrupted(again: Bool)
     /// The run finished, and the command will exit with this status.
     case runFinished(ExitStatus, elapsed: Duration)
   }
 }
 
-/// Encodes an event as a flat JSON object.
-///
-/// Each record is one line of the journal or of `--output json`.
+/// Encodes an event as a flat JSON object. Each record is one line of the journal or of `--output
+/// json`.
 package struct EventRecord: Codable, Hashable, Sendable {
   /// This is the version of the JSON format of the journal's records.
   package var schema = 1
@@ -119,13 +107,10 @@ package struct EventRecord: Codable, Hashable, Sendable {
     /// This is the raw value of the error's ``FaultCode``, or nil if the error has none.
     package var code: String?
     /// This is the ID of the entry in the catalog of known faults that matches the error, or nil if
-    /// none does.
-    ///
-    /// It can be passed to `dcosforge explain`.
+    /// none does. It can be passed to `dcosforge explain`.
     package var knownFault: String?
-    /// Lists the actions that the operator can take to resolve the error.
-    ///
-    /// This is nil in journals that earlier releases wrote.
+    /// Lists the actions that the operator can take to resolve the error. This is nil in journals
+    /// that earlier releases wrote.
     package var nextRemedies: [RemedyRecord]?
 
     enum CodingKeys: String, CodingKey {

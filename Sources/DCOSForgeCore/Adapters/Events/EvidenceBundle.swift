@@ -2,9 +2,8 @@ import ForgeModel
 package import ForgeRedaction
 import ForgeSupport
 
-/// Collects the text files that may help to explain a failure.
-///
-/// Secrets are redacted from each file as it is added.
+/// Collects the text files that may help to explain a failure. Secrets are redacted from each file
+/// as it is added.
 package struct EvidenceBundle: Sendable {
   package struct File: Hashable, Sendable {
     /// The path is relative to the archive's top-level directory.
@@ -35,10 +34,9 @@ package struct EvidenceBundle: Sendable {
   private let head: [String]
   private let redaction: Redaction
 
-  /// Creates an empty bundle for a cluster.
-  ///
-  /// `milliseconds` is the time of collection, since 1970-01-01 00:00 UTC. `occasion` is the reason
-  /// for the collection, and appears in the manifest.
+  /// Creates an empty bundle for a cluster. `milliseconds` is the time of collection, since
+  /// 1970-01-01 00:00 UTC. `occasion` is the reason for the collection, and appears in the
+  /// manifest.
   package init(
     of cluster: String, at milliseconds: Int64, occasion: String, redaction: Redaction
   ) {
@@ -50,18 +48,16 @@ package struct EvidenceBundle: Sendable {
     self.redaction = redaction
   }
 
-  /// Formats a time for use in file names, such as `20240501T123000Z`.
-  ///
-  /// Sorting these strings puts them in chronological order.
+  /// Formats a time for use in file names, such as `20240501T123000Z`. Sorting these strings puts
+  /// them in chronological order.
   package static func stamp(_ milliseconds: Int64) -> String {
     let text = EventRecord.iso(milliseconds).prefix { $0 != "." }
     return text.filter { $0 != "-" && $0 != ":" } + "Z"
   }
 
-  /// Adds a file, with its secrets redacted.
-  ///
-  /// If the path is already in use, a number is inserted before the extension. A file that would
-  /// exceed ``byteLimit`` is omitted, and the manifest says so.
+  /// Adds a file, with its secrets redacted. If the path is already in use, a number is inserted
+  /// before the extension. A file that would exceed ``byteLimit`` is omitted, and the manifest says
+  /// so.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
       return recordGap(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")

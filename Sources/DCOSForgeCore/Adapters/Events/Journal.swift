@@ -4,19 +4,16 @@ import ForgeSupport
 internal import Glibc
 internal import SystemPackage
 
-/// Appends the events of runs to a file, with one ``EventRecord`` per line.
-///
-/// Each record other than progress is synced to disk before the run continues. The journal only
-/// explains past runs. The cluster's actual state is always read from the hypervisors and the
-/// nodes.
+/// Appends the events of runs to a file, with one ``EventRecord`` per line. Each record other than
+/// progress is synced to disk before the run continues. The journal only explains past runs. The
+/// cluster's actual state is always read from the hypervisors and the nodes.
 package final class Journal: Sendable {
   private let file: FileDescriptor
   private let path: String
   private let failure = Locked<ForgeError?>(nil)
 
-  /// Opens the journal for appending, and creates it with mode 0600 if it does not exist.
-  ///
-  /// If a crash left a partially written last line, that line is terminated first, so that the next
+  /// Opens the journal for appending, and creates it with mode 0600 if it does not exist. If a
+  /// crash left a partially written last line, that line is terminated first, so that the next
   /// record starts on its own line.
   package convenience init(path: String) throws(ForgeError) {
     guard let (file, size) = try PrivateFile.open(path, for: .appending) else {
@@ -54,9 +51,8 @@ package final class Journal: Sendable {
 
   deinit { try? file.close() }
 
-  /// Appends an event and syncs it to disk.
-  ///
-  /// Progress events are not synced, because they arrive every second and nothing depends on them.
+  /// Appends an event and syncs it to disk. Progress events are not synced, because they arrive
+  /// every second and nothing depends on them.
   package func append(_ event: Event) {
     let isProgress = if case .stepProgress = event.kind { true } else { false }
     // Record the suggested commands without this run's `-c` and `--state-dir` options, because the
@@ -79,9 +75,8 @@ package final class Journal: Sendable {
       next: [.freeLocalSpace])
   }
 
-  /// This is the first error in writing the journal, or nil.
-  ///
-  /// After an error, the run continues without a journal.
+  /// This is the first error in writing the journal, or nil. After an error, the run continues
+  /// without a journal.
   package var fault: ForgeError? { failure.withLock(\.self) }
 }
 

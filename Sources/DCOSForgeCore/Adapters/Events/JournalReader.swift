@@ -4,9 +4,7 @@ internal import SystemPackage
 
 /// Reads a journal incrementally, so that it can follow a run that is still writing.
 package struct JournalReader: Sendable {
-  /// At most this many bytes are read at once.
-  ///
-  /// If the journal is longer, only its end is read.
+  /// At most this many bytes are read at once. If the journal is longer, only its end is read.
   package static let limit = 32 << 20
 
   private let path: String
@@ -21,9 +19,8 @@ package struct JournalReader: Sendable {
   /// Creates a reader for the journal at `path`, which does not need to exist.
   package init(path: String) { self.path = path }
 
-  /// Returns the events in the complete lines that were written since the last call.
-  ///
-  /// Throws a `configuration` error if the file cannot be read.
+  /// Returns the events in the complete lines that were written since the last call. Throws a
+  /// `configuration` error if the file cannot be read.
   package mutating func next() throws(ForgeError) -> [Event] {
     guard let (file, size) = try PrivateFile.open(path, for: .reading) else { return [] }
     defer { try? file.close() }
@@ -61,9 +58,7 @@ package struct PastRun: Sendable {
   /// This is the number of planned steps.
   package let planned: Int
 
-  /// Splits events into runs.
-  ///
-  /// Any events before the first `runStarted` event are dropped.
+  /// Splits events into runs. Any events before the first `runStarted` event are dropped.
   package static func runs(in events: [Event]) -> [PastRun] {
     var runs: [PastRun] = []
     for event in events {

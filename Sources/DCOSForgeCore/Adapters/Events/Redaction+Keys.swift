@@ -5,10 +5,8 @@ internal import FoundationEssentials
 
 extension Redaction {
   /// Creates a redaction that also removes the given private keys, which are the contents of
-  /// OpenSSH key files.
-  ///
-  /// It matches each line of a key file, the raw key in hexadecimal, and the raw key in base64 at
-  /// any alignment within a larger text.
+  /// OpenSSH key files. It matches each line of a key file, the raw key in hexadecimal, and the raw
+  /// key in base64 at any alignment within a larger text.
   package init(privateKeys: [String]) {
     self.init(
       known: privateKeys.flatMap { file in

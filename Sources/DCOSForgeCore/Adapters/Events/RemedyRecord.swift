@@ -2,9 +2,7 @@ import ForgeHealth
 package import ForgeModel
 import ForgePlanning
 
-/// Encodes a ``Remedy`` as JSON.
-///
-/// Fields that do not apply to the remedy are omitted.
+/// Encodes a ``Remedy`` as JSON. Fields that do not apply to the remedy are omitted.
 package struct RemedyRecord: Codable, Hashable, Sendable {
   /// This is the kind of remedy that is suggested to the operator: `run`, `retry`, `revert`,
   /// `edit`, `external` or `fix`.
@@ -68,9 +66,7 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     return (error.next + known).possible.map(RemedyRecord.init)
   }
 
-  /// Decodes the remedy.
-  ///
-  /// Returns nil for an unknown action, which a later release may have written.
+  /// Decodes the remedy. Returns nil for an unknown action, which a later release may have written.
   var remedy: Remedy? {
     let command = invocation ?? command.map(AdvisedCommand.recorded)
     let purpose = purpose ?? ""

@@ -3,7 +3,6 @@ package import ForgeSupport
 import FoundationEssentials
 
 /// Represents an Ed25519 SSH key pair, which is either the cluster's user key or a node's host key.
-///
 /// The pair is stored in the `openssh-key-v1` format without a passphrase (see OpenSSH's
 /// `PROTOCOL.key`), which sshd, ssh and cloud-init all accept.
 package struct KeyPair: Sendable {
@@ -24,9 +23,7 @@ package struct KeyPair: Sendable {
     return KeyPair(privateKey: key, comment: comment)
   }
 
-  /// Derives the key pair from a seed.
-  ///
-  /// Returns nil unless the seed is exactly 32 bytes long.
+  /// Derives the key pair from a seed. Returns nil unless the seed is exactly 32 bytes long.
   package init?(seed: [UInt8], comment: String) {
     guard let key = SigningKey(seed: seed) else { return nil }
     self.init(privateKey: key, comment: comment)
@@ -51,11 +48,9 @@ package struct KeyPair: Sendable {
   private static let tail = "-----END OPENSSH PRIVATE KEY-----"
   private static let magic = Array("openssh-key-v1\0".utf8)
 
-  /// Returns the contents of the OpenSSH private key file, including the trailing newline.
-  ///
-  /// The output is deterministic, so that building a seed image twice gives the same image. To
-  /// achieve this, the check number is taken from the public key, whereas OpenSSH chooses it at
-  /// random.
+  /// Returns the contents of the OpenSSH private key file, including the trailing newline. The
+  /// output is deterministic, so that building a seed image twice gives the same image. To achieve
+  /// this, the check number is taken from the public key, whereas OpenSSH chooses it at random.
   package var privateKeyFile: String {
     let publicKey = publicKey
     var inner: [UInt8] = []
@@ -79,10 +74,8 @@ package struct KeyPair: Sendable {
     return ([Self.head] + lines + [Self.tail]).joined(separator: "\n") + "\n"
   }
 
-  /// Parses the contents of a private key file.
-  ///
-  /// Throws a `configuration` error unless the text is an unencrypted Ed25519 key in OpenSSH
-  /// format. `name` identifies the file in that error.
+  /// Parses the contents of a private key file. Throws a `configuration` error unless the text is
+  /// an unencrypted Ed25519 key in OpenSSH format. `name` identifies the file in that error.
   package init(privateKeyFile text: String, name: String = "") throws(ForgeError) {
     func refuse(_ observed: String, _ remedy: Remedy) -> ForgeError {
       ForgeError(

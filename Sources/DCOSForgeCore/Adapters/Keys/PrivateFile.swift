@@ -6,11 +6,9 @@ package import SystemPackage
 
 /// Reads and atomically writes files that only their owner may read, such as private keys.
 package enum PrivateFile {
-  /// Writes a file atomically with mode 0600.
-  ///
-  /// The contents go to a temporary file, which is synced and renamed, and then the directory is
-  /// synced. If `replacing` is false, an existing file is left unchanged. Throws a `configuration`
-  /// error with the path and the system's error message.
+  /// Writes a file atomically with mode 0600. The contents go to a temporary file, which is synced
+  /// and renamed, and then the directory is synced. If `replacing` is false, an existing file is
+  /// left unchanged. Throws a `configuration` error with the path and the system's error message.
   package static func write(
     _ content: some Sequence<UInt8>, to path: String, replacing: Bool = true
   ) throws(ForgeError) {
@@ -42,9 +40,7 @@ package enum PrivateFile {
   static let sizeLimit = 1 << 20
 
   package enum Access {
-    /// Opens the file for reading.
-    ///
-    /// The file must not be accessible to other users.
+    /// Opens the file for reading. The file must not be accessible to other users.
     case reading
     /// Opens the file for appending, and creates it with mode 0600 if it does not exist.
     case appending
@@ -63,11 +59,9 @@ package enum PrivateFile {
   }
 
   /// Opens a regular file that is owned by the current user or by root, as OpenSSH requires.
-  ///
-  /// Returns nil if the file does not exist.
-  ///
-  /// This never blocks. Pass `followsLinks` only for a path that the operator specified. Throws a
-  /// `configuration` error if the file's type, owner or permissions are wrong.
+  /// Returns nil if the file does not exist. This never blocks. Pass `followsLinks` only for a path
+  /// that the operator specified. Throws a `configuration` error if the file's type, owner or
+  /// permissions are wrong.
   package static func open(
     _ path: String, for access: Access, followsLinks: Bool = false
   ) throws(ForgeError) -> (file: FileDescriptor, size: Int64)? {
@@ -84,10 +78,8 @@ package enum PrivateFile {
     return (FileDescriptor(rawValue: descriptor), size)
   }
 
-  /// Creates a directory with mode 0700, and any missing parents.
-  ///
-  /// Throws a `configuration` error if the directory cannot be created, or if other users could
-  /// tamper with it.
+  /// Creates a directory with mode 0700, and any missing parents. Throws a `configuration` error if
+  /// the directory cannot be created, or if other users could tamper with it.
   package static func makeDirectory(_ path: String) throws(ForgeError) {
     let code = unsafe ckeys_make_folder(path)
     guard code == 0 else {
@@ -97,9 +89,7 @@ package enum PrivateFile {
   }
 
   /// Throws a `configuration` error if other users could add files to the directory, or replace it
-  /// with another.
-  ///
-  /// A directory that does not exist passes the check.
+  /// with another. A directory that does not exist passes the check.
   package static func checkDirectory(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
     let code = unsafe ckeys_check_folder(path, &room)
@@ -107,7 +97,6 @@ package enum PrivateFile {
   }
 
   /// Checks that a private directory can safely be created inside the existing directory `path`.
-  ///
   /// Throws the error that ``checkDirectory(_:)`` would throw for that new directory.
   package static func checkParent(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
@@ -162,10 +151,8 @@ package enum PrivateFile {
       ?? attributes?[.ownerAccountID].map { "UID \($0)" } ?? "unknown"
   }
 
-  /// Reads a whole file, or returns nil if it does not exist.
-  ///
-  /// Throws a `configuration` error if the file cannot be read, or if its group or other users may
-  /// read it.
+  /// Reads a whole file, or returns nil if it does not exist. Throws a `configuration` error if the
+  /// file cannot be read, or if its group or other users may read it.
   package static func read(
     _ path: String, followsLinks: Bool = false
   ) throws(ForgeError) -> [UInt8]? {
@@ -180,9 +167,7 @@ package enum PrivateFile {
     return try bytes(of: file, path, limit: sizeLimit)
   }
 
-  /// Reads at most `limit` bytes from the end of a file.
-  ///
-  /// Returns nil if the file does not exist.
+  /// Reads at most `limit` bytes from the end of a file. Returns nil if the file does not exist.
   package static func readEnd(of path: String, limit: Int) throws(ForgeError) -> [UInt8]? {
     guard let (file, size) = try open(path, for: .reading) else { return nil }
     defer { try? file.close() }
@@ -203,9 +188,8 @@ package enum PrivateFile {
 }
 
 extension FileDescriptor {
-  /// Reads until the end of the file, or until at least `limit` bytes have been read.
-  ///
-  /// The result may exceed `limit` by less than 64 KiB.
+  /// Reads until the end of the file, or until at least `limit` bytes have been read. The result
+  /// may exceed `limit` by less than 64 KiB.
   package func bytes(limit: Int) throws -> [UInt8] {
     var bytes: [UInt8] = []
     while bytes.count < limit {
@@ -220,10 +204,9 @@ extension FileDescriptor {
 }
 
 extension KeyPair {
-  /// Reads a private key that the operator has specified for logging in to nodes.
-  ///
-  /// Throws a `configuration` error if the file does not exist, or is not an unencrypted Ed25519
-  /// key in OpenSSH format.
+  /// Reads a private key that the operator has specified for logging in to nodes. Throws a
+  /// `configuration` error if the file does not exist, or is not an unencrypted Ed25519 key in
+  /// OpenSSH format.
   package static func identity(at path: String) throws(ForgeError) -> KeyPair {
     guard let bytes = try PrivateFile.read(path, followsLinks: true) else {
       throw ForgeError(.configuration, "private key not found", on: path)
@@ -238,9 +221,8 @@ extension KeyPair {
     }
   }
 
-  /// Reads the key pair at `path`, or generates and saves a new one if the file does not exist.
-  ///
-  /// An existing file is never replaced, even if another process creates it concurrently. Throws a
+  /// Reads the key pair at `path`, or generates and saves a new one if the file does not exist. An
+  /// existing file is never replaced, even if another process creates it concurrently. Throws a
   /// `configuration` error if the file cannot be read or written.
   package static func stored(at path: String, comment: String) throws(ForgeError) -> KeyPair {
     if let kept = try kept(at: path) { return kept }

@@ -1,6 +1,5 @@
-/// Reads the SSH binary data types of RFC 4251 section 5.
-///
-/// Each method returns nil instead of reading past the end.
+/// Reads the SSH binary data types of RFC 4251 section 5. Each method returns nil instead of
+/// reading past the end.
 package struct WireReader {
   private let bytes: ArraySlice<UInt8>
   private var position: Int

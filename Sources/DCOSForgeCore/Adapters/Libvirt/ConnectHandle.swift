@@ -7,10 +7,8 @@ import ForgeModel
 struct ConnectHandle: ~Copyable {
   private let pointer: OpaquePointer
 
-  /// Opens a connection, with a timeout of `limit` seconds.
-  ///
-  /// Keepalive is enabled, so the connection closes after 9 unanswered probes, sent 5 seconds
-  /// apart.
+  /// Opens a connection, with a timeout of `limit` seconds. Keepalive is enabled, so the connection
+  /// closes after 9 unanswered probes, sent 5 seconds apart.
   init(uri: String, limit: Int32 = 45) throws(LibvirtError) {
     XMLTree.prepare()
     try unsafe checked { unsafe clv_prepare($0) }
@@ -141,9 +139,8 @@ struct ConnectHandle: ~Copyable {
     return unsafe PoolHandle(owning: found)
   }
 
-  /// Returns the pool whose target directory is `path`.
-  ///
-  /// Returns nil if there is no such pool, or if the driver cannot look up pools by path.
+  /// Returns the pool whose target directory is `path`. Returns nil if there is no such pool, or if
+  /// the driver cannot look up pools by path.
   func pool(path: String) throws(LibvirtError) -> PoolHandle? {
     do {
       return unsafe PoolHandle(
@@ -194,7 +191,6 @@ struct ConnectHandle: ~Copyable {
 }
 
 /// Calls `body` with each libvirt object pointer, and transfers ownership of the pointer to `body`.
-///
 /// Every pointer is visited even after a failure, so that none leaks. An object that has
 /// disappeared is skipped. The first other error is thrown at the end.
 func mapExistingObjects<T>(

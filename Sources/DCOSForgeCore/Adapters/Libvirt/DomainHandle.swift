@@ -17,10 +17,8 @@ struct DomainHandle: ~Copyable {
     try unsafe uuidText { unsafe clv_domain_uuid(pointer, $0, $1) }
   }
 
-  /// Represents libvirt's domain state.
-  ///
-  /// It distinguishes a domain that the host has `paused` from a guest that has suspended itself
-  /// (`asleep`).
+  /// Represents libvirt's domain state. It distinguishes a domain that the host has `paused` from a
+  /// guest that has suspended itself (`asleep`).
   enum State {
     case running, paused, asleep, shutoff, crashed
 
@@ -55,17 +53,15 @@ struct DomainHandle: ~Copyable {
     return ByteCount(bytes: min(Int64(clamping: kibibytes), .max / 1024) * 1024)
   }
 
-  /// Returns the persistent definition.
-  ///
-  /// If `live` is true and the domain is running, returns the live definition instead.
+  /// Returns the persistent definition. If `live` is true and the domain is running, returns the
+  /// live definition instead.
   func xml(live: Bool = false) throws(LibvirtError) -> String {
     let flags = live ? 0 : VIR_DOMAIN_XML_INACTIVE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
 
-  /// Returns the persistent definition, including its passwords.
-  ///
-  /// Redefining a domain from XML without them would remove them.
+  /// Returns the persistent definition, including its passwords. Redefining a domain from XML
+  /// without them would remove them.
   func xmlWithSecrets() throws(LibvirtError) -> String {
     let flags = VIR_DOMAIN_XML_INACTIVE.rawValue | VIR_DOMAIN_XML_SECURE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
@@ -96,9 +92,8 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Replaces the metadata element in the given XML namespace.
-  ///
-  /// Returns false if the domain does not exist.
+  /// Replaces the metadata element in the given XML namespace. Returns false if the domain does not
+  /// exist.
   func setMetadata(
     _ xml: String, prefix: String, namespace: String
   ) throws(LibvirtError) -> Bool {
@@ -110,9 +105,7 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Starts the domain.
-  ///
-  /// It is not an error if the domain is already running.
+  /// Starts the domain. It is not an error if the domain is already running.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_domain_start(pointer, $0) }
@@ -146,9 +139,7 @@ struct DomainHandle: ~Copyable {
     try unsafe ignoringNotFound { unsafe clv_domain_discard_save(pointer, $0) }
   }
 
-  /// Powers the domain off immediately.
-  ///
-  /// It is not an error if the domain is not running.
+  /// Powers the domain off immediately. It is not an error if the domain is not running.
   func destroy() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_domain_destroy(pointer, $0) }
@@ -185,19 +176,14 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_snapshot_revert(pointer, snapshot, $0) }
   }
 
-  /// Deletes a snapshot.
-  ///
-  /// It is not an error if the snapshot does not exist.
+  /// Deletes a snapshot. It is not an error if the snapshot does not exist.
   func deleteSnapshot(_ name: String) throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_snapshot_delete(pointer, name, $0) }
   }
 
-  /// Returns the domain's IPv4 addresses according to `source`.
-  ///
-  /// The result is empty if that source cannot be queried for this driver or domain.
-  ///
-  /// Internal errors are also ignored, because libvirt 9.0 fails to read the ARP table with one
-  /// ("wrong nlmsg len").
+  /// Returns the domain's IPv4 addresses according to `source`. The result is empty if that source
+  /// cannot be queried for this driver or domain. Internal errors are also ignored, because libvirt
+  /// 9.0 fails to read the ARP table with one ("wrong nlmsg len").
   func addresses(
     _ source: virDomainInterfaceAddressesSource
   ) throws(LibvirtError) -> [String] {
@@ -227,9 +213,7 @@ struct DomainHandle: ~Copyable {
     return addresses
   }
 
-  /// Undefines the domain.
-  ///
-  /// It is not an error if the domain does not exist.
+  /// Undefines the domain. It is not an error if the domain does not exist.
   func undefine() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_domain_undefine(pointer, $0) }
   }

@@ -6,26 +6,20 @@ import Glibc
 internal import Subprocess
 
 /// Manages one SSH connection to a remote hypervisor, and forwards local sockets over it to libvirt
-/// and to the nodes.
-///
-/// The operator's own `ssh` opens the connection, so host keys, agents, certificates and jump hosts
-/// come from their ssh_config. The connection persists for a minute after its last use, so that the
-/// next command can reuse it.
+/// and to the nodes. The operator's own `ssh` opens the connection, so host keys, agents,
+/// certificates and jump hosts come from their ssh_config. The connection persists for a minute
+/// after its last use, so that the next command can reuse it.
 package actor HostLink {
   private let host: HypervisorHost
   private let directory: String
-  /// All of this link's socket paths start with this prefix.
-  ///
-  /// It must be short, because the kernel limits a socket path to 107 bytes.
+  /// All of this link's socket paths start with this prefix. It must be short, because the kernel
+  /// limits a socket path to 107 bytes.
   private let socketPrefix: String
-  /// This is the SSH login that is in progress, if any.
-  ///
-  /// Concurrent callers share it, because sshd refuses many simultaneous logins.
+  /// This is the SSH login that is in progress, if any. Concurrent callers share it, because sshd
+  /// refuses many simultaneous logins.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
   /// Contains the error output of a refused login, and the time until which no new login is
-  /// attempted.
-  ///
-  /// See ``SSHPenalty``.
+  /// attempted. See ``SSHPenalty``.
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
   private let refusalPause: Duration
   private var hostCheck: Task<String?, Never>?
@@ -53,9 +47,8 @@ package actor HostLink {
     socketPrefix = directory + "/" + SHA256Sum(hashing: Array(way.utf8)).description.prefix(12)
   }
 
-  /// This URI reaches the hypervisor through the link.
-  ///
-  /// It works only after ``openHypervisor()`` has returned.
+  /// This URI reaches the hypervisor through the link. It works only after ``openHypervisor()`` has
+  /// returned.
   nonisolated var uri: String { "qemu+unix:///system?socket=\(socketPrefix)-libvirt" }
 
   /// Forwards a local socket to the hypervisor's libvirt socket, and opens the SSH connection first
@@ -65,7 +58,6 @@ package actor HostLink {
   }
 
   /// Returns a closure that provides the path of a local socket that is forwarded to a node's sshd.
-  ///
   /// The closure throws an `unreachable` error if the hypervisor cannot be reached within `limit`.
   package nonisolated func tunnel(within limit: Duration? = nil)
     -> @Sendable (NodeEndpoint) async throws(ForgeError) -> String
@@ -83,10 +75,9 @@ package actor HostLink {
     }
   }
 
-  /// Asks the host itself why libvirt does not answer through the link.
-  ///
-  /// Returns nil if it answers there, so that sshd must have refused the forwarding, and an empty
-  /// string if the host cannot tell.
+  /// Asks the host itself why libvirt does not answer through the link. Returns nil if it answers
+  /// there, so that sshd must have refused the forwarding, and an empty string if the host cannot
+  /// tell.
   func libvirtFault() async -> String? {
     let check = hostCheck ?? Task { await askHost() }
     hostCheck = check
@@ -124,18 +115,15 @@ package actor HostLink {
     try await socket(to: endpoint.address, port: endpoint.port)
   }
 
-  /// Returns the path of a local socket that is forwarded to a TCP port of a node.
-  ///
-  /// Throws an `unreachable` error if the hypervisor cannot be reached.
+  /// Returns the path of a local socket that is forwarded to a TCP port of a node. Throws an
+  /// `unreachable` error if the hypervisor cannot be reached.
   package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
     let path = "\(socketPrefix)-\(address)-\(port)"
     try await forward(path, to: "\(address):\(port)")
     return path
   }
 
-  /// Forwards the local socket at `path` to `target`.
-  ///
-  /// An existing forwarding is reused.
+  /// Forwards the local socket at `path` to `target`. An existing forwarding is reused.
   private func forward(_ path: String, to target: String) async throws(ForgeError) {
     // The socket directory must be private. If another user controlled it, its control socket could
     // lead to that user's SSH connection.

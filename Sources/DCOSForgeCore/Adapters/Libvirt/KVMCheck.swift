@@ -1,15 +1,11 @@
 import ForgeLibvirtXML
 
-/// Verifies that hardware virtualization works.
-///
-/// It queries only libvirt, so it also works for remote hosts.
-///
-/// It is not enough that libvirt lists KVM. Kernels that virtualize in software provide `/dev/kvm`
-/// without vmx or svm, and ordinary guests hang on them forever.
+/// Verifies that hardware virtualization works. It queries only libvirt, so it also works for
+/// remote hosts. It is not enough that libvirt lists KVM. Kernels that virtualize in software
+/// provide `/dev/kvm` without vmx or svm, and ordinary guests hang on them forever.
 package enum KVMCheck {
-  /// Returns true if libvirt offers KVM and the host's CPU has vmx or svm.
-  ///
-  /// Returns false if any query fails.
+  /// Returns true if libvirt offers KVM and the host's CPU has vmx or svm. Returns false if any
+  /// query fails.
   static func isUsable(_ connection: borrowing ConnectHandle) -> Bool {
     guard let offered = try? connection.domainCapabilities(type: "kvm"), offersKVM(offered),
       let capabilities = try? connection.capabilities(), let cpu = hostCPU(in: capabilities)

@@ -2,9 +2,8 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// Runs libvirt calls on a single connection, using a dedicated executor.
-///
-/// The connection is opened on first use, and is reopened by the next call if it breaks.
+/// Runs libvirt calls on a single connection, using a dedicated executor. The connection is opened
+/// on first use, and is reopened by the next call if it breaks.
 actor LibvirtConnection {
   private let uri: String
   private let link: HostLink?
@@ -31,11 +30,9 @@ actor LibvirtConnection {
     unsafe executor.asUnownedSerialExecutor()
   }
 
-  /// Runs `body` with the open connection.
-  ///
-  /// `action` completes the error message "cannot …", and `subject` names the libvirt object. If
-  /// `body` throws a ``LibvirtError``, it is converted to a ``ForgeError``. A ``ForgeError`` from
-  /// `body` is rethrown unchanged.
+  /// Runs `body` with the open connection. `action` completes the error message "cannot …", and
+  /// `subject` names the libvirt object. If `body` throws a ``LibvirtError``, it is converted to a
+  /// ``ForgeError``. A ``ForgeError`` from `body` is rethrown unchanged.
   func perform<T: Sendable>(
     _ action: String, on subject: String,
     _ body: @Sendable (borrowing ConnectHandle) throws -> T
@@ -114,9 +111,8 @@ actor LibvirtConnection {
   }
 }
 
-/// Tracks whether a libvirt daemon has ever responded, and since when it has been down.
-///
-/// All connections to the daemon share one instance.
+/// Tracks whether a libvirt daemon has ever responded, and since when it has been down. All
+/// connections to the daemon share one instance.
 final class DaemonHistory: Sendable {
   /// A daemon that has responded before is given this long to restart.
   private static let restartLimit = Duration.seconds(15)
@@ -126,9 +122,8 @@ final class DaemonHistory: Sendable {
 
   var hasResponded: Bool { state.withLock(\.hasResponded) }
 
-  /// How often one of the modular daemons behind this one was found to have restarted.
-  ///
-  /// virtqemud opens a connection to virtstoraged or virtnetworkd for each client, and never again
+  /// How often one of the modular daemons behind this one was found to have restarted. virtqemud
+  /// opens a connection to virtstoraged or virtnetworkd for each client, and never again
   /// (`remoteOpenConn` in libvirt's remote_daemon_dispatch.c), so every client must reconnect.
   var restarts: Int { restartCount.withLock(\.self) }
   private let restartCount = Locked(0)
@@ -139,7 +134,6 @@ final class DaemonHistory: Sendable {
   func noteConnection() { state.withLock { $0 = (true, nil) } }
 
   /// Records a failed connection attempt, and returns true if the caller should wait and try again.
-  ///
   /// The wait is measured from the start of the outage, so later calls do not each wait again.
   func mayBeRestarting() -> Bool {
     state.withLock { state in
@@ -155,9 +149,7 @@ extension LibvirtConnection: SerialConsole {
   /// A silent console is polled at this interval, which keeps typing responsive at little CPU cost.
   private static let pause = Duration.milliseconds(15)
 
-  /// Opens a domain's serial console.
-  ///
-  /// From then on, this connection is dedicated to that console.
+  /// Opens a domain's serial console. From then on, this connection is dedicated to that console.
   func openConsole(uuid: String) async throws(ForgeError) {
     try await open()
     consoleDomain = uuid
@@ -175,9 +167,8 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Opens the domain's console and stores its stream in `console`.
-  ///
-  /// Returns false if the domain does not exist.
+  /// Opens the domain's console and stores its stream in `console`. Returns false if the domain
+  /// does not exist.
   private static func connect(
     _ console: inout StreamHandle?, to uuid: String, _ connection: borrowing ConnectHandle
   ) throws(LibvirtError) -> Bool {
@@ -188,9 +179,8 @@ extension LibvirtConnection: SerialConsole {
     return true
   }
 
-  /// Waits for output from the VM and returns it.
-  ///
-  /// Returns an empty array once the console has closed.
+  /// Waits for output from the VM and returns it. Returns an empty array once the console has
+  /// closed.
   func receive() async throws(ForgeError) -> [UInt8] {
     while !Task.isCancelled {
       do throws(LibvirtError) {
@@ -223,9 +213,8 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Returns true if the console's domain has stopped running.
-  ///
-  /// libvirt reports this only as a broken stream.
+  /// Returns true if the console's domain has stopped running. libvirt reports this only as a
+  /// broken stream.
   private var hasStopped: Bool {
     switch connection {
     case .some(let connection):

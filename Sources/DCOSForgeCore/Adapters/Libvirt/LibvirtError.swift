@@ -12,9 +12,8 @@ struct LibvirtError: Error {
   let message: String
   /// This is true if the failed call tried to define or create an object.
   var isFromDefineCall = false
-  /// If set, this names the specific operation that failed.
-  ///
-  /// It completes the error message "cannot …" in place of the caller's more general description.
+  /// If set, this names the specific operation that failed. It completes the error message "cannot
+  /// …" in place of the caller's more general description.
   private var part: String?
 
   init(_ error: clv_error) {
@@ -28,9 +27,8 @@ struct LibvirtError: Error {
 
   static let buildingPool = "create the storage pool's directory"
 
-  /// Returns a copy of the error that names the specific operation that failed.
-  ///
-  /// `part` completes the error message "cannot …".
+  /// Returns a copy of the error that names the specific operation that failed. `part` completes
+  /// the error message "cannot …".
   func during(_ part: String) -> LibvirtError {
     var fault = self
     fault.part = part
@@ -69,19 +67,16 @@ struct LibvirtError: Error {
     code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number) && !isFromTransport
   }
 
-  /// Detects a full disk.
-  ///
-  /// It also searches the message, because libvirt passes on only the text of an error from
-  /// qemu-img or QEMU.
+  /// Detects a full disk. It also searches the message, because libvirt passes on only the text of
+  /// an error from qemu-img or QEMU.
   var isDiskFull: Bool {
     code == VIR_ERR_SYSTEM_ERROR && [ENOSPC, EDQUOT].contains(number)
       || message.contains("No space left on device")
   }
 
-  /// This is true if a definition was refused because another object has the same name.
-  ///
-  /// For networks, pools and domains, libvirt reports this with a generic code that it also uses
-  /// for other failures. The message may be translated, so the conflict is recognized by the other
+  /// This is true if a definition was refused because another object has the same name. For
+  /// networks, pools and domains, libvirt reports this with a generic code that it also uses for
+  /// other failures. The message may be translated, so the conflict is recognized by the other
   /// object's UUID in the text.
   private var isNameTaken: Bool {
     guard isFromDefineCall else { return false }
@@ -90,10 +85,8 @@ struct LibvirtError: Error {
         && message.contains(/\s[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)
   }
 
-  /// This is true if the call failed because a bridge does not exist.
-  ///
-  /// A missing bridge appears as an MTU error, because libvirt first queries the bridge's MTU
-  /// (virNetDevTapCreateInBridgePort).
+  /// This is true if the call failed because a bridge does not exist. A missing bridge appears as
+  /// an MTU error, because libvirt first queries the bridge's MTU (virNetDevTapCreateInBridgePort).
   private var isBridgeMissing: Bool {
     code == VIR_ERR_SYSTEM_ERROR && number == ENODEV && message.contains("MTU")
   }
@@ -108,10 +101,9 @@ struct LibvirtError: Error {
     return english.isDisjoint(with: message.lowercased().split { !$0.isLetter })
   }
 
-  /// Converts the libvirt error to a ``ForgeError`` with advice.
-  ///
-  /// `action` completes the error message "cannot …", and `subject` names the libvirt object. Pass
-  /// true for `connectionBroke` if the connection was lost during the call.
+  /// Converts the libvirt error to a ``ForgeError`` with advice. `action` completes the error
+  /// message "cannot …", and `subject` names the libvirt object. Pass true for `connectionBroke` if
+  /// the connection was lost during the call.
   func evaluated(action: String, on subject: String, at uri: String, connectionBroke: Bool)
     -> ForgeError
   {
@@ -170,9 +162,8 @@ struct LibvirtError: Error {
   }
 }
 
-/// Calls a C shim function and returns its result.
-///
-/// Throws the libvirt error if the result is negative.
+/// Calls a C shim function and returns its result. Throws the libvirt error if the result is
+/// negative.
 @discardableResult
 func checked(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
@@ -209,9 +200,8 @@ func definition(
   }
 }
 
-/// Calls a C shim function that looks up a libvirt object.
-///
-/// Returns nil if the object does not exist.
+/// Calls a C shim function that looks up a libvirt object. Returns nil if the object does not
+/// exist.
 func present(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) -> OpaquePointer? {
@@ -232,9 +222,7 @@ func ignoringNotFound(
   }
 }
 
-/// Calls a C shim function that allocates a string.
-///
-/// Returns a copy and frees the original.
+/// Calls a C shim function that allocates a string. Returns a copy and frees the original.
 func text(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>, UnsafeMutablePointer<clv_error>
@@ -263,9 +251,8 @@ func uuidText(
   return String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
 }
 
-/// Calls a C shim function that allocates an array of libvirt objects.
-///
-/// The array is freed here, but the caller must free each object.
+/// Calls a C shim function that allocates an array of libvirt objects. The array is freed here, but
+/// the caller must free each object.
 func handles(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<OpaquePointer?>?>, UnsafeMutablePointer<clv_error>

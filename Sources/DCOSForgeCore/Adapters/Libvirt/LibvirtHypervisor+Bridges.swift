@@ -37,10 +37,9 @@ extension LibvirtHypervisor {
     for (index, portID) in remote where !ports.contains(portID) { vms[index].isDetached = true }
   }
 
-  /// Reattaches a running domain to its bridge, by moving it to a transient network and back.
-  ///
-  /// The detour is necessary because libvirt reattaches a tap device only if the bridge's name
-  /// changes (`qemuDomainChangeNet`).
+  /// Reattaches a running domain to its bridge, by moving it to a transient network and back. The
+  /// detour is necessary because libvirt reattaches a tap device only if the bridge's name changes
+  /// (`qemuDomainChangeNet`).
   package func reattach(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("attach the domain to its bridge", on: subject) { connection in

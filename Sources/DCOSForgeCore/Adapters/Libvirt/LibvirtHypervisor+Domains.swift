@@ -4,9 +4,8 @@ package import ForgeModel
 import ForgePorts
 
 extension LibvirtHypervisor {
-  /// Lists the domains with their ownership metadata, sorted by name.
-  ///
-  /// Domains that exist only to store a cluster's lease (its lock) are omitted.
+  /// Lists the domains with their ownership metadata, sorted by name. Domains that exist only to
+  /// store a cluster's lease (its lock) are omitted.
   package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
       // Filtered listings give the state of most domains in one call. libvirt has no such bulk call
@@ -65,9 +64,8 @@ extension LibvirtHypervisor {
     return record
   }
 
-  /// Defines a persistent domain, validated against libvirt's schema.
-  ///
-  /// An existing domain with the same UUID is redefined.
+  /// Defines a persistent domain, validated against libvirt's schema. An existing domain with the
+  /// same UUID is redefined.
   package func defineDomain(_ definition: DomainDefinition) async throws(ForgeError) {
     try await perform("define the domain", on: "domain \(definition.name)") { connection in
       let directory = try Self.directory(of: definition.pool, connection)
@@ -114,9 +112,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Starts the domain, or resumes it if it is paused.
-  ///
-  /// A running domain is left unchanged.
+  /// Starts the domain, or resumes it if it is paused. A running domain is left unchanged.
   package func startDomain(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("start the domain", on: subject) { connection in
@@ -171,10 +167,8 @@ extension LibvirtHypervisor {
   }
 
   /// Undefines a stopped domain, and removes its snapshot metadata, managed save image and console
-  /// volume.
-  ///
-  /// The console volume is deleted first, so that after a kill the next run still finds the domain
-  /// and can finish the removal.
+  /// volume. The console volume is deleted first, so that after a kill the next run still finds the
+  /// domain and can finish the removal.
   package func undefineDomain(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("undefine the domain", on: subject) { connection in
@@ -214,9 +208,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns the last lines of the serial console log, for use in error messages.
-  ///
-  /// The result is empty if the log cannot be read.
+  /// Returns the last lines of the serial console log, for use in error messages. The result is
+  /// empty if the log cannot be read.
   package func consoleTail(uuid: String, lines: Int) async -> String {
     let bytes = try? await perform("read the console", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid),

@@ -17,10 +17,9 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Locks the cluster by defining a placeholder domain, which represents the lease.
-  ///
-  /// libvirt refuses this if a domain with the same name and another UUID exists, which makes the
-  /// lock exclusive.
+  /// Locks the cluster by defining a placeholder domain, which represents the lease. libvirt
+  /// refuses this if a domain with the same name and another UUID exists, which makes the lock
+  /// exclusive.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     let subject = "domain \(lease.domainName)"
     try await perform("create the lease", on: subject) { connection in
@@ -34,9 +33,7 @@ extension LibvirtHypervisor {
   }
 
   /// Renews the cluster's lock (lease) by updating the metadata of the placeholder domain that
-  /// represents it.
-  ///
-  /// Returns false if that domain has been removed.
+  /// represents it. Returns false if that domain has been removed.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await perform("renew the lease", on: "domain \(lease.domainName)") { connection in
       guard let domain = try connection.domain(uuid: lease.uuid) else { return false }
@@ -45,9 +42,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Undefines the placeholder domain that serves as the cluster's lock (lease).
-  ///
-  /// This works even in a canceled task, and even if someone has started that domain.
+  /// Undefines the placeholder domain that serves as the cluster's lock (lease). This works even in
+  /// a canceled task, and even if someone has started that domain.
   package func removeLease(uuid: String) async throws(ForgeError) {
     try await perform(
       "remove the lease", on: "domain \(uuid)", evenWhenCancelled: true
@@ -58,9 +54,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns true if the domain is a placeholder that serves as a cluster's lock (lease).
-  ///
-  /// Metadata is queried only if the domain's name has the prefix of such placeholders.
+  /// Returns true if the domain is a placeholder that serves as a cluster's lock (lease). Metadata
+  /// is queried only if the domain's name has the prefix of such placeholders.
   static func isLease(_ domain: borrowing DomainHandle) throws(LibvirtError) -> Bool {
     guard domain.name.hasPrefix(Lease.domainPrefix) else { return false }
     return try domain.metadata(LeaseXML.namespace) != nil

@@ -54,9 +54,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Deletes a snapshot.
-  ///
-  /// It is not an error if the snapshot does not exist.
+  /// Deletes a snapshot. It is not an error if the snapshot does not exist.
   package func deleteSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
     try await perform("delete snapshot \(name)", on: "domain \(uuid)") { connection in
       try connection.domain(uuid: uuid)?.deleteSnapshot(name)
@@ -71,9 +69,8 @@ extension LibvirtHypervisor {
       .hypervisor, "the domain is not shut off", on: "domain \(domain.name)", disposition: .final)
   }
 
-  /// Runs `body` on a domain, and throws if the domain does not exist.
-  ///
-  /// The call gets a dedicated connection, because it may write disks and take a long time.
+  /// Runs `body` on a domain, and throws if the domain does not exist. The call gets a dedicated
+  /// connection, because it may write disks and take a long time.
   private func onDomain(
     _ uuid: String, _ action: String,
     _ body: @escaping @Sendable (borrowing DomainHandle) throws -> Void

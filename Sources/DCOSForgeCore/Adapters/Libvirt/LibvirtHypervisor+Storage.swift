@@ -31,7 +31,6 @@ import SystemPackage
 private func partialMarker(of volume: String) -> String { volume + ".partial" }
 
 /// Returns true if a `.partial` marker next to this volume means that the volume is incomplete.
-///
 /// This is false for VM disks, which are never uploaded.
 private func canBePartial(_ volume: String) -> Bool {
   !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
@@ -249,9 +248,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Deletes the volumes that `isOurs` selects, and then stops and undefines the pool.
-  ///
-  /// Throws if any other volumes remain.
+  /// Deletes the volumes that `isOurs` selects, and then stops and undefines the pool. Throws if
+  /// any other volumes remain.
   package func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
@@ -284,9 +282,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Creates an empty volume or a qcow2 overlay.
-  ///
-  /// Throws if an overlay would be smaller than its backing volume.
+  /// Creates an empty volume or a qcow2 overlay. Throws if an overlay would be smaller than its
+  /// backing volume.
   package func createVolume(
     _ volume: VolumeDefinition, in pool: String
   ) async throws(ForgeError) {

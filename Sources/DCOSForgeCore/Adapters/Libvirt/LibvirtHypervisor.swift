@@ -3,18 +3,15 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// Implements ``Hypervisor`` for a local or remote libvirt URI.
-///
-/// It uses only libvirt's API, even for volume contents, so that every URI works. Calls are spread
-/// over a few connections, and each upload has a dedicated one, so that a slow call blocks no
-/// others.
+/// Implements ``Hypervisor`` for a local or remote libvirt URI. It uses only libvirt's API, even
+/// for volume contents, so that every URI works. Calls are spread over a few connections, and each
+/// upload has a dedicated one, so that a slow call blocks no others.
 package final class LibvirtHypervisor: Hypervisor {
   /// By default, short calls are spread over at most this many connections.
   package static let defaultConnections = 8
 
-  /// Returns the name and version of the libvirt client library.
-  ///
-  /// Reading this property loads the library.
+  /// Returns the name and version of the libvirt client library. Reading this property loads the
+  /// library.
   package static var library: String {
     "libvirt " + ((try? ConnectHandle.libraryVersion()) ?? "missing")
   }
@@ -62,11 +59,9 @@ package final class LibvirtHypervisor: Hypervisor {
     sharesUploads = connections <= 1
   }
 
-  /// Runs `body` on the connection that has the fewest calls in progress.
-  ///
-  /// In a canceled task, this throws an `interrupted` error without starting, unless
-  /// `evenWhenCancelled` is true. If the connection breaks, such as when libvirtd restarts, an
-  /// `idempotent` call is retried once.
+  /// Runs `body` on the connection that has the fewest calls in progress. In a canceled task, this
+  /// throws an `interrupted` error without starting, unless `evenWhenCancelled` is true. If the
+  /// connection breaks, such as when libvirtd restarts, an `idempotent` call is retried once.
   func perform<T: Sendable>(
     _ action: String, on subject: String, evenWhenCancelled: Bool = false, idempotent: Bool = true,
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T

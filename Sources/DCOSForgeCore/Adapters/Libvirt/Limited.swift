@@ -1,10 +1,8 @@
 import ForgeSupport
 
-/// Runs `work` with a timeout, and returns nil if the timeout expires.
-///
-/// A blocking libvirt call cannot be interrupted. On a timeout, the work is therefore canceled and
-/// abandoned, without waiting for it to finish. With `abandonsOnCancel`, it also is when the
-/// caller is canceled.
+/// Runs `work` with a timeout, and returns nil if the timeout expires. A blocking libvirt call
+/// cannot be interrupted. On a timeout, the work is therefore canceled and abandoned, without
+/// waiting for it to finish. With `abandonsOnCancel`, it also is when the caller is canceled.
 func runWithTimeout<Value: Sendable>(
   to limit: Duration, abandonsOnCancel: Bool = false, _ work: @escaping @Sendable () async -> Value
 ) async -> Value? {

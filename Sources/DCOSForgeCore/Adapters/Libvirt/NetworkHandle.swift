@@ -26,9 +26,7 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_is_active(pointer, $0) } == 1
   }
 
-  /// Returns the UUIDs of the network's ports.
-  ///
-  /// libvirt deletes all ports when the network stops.
+  /// Returns the UUIDs of the network's ports. libvirt deletes all ports when the network stops.
   func portIDs() throws(LibvirtError) -> [String] {
     guard try isActive() else { return [] }
     var ids: [String] = []
@@ -47,9 +45,7 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_autostart(pointer, $0) }
   }
 
-  /// Starts the network.
-  ///
-  /// It is not an error if the network is already running.
+  /// Starts the network. It is not an error if the network is already running.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_network_start(pointer, $0) }
@@ -58,9 +54,7 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Stops the network.
-  ///
-  /// It is not an error if the network is already stopped or does not exist.
+  /// Stops the network. It is not an error if the network is already stopped or does not exist.
   func stop() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_network_stop(pointer, $0) }
@@ -68,9 +62,7 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Undefines the network.
-  ///
-  /// It is not an error if the network does not exist.
+  /// Undefines the network. It is not an error if the network does not exist.
   func undefine() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_network_undefine(pointer, $0) }
   }

@@ -3,15 +3,12 @@ import Foundation
 internal import Subprocess
 internal import SystemPackage
 
-/// Builds cloud-init NoCloud seed images with xorriso.
-///
-/// An image is an ISO 9660 file system with the volume label `cidata`. The same files always
-/// produce the same bytes.
+/// Builds cloud-init NoCloud seed images with xorriso. An image is an ISO 9660 file system with the
+/// volume label `cidata`. The same files always produce the same bytes.
 package enum SeedImage {
-  /// Returns an image that contains `files`, keyed by name, in its root directory.
-  ///
-  /// The files are staged in a private temporary directory, which is removed before the call
-  /// returns. Throws a `hypervisor` error if xorriso is missing or fails.
+  /// Returns an image that contains `files`, keyed by name, in its root directory. The files are
+  /// staged in a private temporary directory, which is removed before the call returns. Throws a
+  /// `hypervisor` error if xorriso is missing or fails.
   package static func build(_ files: [String: String]) async throws(ForgeError) -> [UInt8] {
     try await build(files, in: FileManager.default.temporaryDirectory.path)
   }

@@ -48,9 +48,7 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Starts the pool.
-  ///
-  /// It is not an error if the pool is already active.
+  /// Starts the pool. It is not an error if the pool is already active.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_start(pointer, $0) }
@@ -59,10 +57,9 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Rescans the pool's directory.
-  ///
-  /// libvirt refuses to rescan while volumes are being created or uploaded. That error is ignored,
-  /// because libvirt's listing already reflects its own calls, which is sufficient.
+  /// Rescans the pool's directory. libvirt refuses to rescan while volumes are being created or
+  /// uploaded. That error is ignored, because libvirt's listing already reflects its own calls,
+  /// which is sufficient.
   func refresh() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_refresh(pointer, $0) }
@@ -70,9 +67,7 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Stops the pool.
-  ///
-  /// It is not an error if the pool is already stopped or does not exist.
+  /// Stops the pool. It is not an error if the pool is already stopped or does not exist.
   func stop() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_pool_stop(pointer, $0) }
@@ -80,16 +75,12 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Removes the directory of a stopped pool.
-  ///
-  /// Throws if the directory is not empty.
+  /// Removes the directory of a stopped pool. Throws if the directory is not empty.
   func deleteDirectory() throws(LibvirtError) {
     try unsafe checked { unsafe clv_pool_delete(pointer, $0) }
   }
 
-  /// Undefines the pool.
-  ///
-  /// It is not an error if the pool does not exist.
+  /// Undefines the pool. It is not an error if the pool does not exist.
   func undefine() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_pool_undefine(pointer, $0) }
   }
@@ -138,9 +129,7 @@ struct VolumeHandle: ~Copyable {
     try unsafe text { unsafe clv_volume_xml(pointer, $0, $1) }
   }
 
-  /// Returns the volume's virtual size.
-  ///
-  /// For a raw volume, this is the size of the file.
+  /// Returns the volume's virtual size. For a raw volume, this is the size of the file.
   func capacity() throws(LibvirtError) -> ByteCount {
     var info = virStorageVolInfo()
     try unsafe checked { unsafe clv_volume_info(pointer, &info, $0) }
@@ -151,17 +140,14 @@ struct VolumeHandle: ~Copyable {
     try unsafe checked { unsafe clv_volume_resize(pointer, UInt64(size.bytes), $0) }
   }
 
-  /// Deletes the volume.
-  ///
-  /// It is not an error if the volume does not exist.
+  /// Deletes the volume. It is not an error if the volume does not exist.
   func delete() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_volume_delete(pointer, $0) }
   }
 }
 
-/// Owns a libvirt byte stream (`virStreamPtr`).
-///
-/// A stream that was not finished is aborted when the handle is destroyed.
+/// Owns a libvirt byte stream (`virStreamPtr`). A stream that was not finished is aborted when the
+/// handle is destroyed.
 @safe
 struct StreamHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -220,14 +206,11 @@ struct StreamHandle: ~Copyable {
     return Int(count)
   }
 
-  /// Returns the next bytes, at most 64 KiB.
-  ///
-  /// Returns an empty array at the end of the stream.
+  /// Returns the next bytes, at most 64 KiB. Returns an empty array at the end of the stream.
   mutating func receive() throws(LibvirtError) -> [UInt8] { try receiveNow() ?? [] }
 
-  /// Returns the next bytes, at most 64 KiB, or an empty array at the end of the stream.
-  ///
-  /// Returns nil if a nonblocking stream has no data yet.
+  /// Returns the next bytes, at most 64 KiB, or an empty array at the end of the stream. Returns
+  /// nil if a nonblocking stream has no data yet.
   mutating func receiveNow() throws(LibvirtError) -> [UInt8]? {
     var error = clv_error()
     var count: Int32 = 0

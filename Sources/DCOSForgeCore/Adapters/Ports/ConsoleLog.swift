@@ -16,9 +16,8 @@ package enum ConsoleLog {
       .suffix(max(0, lines)).map { String(decoding: $0, as: UTF8.self) }.joined(separator: "\n")
   }
 
-  /// Skips the rest of an escape sequence after its ESC byte (ECMA-48, sections 5.3 to 5.6).
-  ///
-  /// A truncated sequence never consumes the following line.
+  /// Skips the rest of an escape sequence after its ESC byte (ECMA-48, sections 5.3 to 5.6). A
+  /// truncated sequence never consumes the following line.
   private static func skipSequence(in rest: inout ArraySlice<UInt8>) {
     switch rest.first.map(Unicode.Scalar.init) {
     case "[": rest = rest.dropFirst().drop { 0x20...0x3F ~= $0 }

@@ -16,26 +16,20 @@ package struct Moment: Hashable, Comparable, Sendable {
   }
 }
 
-/// Provides time and sleeping to a run.
-///
-/// ``SystemClock`` is the real implementation, and `VirtualClock` is the simulated one.
+/// Provides time and sleeping to a run. ``SystemClock`` is the real implementation, and
+/// `VirtualClock` is the simulated one.
 package protocol ForgeClock: Sendable {
   /// This is the current time on a monotonic clock.
   var now: Moment { get }
-  /// The calendar time is in milliseconds since 1970-01-01 00:00 UTC.
-  ///
-  /// It is meant for journals and reports.
+  /// The calendar time is in milliseconds since 1970-01-01 00:00 UTC. It is meant for journals and
+  /// reports.
   var wallMilliseconds: Int64 { get }
-  /// Sleeps until `moment`.
-  ///
-  /// Throws `CancellationError` as soon as the task is canceled.
+  /// Sleeps until `moment`. Throws `CancellationError` as soon as the task is canceled.
   func sleep(until moment: Moment) async throws
 }
 
 extension ForgeClock {
-  /// Sleeps for `duration`.
-  ///
-  /// Throws `CancellationError` as soon as the task is canceled.
+  /// Sleeps for `duration`. Throws `CancellationError` as soon as the task is canceled.
   package func sleep(for duration: Duration) async throws {
     try await sleep(until: now.advanced(by: duration))
   }

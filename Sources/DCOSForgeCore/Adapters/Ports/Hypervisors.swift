@@ -17,18 +17,15 @@ package struct Hypervisors: Sendable {
   }
 
   /// Returns a copy in which calls to the `unreachable` hypervisors fail immediately with the given
-  /// errors.
-  ///
-  /// ``domains()`` skips those hypervisors.
+  /// errors. ``domains()`` skips those hypervisors.
   package func excluding(_ unreachable: [String: ForgeError]) -> Hypervisors {
     var hypervisors = self
     hypervisors.excluded.merge(unreachable) { first, _ in first }
     return hypervisors
   }
 
-  /// Returns the hypervisor with this name.
-  ///
-  /// In a cluster with a single hypervisor, pass nil or the empty string.
+  /// Returns the hypervisor with this name. In a cluster with a single hypervisor, pass nil or the
+  /// empty string.
   package func named(_ name: String?) throws(ForgeError) -> any Hypervisor {
     if let error = excluded[name ?? ""] { throw error }
     guard let hypervisor = byName[name ?? ""] else {
@@ -57,9 +54,8 @@ package struct Hypervisors: Sendable {
     }
   }
 
-  /// Lists the domains of all hypervisors, each tagged with its hypervisor's name.
-  ///
-  /// Throws if a hypervisor that is not excluded cannot be queried.
+  /// Lists the domains of all hypervisors, each tagged with its hypervisor's name. Throws if a
+  /// hypervisor that is not excluded cannot be queried.
   package func domains() async throws(ForgeError) -> [DomainRecord] {
     let answers = await onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)

@@ -1,7 +1,6 @@
 package import ForgeModel
 
 /// Blocks a run from starting new operations while the renewal of one of its leases is overdue.
-///
 /// Fences are stored in a task-local value, so they apply to all hypervisor calls and node
 /// connections that are made under the lease.
 package struct LeaseFence: Sendable {
@@ -19,9 +18,8 @@ package struct LeaseFence: Sendable {
     self.openUntil = openUntil
   }
 
-  /// Waits until no lease renewal is overdue.
-  ///
-  /// If a renewal stays overdue, the lease's holder cancels the task, and this method throws.
+  /// Waits until no lease renewal is overdue. If a renewal stays overdue, the lease's holder
+  /// cancels the task, and this method throws.
   package static func pass() async throws(ForgeError) {
     while let closed = all.first(where: { $0.clock.now >= $0.openUntil() }) {
       do { try await closed.clock.sleep(for: pollInterval) } catch { throw .stopped }

@@ -2,10 +2,9 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Opens SSH connections to nodes.
-///
-/// `SSHShell` and `OpenSSHShell` are the real implementations, and `SimulatedShell` is the
-/// simulated one. The real and simulated shells pass the same contract tests.
+/// Opens SSH connections to nodes. `SSHShell` and `OpenSSHShell` are the real implementations, and
+/// `SimulatedShell` is the simulated one. The real and simulated shells pass the same contract
+/// tests.
 package protocol RemoteShell: Sendable {
   /// Opens a connection, and verifies that the node presents the expected host key.
   ///
@@ -20,40 +19,32 @@ package protocol RemoteShell: Sendable {
   ) async throws(ForgeError) -> any NodeConnection
 }
 
-/// Represents an open connection to a node.
-///
-/// It is safe to use from many tasks, and their commands run concurrently.
-///
-/// Once the connection has broken, every call throws an `unreachable` error with disposition
-/// `retry`, and the caller must open a new connection. If a call's task is canceled, the call
-/// immediately throws an `interrupted` error, and the remote process receives SIGHUP.
+/// Represents an open connection to a node. It is safe to use from many tasks, and their commands
+/// run concurrently. Once the connection has broken, every call throws an `unreachable` error with
+/// disposition `retry`, and the caller must open a new connection. If a call's task is canceled,
+/// the call immediately throws an `interrupted` error, and the remote process receives SIGHUP.
 package protocol NodeConnection: Sendable {
-  /// Runs a task on the node and collects its output.
-  ///
-  /// `output` is called from the calling task with each chunk, in order, as it arrives. A command
-  /// that is killed by a signal returns a result instead of throwing.
-  ///
-  /// Throws a `timeout` error after `timeout`, and a `step` error if the output exceeds
-  /// ``NodeTask/outputLimit``. In both cases, the remote process receives SIGHUP.
+  /// Runs a task on the node and collects its output. `output` is called from the calling task with
+  /// each chunk, in order, as it arrives. A command that is killed by a signal returns a result
+  /// instead of throwing. Throws a `timeout` error after `timeout`, and a `step` error if the
+  /// output exceeds ``NodeTask/outputLimit``. In both cases, the remote process receives SIGHUP.
   func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult
 
   /// Runs a task on the node and passes its output to `output` without keeping it, so that memory
-  /// use stays bounded.
-  ///
-  /// This behaves like ``run(_:timeout:output:)``, except that a ``NodeTask/shell(_:)`` task has no
-  /// output limit. The node waits while `output` runs, and an error from `output` ends the call.
-  /// `input` becomes the task's standard input, which is otherwise empty.
+  /// use stays bounded. This behaves like ``run(_:timeout:output:)``, except that a
+  /// ``NodeTask/shell(_:)`` task has no output limit. The node waits while `output` runs, and an
+  /// error from `output` ends the call. `input` becomes the task's standard input, which is
+  /// otherwise empty.
   func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status
 
-  /// Writes a file on the node atomically.
-  ///
-  /// The content goes to a temporary file, which is verified by SHA-256 and then renamed. Missing
-  /// parent directories are created. Throws a `step` error if the node cannot write the file.
+  /// Writes a file on the node atomically. The content goes to a temporary file, which is verified
+  /// by SHA-256 and then renamed. Missing parent directories are created. Throws a `step` error if
+  /// the node cannot write the file.
   func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -71,9 +62,7 @@ package protocol NodeConnection: Sendable {
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
   ) async throws(ForgeError) -> RemoteFile
 
-  /// Closes the connection.
-  ///
-  /// Any calls that are still running throw.
+  /// Closes the connection. Any calls that are still running throw.
   func close() async
 }
 
@@ -93,9 +82,8 @@ extension NodeConnection {
     try await stream(task, input: nil, timeout: timeout, output: output)
   }
 
-  /// Reads a file of at most `limit` bytes.
-  ///
-  /// Throws a `step` error if the file is larger or is missing.
+  /// Reads a file of at most `limit` bytes. Throws a `step` error if the file is larger or is
+  /// missing.
   package func download(
     _ path: String, limit: Int, timeout: Duration
   ) async throws(ForgeError) -> [UInt8] {
@@ -137,9 +125,8 @@ package struct CommandInput: Sendable {
 
 /// Describes a regular file on a node.
 package struct RemoteFile: Hashable, Sendable {
-  /// This is the size in bytes that `stat` reports.
-  ///
-  /// It is 0 for files in `/proc`, even though they have contents.
+  /// This is the size in bytes that `stat` reports. It is 0 for files in `/proc`, even though they
+  /// have contents.
   package var size: Int64
   package var mode: UInt16
 

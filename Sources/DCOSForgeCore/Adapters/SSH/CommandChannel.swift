@@ -2,28 +2,24 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// Runs command lines on a node, wrapped in the start and end markers of `RemoteCommand`.
-///
-/// Node tasks and file transfers are built on this protocol.
+/// Runs command lines on a node, wrapped in the start and end markers of `RemoteCommand`. Node
+/// tasks and file transfers are built on this protocol.
 protocol CommandChannel: NodeConnection {
   typealias OutputHandler = @Sendable (OutputChunk) async throws(ForgeError) -> Void
 
   var endpoint: NodeEndpoint { get }
 
-  /// Runs a command to completion.
-  ///
-  /// If `output` throws, the command is terminated and the error is rethrown.
+  /// Runs a command to completion. If `output` throws, the command is terminated and the error is
+  /// rethrown.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome
 }
 
 extension CommandChannel {
-  /// Runs a task on the node and collects its output.
-  ///
-  /// The script is sent on standard input, so that it never appears in a process list. Tasks other
-  /// than ``NodeTask/shell(_:)`` run in bash as root, through `sudo -n` if the login user is not
-  /// root.
+  /// Runs a task on the node and collects its output. The script is sent on standard input, so that
+  /// it never appears in a process list. Tasks other than ``NodeTask/shell(_:)`` run in bash as
+  /// root, through `sudo -n` if the login user is not root.
   package func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult {
@@ -78,10 +74,8 @@ extension CommandChannel {
 }
 
 extension NodeEndpoint {
-  /// Returns the prefix that makes a command run as root.
-  ///
-  /// With the operator's own SSH login, the user name is not known locally, so the prefix makes the
-  /// decision on the node.
+  /// Returns the prefix that makes a command run as root. With the operator's own SSH login, the
+  /// user name is not known locally, so the prefix makes the decision on the node.
   package var sudo: String {
     guard login == nil else { return #"$([ "${USER-}" = root ] || echo sudo -n) "# }
     return user == "root" ? "" : "sudo -n "

@@ -2,10 +2,9 @@ import CSSH2
 import ForgeSupport
 import Synchronization
 
-/// Provides a serial executor that runs on a single thread and sleeps in epoll.
-///
-/// All of the owning actor's code runs on this thread, so the compiler guarantees that no other
-/// thread enters the actor's libssh2 sessions. The thread exits after `stop()` is called.
+/// Provides a serial executor that runs on a single thread and sleeps in epoll. All of the owning
+/// actor's code runs on this thread, so the compiler guarantees that no other thread enters the
+/// actor's libssh2 sessions. The thread exits after `stop()` is called.
 final class EventLoop: SerialExecutor {
   /// Handles the sockets that became ready, and returns the latest time at which it must be called
   /// again.
@@ -43,9 +42,7 @@ final class EventLoop: SerialExecutor {
     unsafe cssh2_poller_close(&poller)
   }
 
-  /// Starts the thread.
-  ///
-  /// Call this method only once.
+  /// Starts the thread. Call this method only once.
   func start(_ handler: @escaping Handler) throws(SSHLibraryError) {
     final class Start {
       let loop: EventLoop

@@ -11,9 +11,8 @@ private enum Transfer {
     static let directory: Int32 = 94
   }
 
-  /// During an upload, the node may print at most this many bytes.
-  ///
-  /// Normally it prints no more than one tool's error line.
+  /// During an upload, the node may print at most this many bytes. Normally it prints no more than
+  /// one tool's error line.
   static let outputLimit = 64 << 10
 
   /// This script writes a file atomically, and creates any missing parent directories.
@@ -65,12 +64,10 @@ private enum Transfer {
     sync -- "$d" 2>/dev/null || sync
     """
 
-  /// This script sends a regular file, whose path is its only argument.
-  ///
-  /// It prints a line with the size and mode and then the content to standard output, and the
-  /// SHA-256 to standard error. A growing file is read only up to its initial size. A file that
-  /// reports no size, such as one in `/proc`, may differ between two reads, so it is sent without a
-  /// checksum.
+  /// This script sends a regular file, whose path is its only argument. It prints a line with the
+  /// size and mode and then the content to standard output, and the SHA-256 to standard error. A
+  /// growing file is read only up to its initial size. A file that reports no size, such as one in
+  /// `/proc`, may differ between two reads, so it is sent without a checksum.
   static let send = """
     [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
@@ -117,10 +114,9 @@ extension CommandChannel {
       code: outcome.status == .exited(Transfer.ExitCode.directory) ? .isDirectory : nil)
   }
 
-  /// Reads a regular file from the node in chunks, and verifies its SHA-256 at the end.
-  ///
-  /// Throws a `step` error with the node's message if the file cannot be read. Also throws as soon
-  /// as the node sends more than the size that it announced.
+  /// Reads a regular file from the node in chunks, and verifies its SHA-256 at the end. Throws a
+  /// `step` error with the node's message if the file cannot be read. Also throws as soon as the
+  /// node sends more than the size that it announced.
   package func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -180,17 +176,14 @@ struct IncomingFile: ~Copyable {
   private var hash = SHA256()
   private var count: Int64 = 0
 
-  /// Returns the end of the node's standard error.
-  ///
-  /// After a successful transfer, this is the file's checksum.
+  /// Returns the end of the node's standard error. After a successful transfer, this is the file's
+  /// checksum.
   var said: String { SSHErrors.oneLine(String(decoding: errors, as: UTF8.self)) }
   /// Returns the SHA-256 of the content received so far.
   var sum: String { SHA256Sum(hash).description }
 
-  /// Consumes a chunk of output.
-  ///
-  /// Returns the file's attributes and the content in the chunk, or nil if the chunk contains no
-  /// file content.
+  /// Consumes a chunk of output. Returns the file's attributes and the content in the chunk, or nil
+  /// if the chunk contains no file content.
   mutating func take(_ chunk: OutputChunk) throws(Refusal) -> (RemoteFile, [UInt8])? {
     switch chunk {
     case .standardError(let bytes):

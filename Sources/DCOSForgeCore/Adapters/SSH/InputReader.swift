@@ -34,10 +34,8 @@ final class InputReader {
 
   deinit { try? file?.close() }
 
-  /// Returns the next chunk.
-  ///
-  /// Throws a `configuration` error if the file cannot be read, or if it does not have the expected
-  /// size or checksum. In that case, the checksum trailer is never sent.
+  /// Returns the next chunk. Throws a `configuration` error if the file cannot be read, or if it
+  /// does not have the expected size or checksum. In that case, the checksum trailer is never sent.
   func next() throws(ForgeError) -> InputChunk {
     var chunk = try read()
     position += Int64(chunk.count)

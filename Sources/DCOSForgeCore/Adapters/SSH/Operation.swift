@@ -17,17 +17,13 @@ struct CommandRequest: Sendable {
   var includesTailInErrors = false
   /// If this is true, output is passed to the caller in chunks as it arrives.
   var streams = false
-  /// The command is terminated if it prints more than this many bytes.
-  ///
-  /// Nil means no limit.
-  ///
-  /// In collected output, an invalid UTF-8 byte counts as three bytes, because it becomes U+FFFD.
+  /// The command is terminated if it prints more than this many bytes. Nil means no limit. In
+  /// collected output, an invalid UTF-8 byte counts as three bytes, because it becomes U+FFFD.
   var limit: Int?
   /// This is true if killing the command requires `sudo`.
   var isPrivileged = false
-  /// This is true for an internal command, such as one that sends SIGHUP to another command.
-  ///
-  /// An internal command must not wait behind other commands.
+  /// This is true for an internal command, such as one that sends SIGHUP to another command. An
+  /// internal command must not wait behind other commands.
   var isControl = false
   var timeout: Duration
 }
@@ -40,9 +36,8 @@ struct CommandOutcome: Sendable {
   var delay = CommandResult.Delay()
 }
 
-/// Contains a chunk of a command's standard input.
-///
-/// An empty chunk with `isLast` set marks the end of the input.
+/// Contains a chunk of a command's standard input. An empty chunk with `isLast` set marks the end
+/// of the input.
 struct InputChunk: Sendable {
   var bytes: [UInt8]
   var isLast: Bool
@@ -56,9 +51,8 @@ enum OperationEvent: Sendable {
   case finished(Result<CommandOutcome, ForgeError>)
 }
 
-/// Tracks one command on an SSH connection.
-///
-/// ``Session`` drives it, and it is used only on the reactor's thread.
+/// Tracks one command on an SSH connection. ``Session`` drives it, and it is used only on the
+/// reactor's thread.
 final class Operation {
   enum Phase {
     case queued, requesting, running, closing, done
@@ -72,10 +66,8 @@ final class Operation {
   /// Each step reads a stream at most this many times, so that other sessions get their turn.
   private static let readsPerStep = 16
   /// After SIGHUP is sent to a command, its output is still read for this long, unless its streams
-  /// end earlier.
-  ///
-  /// Bash prints a message when a child receives SIGHUP. If the stream were already closed, that
-  /// write would kill bash before its traps had run.
+  /// end earlier. Bash prints a message when a child receives SIGHUP. If the stream were already
+  /// closed, that write would kill bash before its traps had run.
   static let hangUpGracePeriod: Duration = .seconds(2)
   /// A command that is terminated for printing too much gets only this long to run its traps after
   /// SIGHUP.
@@ -211,9 +203,7 @@ final class Operation {
 
   // MARK: The channel's side
 
-  /// Sends pending input and reads available output.
-  ///
-  /// Returns true if any progress was made.
+  /// Sends pending input and reads available output. Returns true if any progress was made.
   func step(_ transport: borrowing Transport, now: ContinuousClock.Instant) throws(SSHLibraryError)
     -> Bool
   {

@@ -1,9 +1,8 @@
 import ForgeModel
 import ForgeSupport
 
-/// Remembers refused logins, and repeats the error for a while without connecting.
-///
-/// This prevents polling from making sshd block the workstation's address (see ``SSHPenalty``).
+/// Remembers refused logins, and repeats the error for a while without connecting. This prevents
+/// polling from making sshd block the workstation's address (see ``SSHPenalty``).
 final class RefusedLogins: Sendable {
   private enum Target: Hashable {
     case node(place: String, user: String, login: OperatorLogin?)
@@ -34,9 +33,8 @@ final class RefusedLogins: Sendable {
     self.pause = pause
   }
 
-  /// Waits until an SSH login to the node may be attempted.
-  ///
-  /// If the node or its jump host has recently refused a login, throws that error again instead.
+  /// Waits until an SSH login to the node may be attempted. If the node or its jump host has
+  /// recently refused a login, throws that error again instead.
   func admit(_ endpoint: NodeEndpoint) async throws(ForgeError) {
     let jumpHost = endpoint.login?.jumpHost
     let targets = [Target(endpoint)] + (jumpHost.map { [Target.jumpHost($0)] } ?? [])
@@ -58,9 +56,7 @@ final class RefusedLogins: Sendable {
   }
 
   /// Records the result of an SSH login to a node, so that a refused login is not retried for a
-  /// while.
-  ///
-  /// `error` is nil if the login succeeded. If the node's jump host refused, use
+  /// while. `error` is nil if the login succeeded. If the node's jump host refused, use
   /// ``noteJumpHost(of:said:)`` instead.
   func note(_ endpoint: NodeEndpoint, error: ForgeError? = nil) {
     if let jumpHost = endpoint.login?.jumpHost { openings.withLock { $0[jumpHost] = .now } }
@@ -69,9 +65,7 @@ final class RefusedLogins: Sendable {
     refusals.withLock { $0[Target(endpoint)] = refusal }
   }
 
-  /// Records that the login to a jump host failed.
-  ///
-  /// `said` is the error output of `ssh`.
+  /// Records that the login to a jump host failed. `said` is the error output of `ssh`.
   func noteJumpHost(of endpoint: NodeEndpoint, said: String) {
     let jumpHost = endpoint.login?.jumpHost
     // The refusal is remembered for twice as long, because finding its cause took a second failed

@@ -36,20 +36,14 @@ package enum RemoteCommand {
   /// Specifies the shell that runs a script.
   enum Interpreter {
     case loginShell
-    /// The script runs in `bash` as root.
-    ///
-    /// `sudo` is the command prefix that gains root on the node.
+    /// The script runs in `bash` as root. `sudo` is the command prefix that gains root on the node.
     case rootBash(sudo: String)
   }
 
   /// Returns a command that reads a script from standard input and runs it, together with the input
-  /// to send.
-  ///
-  /// If `passesRemainingInput` is true, the script can read any input that follows. Otherwise, its standard
-  /// input is `/dev/null`.
-  ///
-  /// `head -c` consumes exactly the script, and the nonce must follow it. A truncated script is
-  /// therefore never run.
+  /// to send. If `passesRemainingInput` is true, the script can read any input that follows.
+  /// Otherwise, its standard input is `/dev/null`. `head -c` consumes exactly the script, and the
+  /// nonce must follow it. A truncated script is therefore never run.
   static func scriptRunner(
     _ script: String, _ interpreter: Interpreter, nonce: String, passesRemainingInput: Bool = false
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
@@ -72,10 +66,9 @@ package enum RemoteCommand {
     return (command, Array("\(script)\(isLine ? "\n" : "")\(nonce)\n".utf8))
   }
 
-  /// Returns a command line that terminates an abandoned command's process group.
-  ///
-  /// It sends SIGHUP, then SIGTERM after 1 second, and SIGKILL after 5 seconds. The signals are
-  /// spaced out so that a script can clean up in its trap.
+  /// Returns a command line that terminates an abandoned command's process group. It sends SIGHUP,
+  /// then SIGTERM after 1 second, and SIGKILL after 5 seconds. The signals are spaced out so that a
+  /// script can clean up in its trap.
   static func hangUp(group: Int32, sudo: String) throws(ForgeError) -> String {
     let text =
       "kill -s HUP -- -\(group);kill -s CONT -- -\(group);"
@@ -99,9 +92,8 @@ package enum RemoteCommand {
     31: "SYS",
   ]
 
-  /// Interprets a shell's exit status.
-  ///
-  /// Shells report a command that was killed by a signal as 128 plus the signal number.
+  /// Interprets a shell's exit status. Shells report a command that was killed by a signal as 128
+  /// plus the signal number.
   static func status(_ number: Int32) -> CommandResult.Status {
     signals[number - 128].map { .signalled($0) } ?? .exited(number)
   }
@@ -117,9 +109,8 @@ package struct FrameReader {
   private let marker: [UInt8]
   private var state = State.beforeHead
   private var held: [UInt8] = []
-  /// Contains up to 2 KiB of what the remote shell printed before the command started.
-  ///
-  /// This comes from the shell's startup files, or explains why the command never started.
+  /// Contains up to 2 KiB of what the remote shell printed before the command started. This comes
+  /// from the shell's startup files, or explains why the command never started.
   private(set) var noise: [UInt8] = []
   /// This is the remote shell's process ID, which it prints in the marker that precedes the
   /// command's output.

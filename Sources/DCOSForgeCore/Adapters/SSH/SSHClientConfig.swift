@@ -1,20 +1,16 @@
 package import ForgeModel
 
-/// Generates the OpenSSH options for connecting to the nodes.
-///
-/// They select the cluster's key and the expected host keys, and exclude the workstation's other
-/// keys.
+/// Generates the OpenSSH options for connecting to the nodes. They select the cluster's key and the
+/// expected host keys, and exclude the workstation's other keys.
 package struct SSHClientConfig: Sendable {
   private let spec: ClusterSpec
-  /// This is the path of the private key for logging in.
-  ///
-  /// It and `knownHosts` are already quoted for ssh_config.
+  /// This is the path of the private key for logging in. It and `knownHosts` are already quoted for
+  /// ssh_config.
   private let userKey: String
   private let knownHosts: String
 
-  /// Both paths must be absolute.
-  ///
-  /// Throws a `configuration` error if a path cannot be expressed in ssh_config.
+  /// Both paths must be absolute. Throws a `configuration` error if a path cannot be expressed in
+  /// ssh_config.
   package init(
     _ spec: ClusterSpec, userKeyPath: String, knownHostsPath: String
   ) throws(ForgeError) {
@@ -63,9 +59,8 @@ package struct SSHClientConfig: Sendable {
     ] + (spec.jumpHost.map { [("ProxyCommand", Self.proxyCommand(through: $0))] } ?? [])
   }
 
-  /// Returns a ProxyCommand that connects through the hypervisor.
-  ///
-  /// ssh replaces `%h` and `%p` with the node's address and port.
+  /// Returns a ProxyCommand that connects through the hypervisor. ssh replaces `%h` and `%p` with
+  /// the node's address and port.
   private static func proxyCommand(through host: HypervisorHost) -> String {
     let words = (host.options + ["--", host.destination]).map { word in
       "'" + word.replacing("'", with: "'\\''").replacing("%", with: "%%") + "'"
@@ -74,10 +69,8 @@ package struct SSHClientConfig: Sendable {
   }
 
   /// Returns an ssh_config with one block per node, which matches the node's name, fully qualified
-  /// name and address.
-  ///
-  /// No block matches any other host, so the text can be included in the operator's own
-  /// configuration.
+  /// name and address. No block matches any other host, so the text can be included in the
+  /// operator's own configuration.
   package func text(for nodes: [NodeSpec]) -> String {
     let blocks = nodes.map { node in
       (["Host \(node.name) \(node.name).\(spec.domain) \(node.address)"]
@@ -87,9 +80,8 @@ package struct SSHClientConfig: Sendable {
       + blocks.joined(separator: "\n")
   }
 
-  /// Returns the argument vector that runs `ssh` to one node.
-  ///
-  /// `command` must already be quoted for the node's shell.
+  /// Returns the argument vector that runs `ssh` to one node. `command` must already be quoted for
+  /// the node's shell.
   package func arguments(for node: NodeSpec, command: String?) -> [String] {
     if let login = node.existing?.login {
       return ["ssh"] + login.arguments + (command.map { [$0] } ?? [])

@@ -21,12 +21,9 @@ package final class SSHConnection: CommandChannel {
     Task { await reactor.forget(session) }
   }
 
-  /// Closes the connection.
-  ///
-  /// Any calls that are still running throw.
-  ///
-  /// Before the connection closes, commands whose callers have stopped waiting receive SIGHUP, and
-  /// get at most two seconds to exit.
+  /// Closes the connection. Any calls that are still running throw. Before the connection closes,
+  /// commands whose callers have stopped waiting receive SIGHUP, and get at most two seconds to
+  /// exit.
   package func close() async {
     await reactor.waitForAbandonedCommands(session)
     await reactor.close(session)

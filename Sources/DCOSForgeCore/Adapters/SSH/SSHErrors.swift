@@ -80,9 +80,8 @@ package enum SSHErrors {
       observed: "received: \(SSHPenalty.notice)", fix: SSHPenalty.advice, code: .sshThrottled)
   }
 
-  /// Returns the error for a failed key exchange.
-  ///
-  /// `head` contains the first bytes that the server sent, which are used to explain the failure.
+  /// Returns the error for a failed key exchange. `head` contains the first bytes that the server
+  /// sent, which are used to explain the failure.
   static func handshakeFailed(
     _ endpoint: NodeEndpoint, _ fault: SSHLibraryError, head: [UInt8]
   ) -> ForgeError {

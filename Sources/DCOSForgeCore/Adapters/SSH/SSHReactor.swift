@@ -3,9 +3,7 @@ import ForgeModel
 import ForgeSupport
 import Synchronization
 
-/// Owns and drives all libssh2 sessions.
-///
-/// Its executor is a single thread that sleeps in epoll.
+/// Owns and drives all libssh2 sessions. Its executor is a single thread that sleeps in epoll.
 actor SSHReactor {
   nonisolated let loop: EventLoop
   nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.asUnownedSerialExecutor() }
@@ -19,9 +17,7 @@ actor SSHReactor {
   /// Contains the IDs of the connections that count toward the limit on concurrent SSH handshakes.
   private var slots: Set<UInt64> = []
   /// Contains the IDs of the connections that are waiting because too many SSH handshakes are in
-  /// progress.
-  ///
-  /// The lowest ID has waited longest.
+  /// progress. The lowest ID has waited longest.
   private var queue = Heap<UInt64>()
   private(set) var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
   /// No session has a deadline earlier than this time.
@@ -39,9 +35,7 @@ actor SSHReactor {
 
   deinit { loop.stop() }
 
-  /// Returns an ID that is unique among this reactor's sessions and commands.
-  ///
-  /// It is never 0.
+  /// Returns an ID that is unique among this reactor's sessions and commands. It is never 0.
   nonisolated func makeID() -> UInt64 {
     lastID.wrappingAdd(1, ordering: .relaxed).newValue
   }
@@ -73,10 +67,8 @@ actor SSHReactor {
   }
 
   /// Waits until the limit on concurrent SSH handshakes allows another one, or until the caller is
-  /// canceled.
-  ///
-  /// No socket is open during the wait. sshd's listen queue takes only 128 connections, and those
-  /// that it has accepted count against `MaxStartups` and `LoginGraceTime`.
+  /// canceled. No socket is open during the wait. sshd's listen queue takes only 128 connections,
+  /// and those that it has accepted count against `MaxStartups` and `LoginGraceTime`.
   private func takeSlot(_ id: UInt64) async {
     if slots.count < settings.handshakeLimit {
       slots.insert(id)
@@ -106,10 +98,8 @@ actor SSHReactor {
     }
   }
 
-  /// Closes a session.
-  ///
-  /// If `error` is given and the session has not failed yet, its pending calls fail with that
-  /// error.
+  /// Closes a session. If `error` is given and the session has not failed yet, its pending calls
+  /// fail with that error.
   func close(_ id: UInt64, because error: ForgeError? = nil) {
     waiters.removeValue(forKey: id)?.resume()
     guard let session = sessions[id] else { return }

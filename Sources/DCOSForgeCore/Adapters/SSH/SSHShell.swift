@@ -17,13 +17,10 @@ package final class SSHShell: RemoteShell {
   private let tunnel: Tunnel?
   private let refused = RefusedLogins()
 
-  /// Starts the thread that serves all connections of this shell.
-  ///
-  /// The thread exits once the shell and its connections have been released.
-  ///
-  /// `identity` is the key used to log in. If `tunnel` is nil, nodes are reached directly at their
-  /// addresses. Throws an `internalFault` error if the thread or the epoll instance cannot be
-  /// created.
+  /// Starts the thread that serves all connections of this shell. The thread exits once the shell
+  /// and its connections have been released. `identity` is the key used to log in. If `tunnel` is
+  /// nil, nodes are reached directly at their addresses. Throws an `internalFault` error if the
+  /// thread or the epoll instance cannot be created.
   package init(
     identity: KeyPair, settings: SSHSettings = SSHSettings(), tunnel: Tunnel? = nil
   ) throws(ForgeError) {

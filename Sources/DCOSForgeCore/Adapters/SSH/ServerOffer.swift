@@ -10,9 +10,7 @@ package struct ServerOffer: Equatable {
     case offer(ServerOffer)
     /// The peer sent an SSH banner, but no complete KEXINIT message.
     case banner(String)
-    /// The peer is not an SSH server.
-    ///
-    /// The value is the printable text at the start of its output.
+    /// The peer is not an SSH server. The value is the printable text at the start of its output.
     case other(String)
   }
 
@@ -22,9 +20,8 @@ package struct ServerOffer: Equatable {
   var ciphers: [String]
   var macs: [String]
 
-  /// A line that is longer than this many bytes is not a banner.
-  ///
-  /// Other lines may precede the banner.
+  /// A line that is longer than this many bytes is not a banner. Other lines may precede the
+  /// banner.
   private static let lineLimit = 255
 
   static func read(_ bytes: [UInt8]) -> Reading {
@@ -61,9 +58,7 @@ package struct ServerOffer: Equatable {
   }
 
   /// Describes the first kind of algorithm for which the server and dcosforge have nothing in
-  /// common.
-  ///
-  /// This is nil if every kind has a match.
+  /// common. This is nil if every kind has a match.
   var mismatch: (observed: String, advice: String)? {
     func none(_ offered: [String], _ ours: [String]) -> Bool {
       !ours.contains(where: offered.contains)

@@ -2,7 +2,6 @@ import ForgeModel
 import ForgeSupport
 
 /// Manages the socket, the libssh2 session and the commands of one connection to a node.
-///
 /// ``SSHReactor`` drives this state machine, and it is used only on the reactor's thread.
 /// ``pump(_:)`` does all work that needs no waiting, and ``tick(_:)`` handles timeouts and
 /// keepalives.
@@ -16,9 +15,7 @@ final class Session {
   private static let budget = 1 << 20
   private static let roundLimit = 64
   /// A peer that sends more than this many bytes without finishing the key exchange and login is
-  /// not an sshd.
-  ///
-  /// A key exchange and login take about 4 KiB.
+  /// not an sshd. A key exchange and login take about 4 KiB.
   private static let handshakeBytesLimit = 256 << 10
   /// A session stops counting toward the limit on concurrent handshakes if its TCP connection is
   /// not established within this time.
@@ -32,9 +29,7 @@ final class Session {
   private let connectTimeout: Duration
   private let connectDeadline: ContinuousClock.Instant
   /// If the session is still connecting at this time, it stops counting toward the limit on
-  /// concurrent handshakes.
-  ///
-  /// This is nil once that time has passed.
+  /// concurrent handshakes. This is nil once that time has passed.
   private var slotDeadline: ContinuousClock.Instant?
 
   private(set) var phase: Phase
@@ -53,9 +48,7 @@ final class Session {
   var discarded: [ChannelHandle] = []
   var isOpening = false
   /// After sshd has refused another channel, this is the time of the next attempt and the current
-  /// backoff.
-  ///
-  /// Closing a channel clears it.
+  /// backoff. Closing a channel clears it.
   var retryOpening: (at: ContinuousClock.Instant, pause: Duration)?
   /// This is true once sshd has granted at least one channel.
   var hasOpened = false
@@ -192,9 +185,8 @@ final class Session {
 
   // MARK: Bytes
 
-  /// Does all work that needs no waiting.
-  ///
-  /// Returns true if work remains, and the session stopped only to let others have a turn.
+  /// Does all work that needs no waiting. Returns true if work remains, and the session stopped
+  /// only to let others have a turn.
   func pump(_ now: ContinuousClock.Instant) -> Bool {
     guard phase != .failed, phase != .connecting else { return false }
     var budget = Self.budget
@@ -232,9 +224,8 @@ final class Session {
     return true
   }
 
-  /// Checks whether the pending TCP connection has succeeded.
-  ///
-  /// The reactor calls this method when the socket becomes ready.
+  /// Checks whether the pending TCP connection has succeeded. The reactor calls this method when
+  /// the socket becomes ready.
   func socketIsReady() {
     guard phase == .connecting else { return }
     do {

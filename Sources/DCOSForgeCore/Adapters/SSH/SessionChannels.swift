@@ -20,12 +20,9 @@ extension Session {
     return hangUpAbandoned(now) || moved
   }
 
-  /// Assigns the spare channel to the next queued command, and sends its exec request.
-  ///
-  /// Returns true if any progress was made.
-  ///
-  /// Only one request is outstanding at a time, because libssh2 1.10 mistakes the reply to one
-  /// channel's request for the failure of another pending request.
+  /// Assigns the spare channel to the next queued command, and sends its exec request. Returns true
+  /// if any progress was made. Only one request is outstanding at a time, because libssh2 1.10
+  /// mistakes the reply to one channel's request for the failure of another pending request.
   private func requestNext() throws(SSHLibraryError) -> Bool {
     var moved = false
     if !operations.contains(where: { $0.phase == .requesting }), let channel = spare,
@@ -58,7 +55,6 @@ extension Session {
   private static let retryPauses = (first: Duration.milliseconds(20), longest: Duration.seconds(2))
 
   /// Keeps one spare channel open, so that the next command needs one round trip instead of two.
-  ///
   /// sshd may refuse, because it allows fewer sessions than expected, or because it still counts a
   /// session whose channel has been closed. The request is then retried with exponential backoff.
   private func openChannel(_ now: ContinuousClock.Instant) throws(SSHLibraryError) -> Bool {
@@ -159,7 +155,6 @@ extension Session {
 
   private static let hangUpTimeout: Duration = .seconds(30)
   /// The internal command that sends SIGHUP to another command may print at most this many bytes.
-  ///
   /// Its only output is error messages from `kill`.
   private static let hangUpOutputLimit = 64 << 10
 }

@@ -2,9 +2,8 @@ import CSSH2
 import ForgeModel
 import ForgeSupport
 
-/// Describes a low-level SSH failure.
-///
-/// A negative `code` comes from libssh2, and a positive one is an errno value.
+/// Describes a low-level SSH failure. A negative `code` comes from libssh2, and a positive one is
+/// an errno value.
 package struct SSHLibraryError: Error, Hashable {
   var code: Int32
   var text: String
@@ -22,17 +21,13 @@ package struct SSHLibraryError: Error, Hashable {
   }
 }
 
-/// Refers to an open libssh2 channel.
-///
-/// It must not outlive its ``Transport``.
+/// Refers to an open libssh2 channel. It must not outlive its ``Transport``.
 @safe struct ChannelHandle {
   fileprivate let raw: OpaquePointer
 }
 
-/// Wraps a nonblocking TCP connection and its libssh2 session.
-///
-/// A result of `false` or `nil` means that the operation is not complete. Repeat the call when more
-/// data has arrived.
+/// Wraps a nonblocking TCP connection and its libssh2 session. A result of `false` or `nil` means
+/// that the operation is not complete. Repeat the call when more data has arrived.
 @safe struct Transport: ~Copyable {
   /// Describes the result of one read from the socket.
   enum Fill {
@@ -44,9 +39,8 @@ package struct SSHLibraryError: Error, Hashable {
   private let raw: OpaquePointer
   let descriptor: Int32
 
-  /// Starts to connect.
-  ///
-  /// On return, `inProgress` is true if the caller must wait for the socket to become ready.
+  /// Starts to connect. On return, `inProgress` is true if the caller must wait for the socket to
+  /// become ready.
   init(
     to endpoint: NodeEndpoint, settings: SSHSettings, inProgress: inout Bool
   ) throws(SSHLibraryError) {
@@ -79,9 +73,8 @@ package struct SSHLibraryError: Error, Hashable {
 
   deinit { unsafe cssh2_session_free(raw) }
 
-  /// Closes the socket and frees all of libssh2's resources.
-  ///
-  /// Afterward, only ``head`` and ``received`` may be used.
+  /// Closes the socket and frees all of libssh2's resources. Afterward, only ``head`` and
+  /// ``received`` may be used.
   func shut() { unsafe cssh2_session_shut(raw) }
 
   // MARK: Bytes
@@ -181,7 +174,6 @@ package struct SSHLibraryError: Error, Hashable {
   }
 
   /// Reads at most `limit` bytes from standard output (stream 0) or standard error (stream 1).
-  ///
   /// Returns an empty array at the end of the stream, and nil if no data is available yet.
   func read(
     _ channel: ChannelHandle, stream: Int32, limit: Int
@@ -197,9 +189,8 @@ package struct SSHLibraryError: Error, Hashable {
     return bytes
   }
 
-  /// Writes to the channel and returns the number of bytes accepted.
-  ///
-  /// Returns nil if the write would block. The next call must then pass the same bytes.
+  /// Writes to the channel and returns the number of bytes accepted. Returns nil if the write would
+  /// block. The next call must then pass the same bytes.
   func write(_ bytes: ArraySlice<UInt8>, to channel: ChannelHandle) throws(SSHLibraryError) -> Int?
   {
     var error = cssh2_error()
@@ -234,9 +225,7 @@ package struct SSHLibraryError: Error, Hashable {
     return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
-  /// Closes and frees a channel.
-  ///
-  /// Returns false if the node has not confirmed the close yet.
+  /// Closes and frees a channel. Returns false if the node has not confirmed the close yet.
   func free(_ channel: ChannelHandle) throws(SSHLibraryError) -> Bool {
     try attempt { unsafe cssh2_channel_free(raw, channel.raw, &$0) }
   }

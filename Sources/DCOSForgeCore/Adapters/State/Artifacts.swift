@@ -8,22 +8,18 @@ internal import FoundationEssentials
 internal import Glibc
 internal import SystemPackage
 
-/// Provides the large input files of a run, such as the image and the installer.
-///
-/// Local files are used in place, and remote ones are downloaded once. Each is verified against its
-/// checksum in the cluster file.
+/// Provides the large input files of a run, such as the image and the installer. Local files are
+/// used in place, and remote ones are downloaded once. Each is verified against its checksum in the
+/// cluster file.
 package struct Artifacts: Sendable {
   private let cache: String
   private let isReadOnly: Bool
   private let progress: @Sendable (String, Int64, Int64) -> Void
 
-  /// Checksums and downloaded images are stored in `cache`.
-  ///
-  /// Installers are stored in the `downloads` directory next to it.
-  ///
-  /// If `isReadOnly` is true, no file is created, moved or removed, so only files that are already
-  /// present can be fetched. `progress` receives a description of the activity, the bytes
-  /// transferred, and the total size, which is 0 if unknown.
+  /// Checksums and downloaded images are stored in `cache`. Installers are stored in the
+  /// `downloads` directory next to it. If `isReadOnly` is true, no file is created, moved or
+  /// removed, so only files that are already present can be fetched. `progress` receives a
+  /// description of the activity, the bytes transferred, and the total size, which is 0 if unknown.
   package init(
     cache: String, isReadOnly: Bool = false,
     progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
@@ -33,11 +29,9 @@ package struct Artifacts: Sendable {
     self.progress = progress
   }
 
-  /// Identifies the version of a file whose checksum is cached.
-  ///
-  /// Any change to the file invalidates the cached checksum.
-  ///
-  /// The ctime is included because a program can set back the mtime, but not the ctime.
+  /// Identifies the version of a file whose checksum is cached. Any change to the file invalidates
+  /// the cached checksum. The ctime is included because a program can set back the mtime, but not
+  /// the ctime.
   private struct Stamp: Codable, Hashable {
     var path: String
     var device: UInt64
@@ -63,9 +57,8 @@ package struct Artifacts: Sendable {
     }
   }
 
-  /// Downloads the artifact if it is remote, checks its format, and verifies its checksum.
-  ///
-  /// Throws a `configuration` error if any of these fails.
+  /// Downloads the artifact if it is remote, checks its format, and verifies its checksum. Throws a
+  /// `configuration` error if any of these fails.
   package func fetch(
     _ source: ArtifactSource, as artifact: Artifact
   ) async throws(ForgeError) -> LocalArtifact {
@@ -139,9 +132,8 @@ package struct Artifacts: Sendable {
   }
 
   /// This is true if checksums and inspection results may be cached, which requires a state
-  /// directory that exists and belongs to the current user.
-  ///
-  /// Saving time does not justify creating a state directory, or writing into another user's.
+  /// directory that exists and belongs to the current user. Saving time does not justify creating a
+  /// state directory, or writing into another user's.
   private var canCacheResults: Bool { !isReadOnly && stateDirectory.isOwn }
 
   private var recordPath: String { cache + "/checksums.json" }
@@ -282,10 +274,8 @@ package struct Artifacts: Sendable {
   }
 
   /// Returns true if the content at the source's URL may change, so that only a download can show
-  /// whether it differs from what the cluster uses.
-  ///
-  /// Returns false if the source has a checksum, or a fallback URL at DC/OS's vendor, who publishes
-  /// one installer for each version.
+  /// whether it differs from what the cluster uses. Returns false if the source has a checksum, or
+  /// a fallback URL at DC/OS's vendor, who publishes one installer for each version.
   package static func isUnpinned(_ source: ArtifactSource) -> Bool {
     let remote = effective(source)
     return remote.sha256 == nil
@@ -298,17 +288,15 @@ package struct Artifacts: Sendable {
       on: source.place, next: [.run("plan", to: "download it")])
   }
 
-  /// Installers are kept in this directory instead of the cache.
-  ///
-  /// Unlike a disk image, an installer has no copy in the libvirt storage pool, and the server that
-  /// it came from may have disappeared.
+  /// Installers are kept in this directory instead of the cache. Unlike a disk image, an installer
+  /// has no copy in the libvirt storage pool, and the server that it came from may have
+  /// disappeared.
   private var downloads: String {
     FilePath(cache).removingLastComponent().appending("downloads").string
   }
 
-  /// Moves installers out of the cache, where releases up to 0.1.0 stored them.
-  ///
-  /// An installer that cannot be moved is used in place.
+  /// Moves installers out of the cache, where releases up to 0.1.0 stored them. An installer that
+  /// cannot be moved is used in place.
   private func moveInstallers() {
     guard canCacheResults else { return }
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []

@@ -4,11 +4,9 @@ internal import FoundationEssentials
 internal import Glibc
 package import SystemPackage
 
-/// Writes a local file under a temporary name, and renames it when it is complete.
-///
-/// A symbolic link is preserved and its target is replaced, as with `cp`. An existing path that is
-/// not a regular file is refused. Unless ``finish(mode:)`` is called, the temporary file is
-/// removed.
+/// Writes a local file under a temporary name, and renames it when it is complete. A symbolic link
+/// is preserved and its target is replaced, as with `cp`. An existing path that is not a regular
+/// file is refused. Unless ``finish(mode:)`` is called, the temporary file is removed.
 package final class AtomicFile: Sendable {
   /// This descriptor refers to the temporary file.
   package let file: FileDescriptor
@@ -18,9 +16,8 @@ package final class AtomicFile: Sendable {
   private let written = Locked<Int64>(0)
   private let isOpen = Locked(true)
 
-  /// Creates the temporary file with mode 0600 in the destination's directory.
-  ///
-  /// This initializer and all methods throw a `configuration` error on failure.
+  /// Creates the temporary file with mode 0600 in the destination's directory. This initializer and
+  /// all methods throw a `configuration` error on failure.
   package init(at path: String) throws(ForgeError) {
     self.path = path
     target = try Self.place(path)
@@ -54,9 +51,7 @@ package final class AtomicFile: Sendable {
   }
 
   /// Renames the file into place, and returns the number of bytes that were passed to
-  /// ``write(_:)``.
-  ///
-  /// The process's umask is applied to `mode`.
+  /// ``write(_:)``. The process's umask is applied to `mode`.
   @discardableResult
   package func finish(mode: UInt16) throws(ForgeError) -> Int64 {
     do {
@@ -71,9 +66,7 @@ package final class AtomicFile: Sendable {
     return written.withLock { $0 }
   }
 
-  /// Removes the temporary file.
-  ///
-  /// This has no effect after ``finish(mode:)``.
+  /// Removes the temporary file. This has no effect after ``finish(mode:)``.
   package func discard() {
     try? close()
     unsafe unlink(temporary)
@@ -87,9 +80,8 @@ package final class AtomicFile: Sendable {
     if wasOpen { try file.close() }
   }
 
-  /// Returns the path to replace, which is the link's target if `path` is a symbolic link.
-  ///
-  /// Throws if something other than a regular file exists there.
+  /// Returns the path to replace, which is the link's target if `path` is a symbolic link. Throws
+  /// if something other than a regular file exists there.
   package static func place(_ path: String) throws(ForgeError) -> String {
     var status = stat()
     // stat makes the kernel follow the link, and the kernel refuses a link that another user has

@@ -13,12 +13,10 @@ extension BackupArchive {
     var missing: String?
   }
 
-  /// Reads and verifies a backup archive.
-  ///
-  /// `path` may also be a backup directory that `up` wrote before an upgrade, in which case the
-  /// archive with ZooKeeper's data is used. Throws a `configuration` error if the archive is
-  /// corrupt or is not a backup. If `only` is not empty, damage to the data stores that it does not
-  /// list is ignored.
+  /// Reads and verifies a backup archive. `path` may also be a backup directory that `up` wrote
+  /// before an upgrade, in which case the archive with ZooKeeper's data is used. Throws a
+  /// `configuration` error if the archive is corrupt or is not a backup. If `only` is not empty,
+  /// damage to the data stores that it does not list is ignored.
   package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
     -> BackupArchive
   {
@@ -71,9 +69,7 @@ extension BackupArchive {
     return Int64(status.st_size)
   }
 
-  /// Verifies one archive.
-  ///
-  /// Returns nil if the archive is intact but contains no ZooKeeper data.
+  /// Verifies one archive. Returns nil if the archive is intact but contains no ZooKeeper data.
   private static func inspect(
     _ path: String, size: Int64, only: [BackupStore]
   ) async throws(ForgeError) -> BackupArchive? {
@@ -123,10 +119,9 @@ extension BackupArchive {
     return archive
   }
 
-  /// Verifies the archive's members against SHA256SUMS, and returns its manifest.
-  ///
-  /// Returns nil for an archive from the old dcosforge release at commit 52b4c04, which has neither
-  /// MANIFEST.json nor SHA256SUMS. gzip's own checksum protects such an archive.
+  /// Verifies the archive's members against SHA256SUMS, and returns its manifest. Returns nil for
+  /// an archive from the old dcosforge release at commit 52b4c04, which has neither MANIFEST.json
+  /// nor SHA256SUMS. gzip's own checksum protects such an archive.
   private static func verifyChecksums(
     _ contents: BackupContents, of tarball: Tarball
   ) throws(ForgeError) -> Manifest? {

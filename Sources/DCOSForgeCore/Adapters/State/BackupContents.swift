@@ -2,13 +2,11 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Scans a backup archive in two passes.
-///
-/// The first lists its members, and the second computes their checksums and checks the databases.
+/// Scans a backup archive in two passes. The first lists its members, and the second computes their
+/// checksums and checks the databases.
 final class BackupContents {
-  /// A backup archive may have at most this many members.
-  ///
-  /// This limit and the two size limits are documented in `docs/backup.md`.
+  /// A backup archive may have at most this many members. This limit and the two size limits are
+  /// documented in `docs/backup.md`.
   private static let memberLimit = 10_000
   private static let fileLimit = ByteCount.gibibytes(16)
   private static let totalLimit = ByteCount.gibibytes(128)
@@ -85,9 +83,8 @@ final class BackupContents {
     hash = SHA256()
   }
 
-  /// Returns the integrity of an etcd or IAM database file.
-  ///
-  /// A file that is not in the archive counts as intact, because these files are optional.
+  /// Returns the integrity of an etcd or IAM database file. A file that is not in the archive
+  /// counts as intact, because these files are optional.
   func integrity(of name: String) -> FileIntegrity {
     sums[name] == nil ? .intact : dumps[name]?.integrity(as: name) ?? etcd.integrity
   }

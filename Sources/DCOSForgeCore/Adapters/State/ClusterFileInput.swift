@@ -21,10 +21,9 @@ package struct ClusterFileInput: Sendable {
   package static let variable = "DCOSFORGE_CONFIG"
 
   /// Loads the cluster file from `path`, or else from `$DCOSFORGE_CONFIG`, or else from
-  /// `dcosforge.yaml`.
-  ///
-  /// Only `dcosforge.yaml` may be missing, in which case the built-in cluster is used. The path `-`
-  /// means standard input. Throws a `configuration` error if the file cannot be read.
+  /// `dcosforge.yaml`. Only `dcosforge.yaml` may be missing, in which case the built-in cluster is
+  /// used. The path `-` means standard input. Throws a `configuration` error if the file cannot be
+  /// read.
   package static func load(path: String?, environment: [String: String]) throws(ForgeError)
     -> ClusterFileInput
   {
@@ -68,9 +67,8 @@ package struct ClusterFileInput: Sendable {
       .read(bytes, file: name, baseDirectory: baseDirectory, locate: Self.locate)
   }
 
-  /// Resolves `..` in the path lexically, as releases up to 0.1.0 do.
-  ///
-  /// If no file exists at the result, resolves the path through symbolic links instead.
+  /// Resolves `..` in the path lexically, as releases up to 0.1.0 do. If no file exists at the
+  /// result, resolves the path through symbolic links instead.
   private static func locate(_ path: String) -> String {
     let normalized = path.normalizedPath
     guard normalized != path, !FileManager.default.fileExists(atPath: normalized),

@@ -8,10 +8,8 @@ internal import FoundationEssentials
 internal import Glibc
 internal import SystemPackage
 
-/// Holds a `flock` on a cluster's state directory.
-///
-/// At most one run on the workstation can hold the lock, and the kernel releases it when that
-/// process dies.
+/// Holds a `flock` on a cluster's state directory. At most one run on the workstation can hold the
+/// lock, and the kernel releases it when that process dies.
 package struct ClusterLock: ~Copyable {
   /// Identifies this local lock, and is stored in the lease that the run takes on the cluster.
   ///
@@ -23,9 +21,8 @@ package struct ClusterLock: ~Copyable {
   package let origin: String
   private let file: FileDescriptor
 
-  /// Acquires the lock, and waits until `deadline` if another run holds it.
-  ///
-  /// After that, throws a `locked` error that names the holder.
+  /// Acquires the lock, and waits until `deadline` if another run holds it. After that, throws a
+  /// `locked` error that names the holder.
   package init(
     _ directory: StateDirectory, holder: LockHolder, until deadline: Moment, clock: any ForgeClock,
     report: (String) -> Void = { _ in }
@@ -110,9 +107,8 @@ package struct ClusterLock: ~Copyable {
 }
 
 extension LockHolder: CustomStringConvertible {
-  /// Describes the current process as the holder of a lock.
-  ///
-  /// Under sudo, the user is the one who invoked sudo.
+  /// Describes the current process as the holder of a lock. Under sudo, the user is the one who
+  /// invoked sudo.
   package static func current(_ command: String, clock: any ForgeClock) -> LockHolder {
     let process = ProcessInfo.processInfo
     return LockHolder(

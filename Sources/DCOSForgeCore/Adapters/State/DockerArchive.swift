@@ -4,9 +4,7 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import Subprocess
 
-/// Inspects the output of `docker save` with GNU tar.
-///
-/// The archive may be compressed.
+/// Inspects the output of `docker save` with GNU tar. The archive may be compressed.
 struct DockerArchive: Codable {
   private struct Image: Decodable {
     enum CodingKeys: String, CodingKey {
@@ -25,9 +23,8 @@ struct DockerArchive: Codable {
   private enum Member {
     case content(Data)
     case absent
-    /// A file in the Docker archive could not be read.
-    ///
-    /// The associated value is nil if tar's output does not show why.
+    /// A file in the Docker archive could not be read. The associated value is nil if tar's output
+    /// does not show why.
     case unreadable(FileStructure.Damage?)
   }
 
@@ -36,15 +33,12 @@ struct DockerArchive: Codable {
   /// This is the CPU architecture of the archive's image, or nil unless the archive contains
   /// exactly one image.
   private var architecture: String?
-  /// Lists the tags of the archive's images, or is nil if the archive has no manifest.
-  ///
-  /// Docker 1.10 and later writes a manifest.
+  /// Lists the tags of the archive's images, or is nil if the archive has no manifest. Docker 1.10
+  /// and later writes a manifest.
   private(set) var tags: [String]?
 
-  /// Inspects the archive at `path`.
-  ///
-  /// The result for a complete archive is saved in the file `cache`, because decompressing it takes
-  /// seconds.
+  /// Inspects the archive at `path`. The result for a complete archive is saved in the file
+  /// `cache`, because decompressing it takes seconds.
   init(_ path: String, cache: String, isReadOnly: Bool = false) async {
     if let bytes = try? PrivateFile.read(cache), let known: Self = Self.decode(Data(bytes)) {
       self = known
@@ -70,9 +64,7 @@ struct DockerArchive: Codable {
   }
 
   /// Returns an error if the bootstrap node could not load or run the archive's Docker image, and
-  /// nil otherwise.
-  ///
-  /// `what` names the archive in the error message.
+  /// nil otherwise. `what` names the archive in the error message.
   func fault(_ what: String, on place: String) -> ForgeError? {
     if let damage { return damage.error(what, on: place) }
     let seen: String

@@ -8,11 +8,10 @@ internal import Glibc
 internal import Subprocess
 internal import SystemPackage
 
-/// Downloads a URL with curl, and resumes where an earlier attempt or run stopped.
-///
-/// The data is written to `PATH.partial`, which is locked. curl inherits the lock, so a new run
-/// waits for any curl that a killed run left behind. `PATH.headers` contains the headers of the
-/// response that delivered the first byte.
+/// Downloads a URL with curl, and resumes where an earlier attempt or run stopped. The data is
+/// written to `PATH.partial`, which is locked. curl inherits the lock, so a new run waits for any
+/// curl that a killed run left behind. `PATH.headers` contains the headers of the response that
+/// delivered the first byte.
 struct Download: Sendable {
   let source: ArtifactSource
   /// This description names the file in error messages.
@@ -27,18 +26,15 @@ struct Download: Sendable {
 
   /// The download fails after this many consecutive attempts that receive no new bytes.
   private static let attempts = 3
-  /// curl exits with these codes if a transfer was interrupted or has stalled.
-  ///
-  /// See curl(1).
+  /// curl exits with these codes if a transfer was interrupted or has stalled. See curl(1).
   private static let interruptions: Set<Int32> = [18, 28, 52, 55, 56, 92]
   /// curl exits with this code if it cannot write its output.
   private static let cannotWrite: Int32 = 23
   /// curl exits with this code if the server responds to a range request with the whole file.
   private static let cannotResume: Int32 = 33
 
-  /// Downloads the file to ``path``, unless it already exists.
-  ///
-  /// Throws a `configuration` error on failure.
+  /// Downloads the file to ``path``, unless it already exists. Throws a `configuration` error on
+  /// failure.
   func run(
     advice: String, progress: @escaping @Sendable (Int64, Int64) -> Void
   ) async throws(ForgeError) {
@@ -134,9 +130,8 @@ struct Download: Sendable {
     return unsafe fstat(file.rawValue, &status) == 0 ? Int64(status.st_size) : 0
   }
 
-  /// Returns a header of the final response.
-  ///
-  /// The headers file may also contain earlier responses from redirects and proxies.
+  /// Returns a header of the final response. The headers file may also contain earlier responses
+  /// from redirects and proxies.
   private func header(_ name: String) -> String? {
     let text = String(
       decoding: FileManager.default.contents(atPath: headersPath) ?? Data(), as: UTF8.self)
@@ -155,10 +150,8 @@ struct Download: Sendable {
     saveError(observed, room: DirectoryInfo(path: partial).room)
   }
 
-  /// Returns the error for a download that could not be saved.
-  ///
-  /// curl does not say why a write failed, so the free space in `room` is used to detect a full
-  /// disk.
+  /// Returns the error for a download that could not be saved. curl does not say why a write
+  /// failed, so the free space in `room` is used to detect a full disk.
   func saveError(_ observed: String, room: ByteCount?) -> ForgeError {
     let isFull = room.map { $0 < .mebibytes(1) } ?? false
     return ForgeError(
@@ -173,9 +166,8 @@ struct Download: Sendable {
       ])
   }
 
-  /// Returns curl's arguments for downloading from `offset`.
-  ///
-  /// URL globbing is disabled, and an https URL may redirect only to https.
+  /// Returns curl's arguments for downloading from `offset`. URL globbing is disabled, and an https
+  /// URL may redirect only to https.
   func curlArguments(from offset: Int64) -> [String] {
     let range =
       ["--continue-at", "\(offset)"] + (validator.map { ["--header", "If-Range: \($0)"] } ?? [])
@@ -187,10 +179,8 @@ struct Download: Sendable {
     ] + (offset == 0 ? ["--dump-header", headersPath] : range)
   }
 
-  /// Returns a curl configuration that contains the URL.
-  ///
-  /// It is sent on standard input, because the URL may contain a password and other users can see
-  /// process arguments.
+  /// Returns a curl configuration that contains the URL. It is sent on standard input, because the
+  /// URL may contain a password and other users can see process arguments.
   var curlConfiguration: String {
     let quoted = source.location.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
     return "url = \"\(quoted.replacing("\n", with: ""))\"\n"

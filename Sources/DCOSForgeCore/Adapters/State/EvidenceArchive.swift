@@ -7,9 +7,8 @@ internal import SystemPackage
 
 /// Packs a diagnostic bundle into a compressed archive with the local `tar`.
 package enum EvidenceArchive {
-  /// Writes the archive atomically with mode 0600, and replaces any existing file.
-  ///
-  /// Throws a `configuration` error if tar or gzip is missing, or if the file cannot be written.
+  /// Writes the archive atomically with mode 0600, and replaces any existing file. Throws a
+  /// `configuration` error if tar or gzip is missing, or if the file cannot be written.
   package static func write(
     _ bundle: EvidenceBundle, to path: String
   ) async throws(ForgeError) {

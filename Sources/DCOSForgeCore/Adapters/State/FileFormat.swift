@@ -50,9 +50,8 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// Returns true if this input file may have the given format.
-  ///
-  /// The nginx archive may be compressed, because `docker load` handles gzip, bzip2 and xz itself.
+  /// Returns true if this input file may have the given format. The nginx archive may be
+  /// compressed, because `docker load` handles gzip, bzip2 and xz itself.
   func accepts(_ form: FileFormat) -> Bool {
     switch self {
     case .image: form == .qcow2
@@ -86,11 +85,9 @@ enum FileFormat: String, CaseIterable {
   /// KiB.
   static let headLength = 34 << 10
 
-  /// The first matching signature wins.
-  ///
-  /// The order matters, because an ISO image may begin like a disk image.
-  ///
-  /// The signatures come from the magic files of file(1) and from QEMU's docs/interop/qcow2.txt.
+  /// The first matching signature wins. The order matters, because an ISO image may begin like a
+  /// disk image. The signatures come from the magic files of file(1) and from QEMU's
+  /// docs/interop/qcow2.txt.
   private static let signatures: [(form: FileFormat, offset: Int, bytes: [UInt8])] = [
     (.disk, 0, [0x51, 0x46, 0x49, 0xFB, 0, 0, 0, 1]),  // qcow, version 1
     (.qcow2, 0, [0x51, 0x46, 0x49, 0xFB]),
@@ -131,10 +128,9 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// Returns true if a qcow2 image has a backing file or an external data file.
-  ///
-  /// Bytes 8 to 15 contain the offset of the backing file's name. From version 3 on, bit 2 of the
-  /// field at bytes 72 to 79 indicates an external data file.
+  /// Returns true if a qcow2 image has a backing file or an external data file. Bytes 8 to 15
+  /// contain the offset of the backing file's name. From version 3 on, bit 2 of the field at bytes
+  /// 72 to 79 indicates an external data file.
   private static func needsAnotherFile(_ head: [UInt8]) -> Bool {
     let hasBacking = head.dropFirst(8).prefix(8).contains { $0 != 0 }
     let hasDataFile = head.count > 79 && head[7] >= 3 && head[79] & 4 != 0
@@ -142,7 +138,6 @@ enum FileFormat: String, CaseIterable {
   }
 
   /// Returns the virtual size of a qcow2 image, which is the big-endian number at bytes 24 to 31.
-  ///
   /// Returns nil if the header is too short or the size is impossibly large.
   static func virtualSize(ofImage head: [UInt8]) -> ByteCount? {
     guard head.count > 31 else { return nil }

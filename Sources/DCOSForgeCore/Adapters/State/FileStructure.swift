@@ -4,7 +4,6 @@ import ForgeNodeProtocol
 internal import SystemPackage
 
 /// Detects a damaged file without a checksum, by following the file's own headers and tables.
-///
 /// Damage is reported only if there is evidence for it. An unknown or unreadable structure does not
 /// count as damaged.
 struct FileStructure {
@@ -14,9 +13,8 @@ struct FileStructure {
     case encrypted
     case corrupt = "marked as corrupt"
 
-    /// Recognizes damage in the error output of a decompressor or of tar.
-    ///
-    /// The decompressor's messages take precedence, because tar sees only that its input has ended.
+    /// Recognizes damage in the error output of a decompressor or of tar. The decompressor's
+    /// messages take precedence, because tar sees only that its input has ended.
     init?(reportedIn errors: String) {
       let signatures: [(text: String, damage: Damage)] = [
         ("unexpected end of", .truncated), ("ends unexpectedly", .truncated),
@@ -124,9 +122,8 @@ struct FileStructure {
     }
   }
 
-  /// Returns the offset that the file must reach for this L2 entry to be valid.
-  ///
-  /// As in `qemu-img check`, the file may end within its last cluster or compressed sector.
+  /// Returns the offset that the file must reach for this L2 entry to be valid. As in `qemu-img
+  /// check`, the file may end within its last cluster or compressed sector.
   private static func lastNeededByte(of entry: UInt64, clusterBits: UInt64) -> UInt64 {
     let isCompressed = entry & (1 << 62) != 0
     let isZero = entry & 1 != 0
@@ -137,9 +134,8 @@ struct FileStructure {
     return max(offset, (offset / 512 + furtherSectors) * 512)
   }
 
-  /// Reads a table of big-endian 64-bit entries.
-  ///
-  /// At most 32 MiB is read, because QEMU refuses images with larger tables.
+  /// Reads a table of big-endian 64-bit entries. At most 32 MiB is read, because QEMU refuses
+  /// images with larger tables.
   private func table(_ length: UInt64, at offset: UInt64) -> [UInt64] {
     let bytes = read(min(length, 32 << 20), at: offset)
     return unsafe bytes.withUnsafeBytes { raw in

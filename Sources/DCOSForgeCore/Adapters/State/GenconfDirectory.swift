@@ -13,18 +13,14 @@ package struct GenconfDirectory: Sendable {
 
   package init(path: String) { self.path = path }
 
-  /// Refers to a cluster's `genconf/` directory, or to `path` if it is given.
-  ///
-  /// When files are read, the cluster's values replace the placeholders that `dcosforge init`
-  /// writes.
+  /// Refers to a cluster's `genconf/` directory, or to `path` if it is given. When files are read,
+  /// the cluster's values replace the placeholders that `dcosforge init` writes.
   package init(of cluster: ClusterSpec, path: String? = nil) {
     self.path = path ?? cluster.dcos.genconf
     self.cluster = cluster
   }
 
-  /// The configuration file may have either of these names.
-  ///
-  /// DC/OS itself reads only `config.yaml`.
+  /// The configuration file may have either of these names. DC/OS itself reads only `config.yaml`.
   static let configNames = ["cluster.yaml", "config.yaml"]
 
   /// These files in `genconf/` are optional, and are sent to DC/OS's installer if they exist.
@@ -64,9 +60,7 @@ package struct GenconfDirectory: Sendable {
     }
   }
 
-  /// Reads the files that `up` needs.
-  ///
-  /// Throws a `configuration` error that lists every missing file.
+  /// Reads the files that `up` needs. Throws a `configuration` error that lists every missing file.
   package func read() throws(ForgeError) -> GenconfFiles {
     var contents = try self.contents()
     guard let script = DetectScripts(contents.config).ipDetect(among: contents.asInstallerSees)
@@ -80,7 +74,6 @@ package struct GenconfDirectory: Sendable {
   }
 
   /// Reads a cluster's genconf files, and fills in the parameters that are derived from its nodes.
-  ///
   /// The result is not validated.
   package static func filled(for cluster: ClusterSpec) throws(ForgeError) -> GenconfFiles {
     let files = try GenconfDirectory(of: cluster).read()
@@ -93,11 +86,9 @@ package struct GenconfDirectory: Sendable {
     Self.configNames.allSatisfy { !exists($0) && SimilarFiles.beside(path + "/" + $0).isEmpty }
   }
 
-  /// Reads the directory for evaluation.
-  ///
-  /// A missing `ip-detect` is not an error here, because the evaluation reports it.
-  ///
-  /// Throws a `configuration` error unless there is exactly one configuration file.
+  /// Reads the directory for evaluation. A missing `ip-detect` is not an error here, because the
+  /// evaluation reports it. Throws a `configuration` error unless there is exactly one
+  /// configuration file.
   package func contents() throws(ForgeError) -> Contents {
     let faults = configFaults
     guard faults.isEmpty, let name = Self.configNames.first(where: exists) else {
@@ -130,9 +121,8 @@ package struct GenconfDirectory: Sendable {
       } + (files["check_bins/pkginfo.json"] == nil ? [] : [packageFileFinding]))
   }
 
-  /// Returns the problem to report if `genconf/check_bins` contains a `pkginfo.json`.
-  ///
-  /// See `make_custom_check_bins_package` in DC/OS's `gen/build_deploy/bash.py`.
+  /// Returns the problem to report if `genconf/check_bins` contains a `pkginfo.json`. See
+  /// `make_custom_check_bins_package` in DC/OS's `gen/build_deploy/bash.py`.
   private var packageFileFinding: Finding {
     Finding(
       id: "check-bins-pkginfo", severity: .error,
@@ -150,7 +140,6 @@ package struct GenconfDirectory: Sendable {
   }
 
   /// Returns the files that `init` writes to a new genconf directory and that this directory lacks.
-  ///
   /// Either `cluster.yaml` or `config.yaml` counts as the configuration file.
   package var missing: [ShippedGenconf.File] {
     ShippedGenconf.starter.filter { file in
@@ -180,11 +169,10 @@ package struct GenconfDirectory: Sendable {
     )
   }
 
-  /// Returns the names of additional files that the configuration refers to.
-  ///
-  /// These are the scripts that its parameters name, and any file that its text mentions as
-  /// `genconf/NAME`. The latter are included because the nodes have recorded them among the inputs
-  /// to their DC/OS configuration.
+  /// Returns the names of additional files that the configuration refers to. These are the scripts
+  /// that its parameters name, and any file that its text mentions as `genconf/NAME`. The latter
+  /// are included because the nodes have recorded them among the inputs to their DC/OS
+  /// configuration.
   private func named(in config: [UInt8]) -> [String] {
     let text = String(decoding: config, as: UTF8.self)
     let mentioned = ((try? names(under: "")) ?? []).filter { text.contains("genconf/\($0)") }

@@ -7,11 +7,9 @@ import Subprocess
 import SystemPackage
 
 /// Stores the packages from which `recover-installer` rebuilds a DC/OS installer, in a directory
-/// next to the future installer file.
-///
-/// Each `ID.tar.xz` has an `ID.tar.xz.done` file with the digest of the package's files and the
-/// archive's checksum. A later run therefore reuses exactly the packages that are complete and
-/// unchanged.
+/// next to the future installer file. Each `ID.tar.xz` has an `ID.tar.xz.done` file with the digest
+/// of the package's files and the archive's checksum. A later run therefore reuses exactly the
+/// packages that are complete and unchanged.
 package final class InstallerParts: Sendable {
   /// Receives the next bytes of a tar archive.
   package typealias Writer = @Sendable ([UInt8]) async throws(ForgeError) -> Void
@@ -20,10 +18,8 @@ package final class InstallerParts: Sendable {
   private let path: String
   private let lock: FileDescriptor
 
-  /// Prepares a working directory for assembling an installer at `path`.
-  ///
-  /// Throws a `refused` error if `path` already exists, and a `locked` error if another run is
-  /// writing it.
+  /// Prepares a working directory for assembling an installer at `path`. Throws a `refused` error
+  /// if `path` already exists, and a `locked` error if another run is writing it.
   package init(for path: String) throws(ForgeError) {
     self.path = path
     directory = path + ".dcosforge-partial"

@@ -30,9 +30,8 @@ package struct RunHistory: Sendable {
     self.isHeld = isHeld
   }
 
-  /// Returns the run with the given number, or the latest run if `number` is nil.
-  ///
-  /// Throws a `configuration` error if there is no such run.
+  /// Returns the run with the given number, or the latest run if `number` is nil. Throws a
+  /// `configuration` error if there is no such run.
   package func run(_ number: Int?) throws(ForgeError) -> PastRun {
     guard let last = runs.last else {
       throw ForgeError(
@@ -64,9 +63,7 @@ extension RunHistory {
   /// different cluster.
   private static let estimateRunCount = 10
 
-  /// Estimates the plan's duration from recent runs.
-  ///
-  /// Returns nil if they do not allow an estimate.
+  /// Estimates the plan's duration from recent runs. Returns nil if they do not allow an estimate.
   package func estimate(_ plan: Plan, of spec: ClusterSpec) -> RunEstimate? {
     let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.estimateRunCount)
     return RunEstimate(plan, of: spec, from: past.map(\.records))
@@ -74,10 +71,8 @@ extension RunHistory {
 }
 
 extension StateDirectory {
-  /// Reads the journal.
-  ///
-  /// Throws a `configuration` error if the file cannot be read, or has an unsafe owner or
-  /// permissions.
+  /// Reads the journal. Throws a `configuration` error if the file cannot be read, or has an unsafe
+  /// owner or permissions.
   package func history() throws(ForgeError) -> RunHistory {
     var reader = JournalReader(path: journalPath)
     return try history(with: &reader)
@@ -102,10 +97,8 @@ extension StateDirectory {
     return RunHistory(events, gaps: gaps, isHeld: isHeld)
   }
 
-  /// Returns true if a run on this workstation holds the cluster's lock.
-  ///
-  /// This reads `/proc/locks`, because trying to take the lock could shut out a run that is
-  /// starting at the same moment.
+  /// Returns true if a run on this workstation holds the cluster's lock. This reads `/proc/locks`,
+  /// because trying to take the lock could shut out a run that is starting at the same moment.
   package var isHeld: Bool {
     var facts = stat()
     guard unsafe stat(path + "/lock", &facts) == 0,
@@ -118,9 +111,8 @@ extension StateDirectory {
 }
 
 extension PastRun {
-  /// Reconstructs the run's step records from its events.
-  ///
-  /// Finished steps come first, followed by the steps that were interrupted.
+  /// Reconstructs the run's step records from its events. Finished steps come first, followed by
+  /// the steps that were interrupted.
   package var records: [StepRecord] {
     var open: [StepID: (step: PlannedStep, started: Duration)] = [:]
     var records: [StepRecord] = []

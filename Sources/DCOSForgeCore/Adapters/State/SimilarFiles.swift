@@ -4,9 +4,7 @@ import SystemPackage
 /// Finds files whose names are probably misspellings of an expected name.
 enum SimilarFiles {
   /// Returns the names in the same directory that differ from `path` only in case, separators or a
-  /// common extension.
-  ///
-  /// Examples are `dcosforge.yml`, `Config.yaml.txt` and `ip_detect.sh`.
+  /// common extension. Examples are `dcosforge.yml`, `Config.yaml.txt` and `ip_detect.sh`.
   static func beside(_ path: String) -> [String] {
     let path = FilePath(path)
     guard let name = path.lastComponent?.string else { return [] }

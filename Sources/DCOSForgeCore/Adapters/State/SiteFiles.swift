@@ -26,9 +26,8 @@ package struct SiteFiles: Sendable {
     }
   }
 
-  /// Returns warnings about files that are usable but probably wrong.
-  ///
-  /// `now` is in milliseconds since 1970.
+  /// Returns warnings about files that are usable but probably wrong. `now` is in milliseconds
+  /// since 1970.
   package func warnings(at now: Int64) -> [ForgeError] {
     contentWarnings
       + expiries.filter { $0.seconds < now / 1000 }.map {
@@ -99,9 +98,8 @@ package struct SiteFiles: Sendable {
 
   private typealias Cause = (text: String, advice: String)
 
-  /// Describes an object that is not a PEM certificate, with a command to convert it.
-  ///
-  /// `form` is the openssl option for the file's encoding.
+  /// Describes an object that is not a PEM certificate, with a command to convert it. `form` is the
+  /// openssl option for the file's encoding.
   private static func cause(_ object: DERObject, form: String) -> Cause {
     let (name, command) =
       switch object {
@@ -140,7 +138,6 @@ package struct SiteFiles: Sendable {
   }
 
   /// Describes the first character that matches `isWanted` and is invisible or resembles ASCII.
-  ///
   /// Comment lines are skipped.
   private static func hiddenCharacter(in text: String, where isWanted: (Unicode.Scalar) -> Bool)
     -> String?
@@ -153,9 +150,8 @@ package struct SiteFiles: Sendable {
     return nil
   }
 
-  /// Decodes UTF-8 text, removes any byte order mark, and converts CRLF to LF.
-  ///
-  /// Returns nil if the bytes are not valid UTF-8.
+  /// Decodes UTF-8 text, removes any byte order mark, and converts CRLF to LF. Returns nil if the
+  /// bytes are not valid UTF-8.
   private static func text(_ bytes: [UInt8]) -> String? {
     let plain = bytes.trimmingPrefix(SavedText.byteOrderMark).replacing([0x0D, 0x0A], with: [0x0A])
     return String(validating: plain, as: UTF8.self)

@@ -2,9 +2,8 @@ package import ForgeModel
 internal import FoundationEssentials
 package import SystemPackage
 
-/// Buffers bytes that must be read several times, such as once for each node.
-///
-/// They are stored in an unlinked temporary file, which disappears when the process exits.
+/// Buffers bytes that must be read several times, such as once for each node. They are stored in an
+/// unlinked temporary file, which disappears when the process exits.
 package final class Spool: Sendable {
   package let file: FileDescriptor
 
@@ -15,9 +14,8 @@ package final class Spool: Sendable {
     ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"
   }
 
-  /// Creates an empty temporary file to buffer data in.
-  ///
-  /// This initializer and all methods throw a `configuration` error on failure.
+  /// Creates an empty temporary file to buffer data in. This initializer and all methods throw a
+  /// `configuration` error on failure.
   package init() throws(ForgeError) {
     let directory = Self.directory
     let path = "\(directory)/dcosforge-\(UUID())"
@@ -57,9 +55,8 @@ package final class Spool: Sendable {
     }
   }
 
-  /// Returns a source that reads the spool from its beginning.
-  ///
-  /// The spool must outlive all readers of that source.
+  /// Returns a source that reads the spool from its beginning. The spool must outlive all readers
+  /// of that source.
   package func content() throws(ForgeError) -> ByteSource {
     do {
       return .file(

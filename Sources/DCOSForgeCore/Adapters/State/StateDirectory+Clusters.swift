@@ -2,10 +2,9 @@ import ForgeKeys
 package import ForgeModel
 internal import FoundationEssentials
 
-/// These methods distinguish clusters that have the same name on different hypervisors.
-///
-/// Such clusters share a state directory. Each has its own node generations (the counters that a
-/// wipe increments), so that a wipe of one cluster does not affect the other.
+/// These methods distinguish clusters that have the same name on different hypervisors. Such
+/// clusters share a state directory. Each has its own node generations (the counters that a wipe
+/// increments), so that a wipe of one cluster does not affect the other.
 extension StateDirectory {
   /// Records one hypervisor on which dcosforge has changed a cluster that uses this state
   /// directory.
@@ -31,10 +30,8 @@ extension StateDirectory {
   }
 
   /// Returns this state directory, set to the one of several same-named clusters that runs on the
-  /// hypervisors of `spec`.
-  ///
-  /// If the directory lists none of those hypervisors, the first cluster with this name is
-  /// selected.
+  /// hypervisors of `spec`. If the directory lists none of those hypervisors, the first cluster
+  /// with this name is selected.
   package func selecting(_ spec: ClusterSpec) throws(ForgeError) -> StateDirectory {
     var directory = self
     let uris = spec.hypervisors.map(\.uri)
@@ -48,12 +45,10 @@ extension StateDirectory {
     return spec.hypervisors.map(\.uri).filter { !known.contains($0) }
   }
 
-  /// Adds the cluster's new hypervisors to the list in the state directory.
-  ///
-  /// `hostNames` maps each URI to its hypervisor's host name.
-  ///
-  /// A cluster that shares no hypervisor with a listed cluster of the same name gets a copy of the
-  /// first such cluster's node generations (wipe counters), because it has been using those so far.
+  /// Adds the cluster's new hypervisors to the list in the state directory. `hostNames` maps each
+  /// URI to its hypervisor's host name. A cluster that shares no hypervisor with a listed cluster
+  /// of the same name gets a copy of the first such cluster's node generations (wipe counters),
+  /// because it has been using those so far.
   package func record(_ hostNames: [String: String], of spec: ClusterSpec) throws(ForgeError) {
     guard !hostNames.isEmpty else { return }
     let old = try entries()

@@ -4,10 +4,9 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension StateDirectory {
-  /// Returns the cluster's keys, and creates and saves any that are missing.
-  ///
-  /// The nodes in `sparing` may already have keys, so no new host key is saved for them, and no new
-  /// user key is saved unless `sparing` is empty.
+  /// Returns the cluster's keys, and creates and saves any that are missing. The nodes in `sparing`
+  /// may already have keys, so no new host key is saved for them, and no new user key is saved
+  /// unless `sparing` is empty.
   package func keys(
     for spec: ClusterSpec, sparing: Set<NodeName> = []
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -18,10 +17,8 @@ extension StateDirectory {
   }
 
   /// Returns the keys that the cluster will have once each node has gone past its generation in
-  /// `current`, and saves the new host keys.
-  ///
-  /// No generation changes. known_hosts accepts both keys of each node, because the run may end
-  /// with either VM.
+  /// `current`, and saves the new host keys. No generation changes. known_hosts accepts both keys
+  /// of each node, because the run may end with either VM.
   package func nextKeys(
     for spec: ClusterSpec, past current: [NodeName: Int], sparing: Set<NodeName> = []
   ) throws(ForgeError) -> ClusterKeys {
@@ -56,10 +53,8 @@ extension StateDirectory {
     }
   }
 
-  /// Reads the cluster's keys without saving any, for commands that change nothing.
-  ///
-  /// Missing keys are replaced by placeholders, and their nodes are listed in
-  /// ``ClusterKeys/missing``.
+  /// Reads the cluster's keys without saving any, for commands that change nothing. Missing keys
+  /// are replaced by placeholders, and their nodes are listed in ``ClusterKeys/missing``.
   package func readKeys(
     for spec: ClusterSpec
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -72,12 +67,9 @@ extension StateDirectory {
     try PrivateFile.write(userKey.privateKeyFile.utf8, to: userKeyPath, replacing: false)
   }
 
-  /// Loads the keys, and generates any that are missing.
-  ///
-  /// A node whose key file is unusable gets an error instead of a key.
-  ///
-  /// `saves` decides whether a node's newly generated host key is saved. It is called with nil for
-  /// the user key.
+  /// Loads the keys, and generates any that are missing. A node whose key file is unusable gets an
+  /// error instead of a key. `saves` decides whether a node's newly generated host key is saved. It
+  /// is called with nil for the user key.
   private func keys(
     for spec: ClusterSpec, saves: (NodeName?) -> Bool
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -141,12 +133,9 @@ extension StateDirectory {
   }
 
   /// Gives each node a new host key and a generation (wipe counter) beyond that of its existing VM.
-  ///
-  /// `current` maps each node to the generation of that VM.
-  ///
-  /// The change is atomic across all nodes. The new host keys are saved first. Renaming a single
-  /// file with all new generations then commits the change, after which each node's own generation
-  /// file is updated.
+  /// `current` maps each node to the generation of that VM. The change is atomic across all nodes.
+  /// The new host keys are saved first. Renaming a single file with all new generations then
+  /// commits the change, after which each node's own generation file is updated.
   package func advanceGenerations(past current: [NodeName: Int]) throws(ForgeError) {
     try Self.deciding.withLock { (_) throws(ForgeError) in try commitGenerations(current) }
   }
@@ -182,9 +171,7 @@ extension StateDirectory {
   }
 
   /// Copies the generations (wipe counters) from the commit file, which records a wipe of several
-  /// nodes at once, into each node's own file.
-  ///
-  /// The commit file is then removed.
+  /// nodes at once, into each node's own file. The commit file is then removed.
   private func applyCommittedGenerations() throws(ForgeError) {
     let committedGenerations = try committedGenerations()
     for node in committedGenerations.keys.sorted() {
@@ -195,10 +182,8 @@ extension StateDirectory {
   }
 
   /// Returns the nodes' new generations (wipe counters) from the commit file, which records a wipe
-  /// before each node's own file is updated.
-  ///
-  /// A corrupt commit file is treated as never committed. This is safe because nothing acts on a
-  /// change before the nodes' own files are updated.
+  /// before each node's own file is updated. A corrupt commit file is treated as never committed.
+  /// This is safe because nothing acts on a change before the nodes' own files are updated.
   private func committedGenerations() throws(ForgeError) -> [NodeName: Int] {
     var counts: [NodeName: Int] = [:]
     for line in try text(of: commitPath)?.split(separator: "\n") ?? [] {
@@ -221,9 +206,8 @@ extension StateDirectory {
     }
   }
 
-  /// Saves the host key and generation (wipe counter) of a node's existing VM.
-  ///
-  /// The key is written first, so that a saved generation always has its key.
+  /// Saves the host key and generation (wipe counter) of a node's existing VM. The key is written
+  /// first, so that a saved generation always has its key.
   package func adopt(_ key: KeyPair, of node: NodeName, generation: Int) throws(ForgeError) {
     try make()
     try PrivateFile.write(key.privateKeyFile.utf8, to: hostKeyPath(node, generation))
@@ -252,9 +236,8 @@ extension StateDirectory {
     return max(own, committedGenerations ?? 1)
   }
 
-  /// Parses a node's generation (wipe counter).
-  ///
-  /// Returns nil unless the text is a valid generation in canonical form.
+  /// Parses a node's generation (wipe counter). Returns nil unless the text is a valid generation
+  /// in canonical form.
   private static func count(_ text: some StringProtocol) -> Int? {
     let digits = text.hasSuffix("\n") ? text.dropLast() : text[...]
     guard let count = Int(digits), String(count) == digits,

@@ -3,24 +3,21 @@ package import ForgeModel
 import ForgeSupport
 import Foundation
 
-/// Represents the local directory that contains a cluster's keys, journal and lock.
-///
-/// The cluster's actual state is always read from the hypervisors and the nodes. This directory
-/// contains only what they cannot provide (private keys, history and backups), plus a cache.
-/// `docs/formats.md` lists its files.
+/// Represents the local directory that contains a cluster's keys, journal and lock. The cluster's
+/// actual state is always read from the hypervisors and the nodes. This directory contains only
+/// what they cannot provide (private keys, history and backups), plus a cache. `docs/formats.md`
+/// lists its files.
 package struct StateDirectory: Sendable {
   package let path: String
-  /// Selects one of the clusters that share this name on different hypervisors.
-  ///
-  /// They are numbered from 1.
+  /// Selects one of the clusters that share this name on different hypervisors. They are numbered
+  /// from 1.
   var cluster = 1
 
   /// The files that contain each node's generation (its wipe counter) are stored in this directory.
   var generationsPath: String { path + (cluster == 1 ? "/hosts" : "/generations-\(cluster)") }
 
-  /// Refers to the cluster's directory under `root`, which does not need to exist.
-  ///
-  /// Throws a `configuration` error if it exists and other users could tamper with it.
+  /// Refers to the cluster's directory under `root`, which does not need to exist. Throws a
+  /// `configuration` error if it exists and other users could tamper with it.
   package init(root: String, cluster: String) throws(ForgeError) {
     guard !root.isEmpty else {
       throw ForgeError(
@@ -38,9 +35,8 @@ package struct StateDirectory: Sendable {
     if cluster > 1 { try PrivateFile.makeDirectory(generationsPath) }
   }
 
-  /// Throws the error that would prevent a run from creating or locking the directory.
-  ///
-  /// Nothing is created.
+  /// Throws the error that would prevent a run from creating or locking the directory. Nothing is
+  /// created.
   package func checkUsable() throws(ForgeError) {
     let directory = DirectoryInfo(path: path)
     if let obstacle = directory.obstacleToWriting(.mebibytes(1)) {
@@ -60,9 +56,8 @@ package struct StateDirectory: Sendable {
   }
 
   /// Returns `$DCOSFORGE_STATE_DIR`, or else `$XDG_STATE_HOME/dcosforge`, or else
-  /// `~/.local/state/dcosforge`.
-  ///
-  /// Throws a `configuration` error if neither of those variables nor `HOME` is set.
+  /// `~/.local/state/dcosforge`. Throws a `configuration` error if neither of those variables nor
+  /// `HOME` is set.
   package static func defaultRoot(environment: [String: String]) throws(ForgeError) -> String {
     if let root = environment["DCOSFORGE_STATE_DIR"], !root.isEmpty {
       return root.expandingHome(environment)

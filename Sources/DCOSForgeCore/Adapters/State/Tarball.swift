@@ -26,9 +26,7 @@ struct Tarball {
     return unsafe pread(descriptor, &magic, 5, 257) == 5 && magic.elementsEqual("ustar".utf8)
   }
 
-  /// Calls `each` for every member as it is listed.
-  ///
-  /// If `each` throws, reading stops immediately.
+  /// Calls `each` for every member as it is listed. If `each` throws, reading stops immediately.
   func list(_ each: (Member) throws(ForgeError) -> Void) async throws(ForgeError) {
     var pending: [UInt8] = []
     try await run(["-tv", "--numeric-owner", "--quoting-style=c"]) { (piece) throws(ForgeError) in
@@ -52,9 +50,7 @@ struct Tarball {
   }
 
   /// Passes the contents of the regular files to `each` in chunks, with at least one chunk per
-  /// file.
-  ///
-  /// `files` must list exactly the archive's regular files, in order.
+  /// file. `files` must list exactly the archive's regular files, in order.
   func read(
     _ files: [Member], _ each: (Member, ArraySlice<UInt8>, _ isLast: Bool) -> Void
   ) async throws(ForgeError) {

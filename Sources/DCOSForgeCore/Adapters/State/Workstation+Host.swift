@@ -4,9 +4,8 @@ internal import Glibc
 
 /// These methods read facts about the local host that libvirt does not report.
 extension Workstation {
-  /// Returns the workstation's network interfaces, keyed by name.
-  ///
-  /// The result is empty if they cannot be listed.
+  /// Returns the workstation's network interfaces, keyed by name. The result is empty if they
+  /// cannot be listed.
   static func currentInterfaces() -> [String: Interface] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard unsafe getifaddrs(&list) == 0 else { return [:] }
@@ -44,9 +43,7 @@ extension Workstation {
   }
 
   /// Detects missing programs, missing devices and occupied ports that would break a local libvirt
-  /// daemon.
-  ///
-  /// All paths are read relative to `root`.
+  /// daemon. All paths are read relative to `root`.
   static func hostDefects(below root: String = "") -> Set<HostDefect> {
     func text(_ path: String) -> String? {
       try? String(contentsOfFile: root + path, encoding: .utf8)

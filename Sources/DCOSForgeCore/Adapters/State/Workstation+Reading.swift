@@ -4,9 +4,8 @@ internal import Glibc
 internal import Subprocess
 
 extension Workstation {
-  /// Reads the workstation's programs, routes and network interfaces.
-  ///
-  /// Clock synchronization is not checked.
+  /// Reads the workstation's programs, routes and network interfaces. Clock synchronization is not
+  /// checked.
   package static func current() async -> Workstation {
     var missing: Set<Program> = []
     for program in Program.allCases {
@@ -42,9 +41,8 @@ extension Workstation {
     }
   }
 
-  /// Returns the rules of iptables and nftables.
-  ///
-  /// Returns nil unless the process runs as root, because only root can list them.
+  /// Returns the rules of iptables and nftables. Returns nil unless the process runs as root,
+  /// because only root can list them.
   private static func firewallRules() async -> String? {
     let listings = [
       ["iptables", "-w", "-t", "nat", "-S"], ["iptables", "-w", "-S"],
@@ -77,9 +75,7 @@ extension Workstation {
   }
 }
 
-/// Inspects a path on the workstation's file system.
-///
-/// The path does not need to exist yet.
+/// Inspects a path on the workstation's file system. The path does not need to exist yet.
 package struct DirectoryInfo {
   let path: String
 
@@ -133,7 +129,6 @@ package struct DirectoryInfo {
   }
 
   /// Under sudo, creates the missing parent directories and gives them to the invoking user.
-  ///
   /// Otherwise, `sudo -E` could create a root-owned `~/.local` and lock the user out of part of
   /// their own home directory.
   func makeParentsForSudoUser() {
@@ -157,9 +152,8 @@ package struct DirectoryInfo {
     return room.map { $0 < size } == true ? "its file system is full" : nil
   }
 
-  /// Returns the reason why a local libvirt could not create a pool at the path.
-  ///
-  /// Returns nil if it could, or if the hypervisor is remote.
+  /// Returns the reason why a local libvirt could not create a pool at the path. Returns nil if it
+  /// could, or if the hypervisor is remote.
   package func obstacleToPool(of hypervisor: HypervisorSpec) -> String? {
     guard hypervisor.isLocal else { return nil }
     let isDenied = hypervisor.isSession && !isWritable
@@ -180,9 +174,8 @@ package struct DirectoryInfo {
   }
 
   /// Returns the first directory along the path whose mode denies access to the account, or nil if
-  /// there is none.
-  ///
-  /// `hasList` is true if that directory has an access control list, which may grant access anyway.
+  /// there is none. `hasList` is true if that directory has an access control list, which may grant
+  /// access anyway.
   package func barrier(for account: HostFacts.Account) -> (directory: String, hasList: Bool)? {
     guard account.user != 0 else { return nil }
     for directory in ancestors + DirectoryInfo(path: resolved).ancestors {
@@ -193,10 +186,9 @@ package struct DirectoryInfo {
     return nil
   }
 
-  /// Checks whether the file's mode denies reading or writing to the account.
-  ///
-  /// Returns nil if the file does not exist, or if the account may both read and write it.
-  /// Otherwise, returns whether the file has an access control list, which may grant access anyway.
+  /// Checks whether the file's mode denies reading or writing to the account. Returns nil if the
+  /// file does not exist, or if the account may both read and write it. Otherwise, returns whether
+  /// the file has an access control list, which may grant access anyway.
   package func deniesReadingOrWriting(to account: HostFacts.Account) -> Bool? {
     var facts = stat()
     guard account.user != 0, unsafe stat(path, &facts) == 0,
@@ -205,9 +197,8 @@ package struct DirectoryInfo {
     return Self.hasList(path)
   }
 
-  /// Returns the three permission bits that apply to the account.
-  ///
-  /// Supplementary groups count, because libvirt gives QEMU all groups of its user.
+  /// Returns the three permission bits that apply to the account. Supplementary groups count,
+  /// because libvirt gives QEMU all groups of its user.
   private static func rights(of account: HostFacts.Account, _ facts: stat) -> mode_t {
     if facts.st_uid == account.user { return facts.st_mode >> 6 & 7 }
     let isInGroup = groups(of: account).contains(facts.st_gid)

@@ -3,18 +3,16 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Caches the Mesos agent list and limits how often it is fetched.
-///
-/// Concurrent drains share one cache, because the list's size is O(nodes).
+/// Caches the Mesos agent list and limits how often it is fetched. Concurrent drains share one
+/// cache, because the list's size is O(nodes).
 struct AgentListCache: Sendable {
   private struct State {
     var isFetching = false
     var latest: (list: AgentsReport, requested: Moment)?
   }
 
-  /// Returns how long to wait before fetching the list again.
-  ///
-  /// The delay grows with the number of agents, as does the cost for the leader and for dcosforge.
+  /// Returns how long to wait before fetching the list again. The delay grows with the number of
+  /// agents, as does the cost for the leader and for dcosforge.
   private static func minimumAge(of list: AgentsReport) -> Duration {
     .seconds(1) + .milliseconds(40) * (list.agents?.count ?? 0)
   }
@@ -22,10 +20,8 @@ struct AgentListCache: Sendable {
   private let state = Locked(State())
 
   /// Returns the latest agent list that was requested at or after `earliest`, or nil if there is
-  /// none yet.
-  ///
-  /// Calls `fetch`, unless the cached list satisfies `isEnough`, the last request is too recent, or
-  /// a fetch is already in progress.
+  /// none yet. Calls `fetch`, unless the cached list satisfies `isEnough`, the last request is too
+  /// recent, or a fetch is already in progress.
   func latest(
     since earliest: Moment, _ clock: any ForgeClock, isEnough: (AgentsReport) -> Bool,
     fetch: () async throws(ForgeError) -> AgentsReport

@@ -3,10 +3,9 @@ package import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Acquires and renews the lease on a cluster.
-///
-/// At most one run across all workstations holds the lease, and only for as long as it keeps
-/// renewing it. `docs/architecture.md` explains the protocol.
+/// Acquires and renews the lease on a cluster. At most one run across all workstations holds the
+/// lease, and only for as long as it keeps renewing it. `docs/architecture.md` explains the
+/// protocol.
 package struct ClusterLease: Sendable {
   package static let renewalInterval = Duration.seconds(5)
   /// A run that has failed to renew its lease for this long starts no new operations until a
@@ -17,9 +16,8 @@ package struct ClusterLease: Sendable {
   static let earliestTakeover = Duration.seconds(20)
   /// A run that has failed to renew its lease for this long stops itself.
   package static let holdLimit = Duration.seconds(60)
-  /// A lease that has not been renewed for this long may be taken over.
-  ///
-  /// This is longer than ``holdLimit``, so its holder has stopped by then.
+  /// A lease that has not been renewed for this long may be taken over. This is longer than
+  /// ``holdLimit``, so its holder has stopped by then.
   package static let takeoverDelay = Duration.seconds(65)
   /// A lease's heartbeat still counts as fresh if its timestamp is at most this far in the future.
   package static let clockTolerance = Duration.seconds(5)
@@ -87,9 +85,8 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Runs `body` while holding all of the leases, which are acquired in order.
-  ///
-  /// All runs must acquire the leases in the same order.
+  /// Runs `body` while holding all of the leases, which are acquired in order. All runs must
+  /// acquire the leases in the same order.
   package static func hold<Value: Sendable>(
     _ leases: some Collection<ClusterLease> & Sendable, until deadline: Moment,
     _ body: @escaping @Sendable () async throws -> Value
@@ -100,10 +97,8 @@ package struct ClusterLease: Sendable {
   }
 
   /// Runs `body` while holding the cluster's lease on the hypervisors that `policy` requires, which
-  /// is always at least one.
-  ///
-  /// `body` receives the errors of the hypervisors that were skipped, and must not use those
-  /// hypervisors.
+  /// is always at least one. `body` receives the errors of the hypervisors that were skipped, and
+  /// must not use those hypervisors.
   package static func hold<Value: Sendable>(
     _ leases: [(host: String, lease: ClusterLease)], _ policy: LeasePolicy, until deadline: Moment,
     _ body: @escaping @Sendable ([String: ForgeError]) async throws -> Value
@@ -131,10 +126,8 @@ package struct ClusterLease: Sendable {
 
   // MARK: Acquiring the lease
 
-  /// Acquires the lease.
-  ///
-  /// The returned time is from just before the lease was created, so the lease's age is never
-  /// underestimated.
+  /// Acquires the lease. The returned time is from just before the lease was created, so the
+  /// lease's age is never underestimated.
   private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
     for _ in 1...Self.maxAcquireAttempts {
       if let dead = try await deadLease(until: deadline) {
@@ -160,11 +153,9 @@ package struct ClusterLease: Sendable {
       observed: "lost to other runs \(Self.maxAcquireAttempts) times", next: [.retry()])
   }
 
-  /// Waits until the lease is free or its holder is dead.
-  ///
-  /// Returns nil in the first case, and the dead holder's lease in the second.
-  ///
-  /// Throws a `locked` error if the holder is still running at the deadline.
+  /// Waits until the lease is free or its holder is dead. Returns nil in the first case, and the
+  /// dead holder's lease in the second. Throws a `locked` error if the holder is still running at
+  /// the deadline.
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
     var isHolderRunning = false
@@ -208,9 +199,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Creates the lease.
-  ///
-  /// Returns false if another run created one first.
+  /// Creates the lease. Returns false if another run created one first.
   private func create() async throws(ForgeError) -> Bool {
     var lease = mine
     lease.renewed = clock.wallMilliseconds
@@ -271,9 +260,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Renews the lease until the task is canceled.
-  ///
-  /// Throws if another run has taken the lease over.
+  /// Renews the lease until the task is canceled. Throws if another run has taken the lease over.
   private func renew(_ last: Locked<Renewal>) async throws(ForgeError) {
     var lease = mine
     var previous = last.withLock(\.at)
@@ -303,9 +290,7 @@ package struct ClusterLease: Sendable {
   }
 
   /// Renews the lease or, if `exists` is false because libvirt had no disk space for it, tries to
-  /// create it.
-  ///
-  /// Returns true if the lease exists afterward.
+  /// create it. Returns true if the lease exists afterward.
   private func save(_ lease: Lease, exists: Bool) async throws(ForgeError) -> Bool {
     do throws(ForgeError) {
       if exists {
@@ -335,9 +320,8 @@ package struct ClusterLease: Sendable {
       disposition: .final)
   }
 
-  /// Monitors the lease's renewals until the task is canceled.
-  ///
-  /// Throws if the last successful renewal is older than ``holdLimit``.
+  /// Monitors the lease's renewals until the task is canceled. Throws if the last successful
+  /// renewal is older than ``holdLimit``.
   private func watch(_ last: Locked<Renewal>) async throws(ForgeError) {
     var wasLate = false
     while true {
@@ -369,9 +353,8 @@ package struct ClusterLease: Sendable {
 
   // MARK: Releasing the lease
 
-  /// Removes the lease, even in a canceled task.
-  ///
-  /// If that fails, other runs can take the lease over after ``takeoverDelay``.
+  /// Removes the lease, even in a canceled task. If that fails, other runs can take the lease over
+  /// after ``takeoverDelay``.
   private func release() async {
     do throws(ForgeError) {
       try await retryingOnDisconnect { () async throws(ForgeError) in

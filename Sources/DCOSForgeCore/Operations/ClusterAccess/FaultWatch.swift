@@ -14,10 +14,8 @@ package struct FaultWatch {
   private let clock: any ForgeClock
   private var lastCheck: Moment
   private var lastCode: FaultCode?
-  /// These components have logged a fatal error once.
-  ///
-  /// Waiting for a component is abandoned only after its second error, because the first may come
-  /// from a start that preceded a repair.
+  /// These components have logged a fatal error once. Waiting for a component is abandoned only
+  /// after its second error, because the first may come from a start that preceded a repair.
   private var failedOnce: Set<HealthCause> = []
   /// The nodes that lacked DC/OS or their VM at the last check.
   private var absent: Set<NodeName> = []
@@ -48,11 +46,9 @@ package struct FaultWatch {
   package var isDue: Bool { clock.now.since(lastCheck) >= Self.interval }
 
   /// Returns the poll result for a condition that is not met yet, which is a failure if a node
-  /// shows a fault that waiting cannot fix.
-  ///
-  /// That error has the category `timeout`, so that the exit code is the same as if the wait had
-  /// run out. A run that installs no further node passes its `health`, and then does not wait for a
-  /// node that lacks DC/OS.
+  /// shows a fault that waiting cannot fix. That error has the category `timeout`, so that the exit
+  /// code is the same as if the wait had run out. A run that installs no further node passes its
+  /// `health`, and then does not wait for a node that lacks DC/OS.
   package mutating func pending<Value>(
     _ status: String, _ timeout: ForgeError, failing: [HealthCause],
     in health: ClusterHealth? = nil
@@ -95,9 +91,8 @@ package struct FaultWatch {
     return .pending(status, timeout)
   }
 
-  /// Searches the component's journal for a fatal known fault.
-  ///
-  /// Only lines written after `since` count, because earlier ones may predate a repair.
+  /// Searches the component's journal for a fatal known fault. Only lines written after `since`
+  /// count, because earlier ones may predate a repair.
   private func fatalFault(of suspect: HealthCause, since: Moment) async -> KnownFault? {
     guard let node = spec.node(suspect.node) else { return nil }
     let request = LogRequest(

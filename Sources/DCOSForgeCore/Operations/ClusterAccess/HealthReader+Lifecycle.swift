@@ -49,9 +49,8 @@ extension HealthReader {
       next: (isBuiltIn ? [select] : []) + [.run("up", to: "create them")], disposition: .final)
   }
 
-  /// Returns the run that currently holds the lease.
-  ///
-  /// Returns nil if there is no lease, or only a stale one from a killed run.
+  /// Returns the run that currently holds the lease. Returns nil if there is no lease, or only a
+  /// stale one from a killed run.
   private func leaseHolder() async -> LockHolder? {
     guard let name = context.hypervisors.names.first,
       let lease = try? await context.hypervisors.named(name).lease(of: spec.name)

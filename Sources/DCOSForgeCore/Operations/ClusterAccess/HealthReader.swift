@@ -21,10 +21,8 @@ package struct HealthReader: Sendable {
   package var pingsPeers = false
   /// This is true if there is no cluster file and the built-in default cluster is used.
   package var isBuiltIn = false
-  /// These are the cluster's SSH keys.
-  ///
-  /// They are nil when a run uses this reader to wait for a healthy cluster, because the run has
-  /// already verified them.
+  /// These are the cluster's SSH keys. They are nil when a run uses this reader to wait for a
+  /// healthy cluster, because the run has already verified them.
   private var keys: ClusterKeys?
   /// Caches the last domain listing and the lookups derived from it, because the listing seldom
   /// changes.
@@ -35,9 +33,7 @@ package struct HealthReader: Sendable {
   /// unreachable node causes.
   private static let connectShare = 60
   /// The health checks on a node may use this percentage of the time that is left until the node's
-  /// timeout.
-  ///
-  /// The rest is reserved for sending the response.
+  /// timeout. The rest is reserved for sending the response.
   private static let probeShare: Int64 = 75
   /// A healthy node's observation is reused while its age in milliseconds is in this range.
   private static let reusableAges: ClosedRange<Int64> = 0...120_000
@@ -57,9 +53,8 @@ package struct HealthReader: Sendable {
     self.keys = keys
   }
 
-  /// Creates a reader for the steps of a run that wait for nodes to become healthy.
-  ///
-  /// By default, it also runs DC/OS's own checks.
+  /// Creates a reader for the steps of a run that wait for nodes to become healthy. By default, it
+  /// also runs DC/OS's own checks.
   package init(
     gating spec: ClusterSpec, context: ForgeContext, connections: NodeConnections,
     runsChecks: Bool = true
@@ -71,18 +66,14 @@ package struct HealthReader: Sendable {
     self.runsChecks = runsChecks
   }
 
-  /// Queries every node.
-  ///
-  /// Anything that does not respond is reported as unknown.
+  /// Queries every node. Anything that does not respond is reported as unknown.
   package func read() async -> ClusterHealth {
     var observations: [NodeName: NodeObservation] = [:]
     return await complete(&observations)
   }
 
-  /// Queries every node like ``read()``.
-  ///
-  /// If a service times out, this reads again with a longer timeout, after which the service counts
-  /// as hung.
+  /// Queries every node like ``read()``. If a service times out, this reads again with a longer
+  /// timeout, after which the service counts as hung.
   package func readWaitingForSlowServices() async -> ClusterHealth {
     let health = await read()
     let isSlow = health.nodes.contains { node in
@@ -96,9 +87,8 @@ package struct HealthReader: Sendable {
     return await reader.read()
   }
 
-  /// Queries only the nodes that have no recent observation in `healthy`.
-  ///
-  /// On return, `healthy` contains the observations of the nodes that are healthy now.
+  /// Queries only the nodes that have no recent observation in `healthy`. On return, `healthy`
+  /// contains the observations of the nodes that are healthy now.
   package func read(reusing healthy: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let now = context.clock.wallMilliseconds
     var observations = healthy.filter { _, observation in
@@ -116,9 +106,7 @@ package struct HealthReader: Sendable {
   }
 
   /// Reads the state of the Mesos log, CockroachDB and etcd replicas on the masters that responded
-  /// in `round`.
-  ///
-  /// The result is empty if all of those masters are being removed.
+  /// in `round`. The result is empty if all of those masters are being removed.
   package func replicas(
     after round: QuorumRound, removing going: [NodeName]
   ) async -> [NodeName: Replicas] {
@@ -227,9 +215,8 @@ package struct HealthReader: Sendable {
     return (report, exchange)
   }
 
-  /// Sends the health request and returns the node's report.
-  ///
-  /// If the node times out, returns a partial report from the output received so far.
+  /// Sends the health request and returns the node's report. If the node times out, returns a
+  /// partial report from the output received so far.
   private func send(
     _ request: HealthRequest, to node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> (HealthReport, CommandResult.Delay) {
@@ -289,9 +276,8 @@ package struct HealthReader: Sendable {
     return vms
   }
 
-  /// Returns the state of each hypervisor's network and pool, keyed by hypervisor name.
-  ///
-  /// A hypervisor whose VMs all respond is queried only if it is local and forwards their packets
+  /// Returns the state of each hypervisor's network and pool, keyed by hypervisor name. A
+  /// hypervisor whose VMs all respond is queried only if it is local and forwards their packets
   /// through NAT.
   private func reviewHosts<Reading>(
     _ vms: [DomainRecord], after outcomes: [NodeName: Result<Reading, ForgeError>]
@@ -322,9 +308,8 @@ package struct HealthReader: Sendable {
     }.compactMapValues { try? $0.get() }
   }
 
-  /// Describes how the cluster would fare if one of its hypervisors failed.
-  ///
-  /// Returns nil if there is only one hypervisor, or if any is unreachable.
+  /// Describes how the cluster would fare if one of its hypervisors failed. Returns nil if there is
+  /// only one hypervisor, or if any is unreachable.
   private func hostFailureTolerance(_ domains: [DomainRecord]) async -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let hosts = await context.hypervisors.onEach { (_, hypervisor) async throws(ForgeError) in

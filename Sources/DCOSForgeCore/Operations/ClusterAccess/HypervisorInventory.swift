@@ -4,9 +4,8 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Caches the cluster's domains and volumes for the steps of one run.
-///
-/// A listing costs O(nodes), so listing once per step would make a run quadratic.
+/// Caches the cluster's domains and volumes for the steps of one run. A listing costs O(nodes), so
+/// listing once per step would make a run quadratic.
 package struct HypervisorInventory: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
@@ -31,9 +30,7 @@ package struct HypervisorInventory: Sendable {
   }
 
   /// Returns the contents of the cluster's storage pool on a hypervisor, from a listing that is
-  /// newer than the last change to `node`.
-  ///
-  /// Returns nil while the pool is inactive.
+  /// newer than the last change to `node`. Returns nil while the pool is inactive.
   package func pool(
     on hypervisor: String, for node: NodeName
   ) async throws(ForgeError) -> PoolListing? {
@@ -45,9 +42,8 @@ package struct HypervisorInventory: Sendable {
     }
   }
 
-  /// Records that a node's domain or volumes may have changed.
-  ///
-  /// Pass nil after changing an object that nodes share.
+  /// Records that a node's domain or volumes may have changed. Pass nil after changing an object
+  /// that nodes share.
   package func invalidate(_ node: NodeName?) {
     domainLists.invalidate(node)
     poolLists.invalidate(node)
@@ -92,10 +88,8 @@ private struct ListingCache<Value: Sendable>: Sendable {
     }
   }
 
-  /// Returns the cached listing.
-  ///
-  /// Calls `fetch` instead if the listing predates the node's last change, or is older than
-  /// `maximumAge`.
+  /// Returns the cached listing. Calls `fetch` instead if the listing predates the node's last
+  /// change, or is older than `maximumAge`.
   func value(
     for node: NodeName, on hypervisor: String, maximumAge: Duration, _ clock: any ForgeClock,
     fetch: () async throws(ForgeError) -> Value

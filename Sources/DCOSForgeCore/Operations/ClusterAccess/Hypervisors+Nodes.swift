@@ -7,17 +7,15 @@ extension Hypervisors {
     try await named(domain.hypervisor).addresses(uuid: domain.uuid)
   }
 
-  /// Returns the last lines of a VM's serial console log.
-  ///
-  /// The result is empty if the log cannot be read.
+  /// Returns the last lines of a VM's serial console log. The result is empty if the log cannot be
+  /// read.
   package func consoleTail(of domain: DomainRecord?, lines: Int) async -> String {
     guard let domain, let hypervisor = try? named(domain.hypervisor) else { return "" }
     return await hypervisor.consoleTail(uuid: domain.uuid, lines: lines)
   }
 
-  /// Lists the volumes of the pool with this UUID across all hypervisors.
-  ///
-  /// Returns nil if the pool is inactive on any hypervisor, or exists on none.
+  /// Lists the volumes of the pool with this UUID across all hypervisors. Returns nil if the pool
+  /// is inactive on any hypervisor, or exists on none.
   package func volumes(inPool uuid: String) async throws(ForgeError) -> [String]? {
     var volumes: [String]?
     for name in names {

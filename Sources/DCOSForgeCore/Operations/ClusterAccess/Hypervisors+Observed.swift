@@ -5,9 +5,8 @@ package import ForgePlanning
 package import ForgePorts
 
 extension Hypervisors {
-  /// Reads the networks, pools and domains of every hypervisor.
-  ///
-  /// If a connection breaks, the read is retried after a delay whose jitter is derived from `seed`.
+  /// Reads the networks, pools and domains of every hypervisor. If a connection breaks, the read is
+  /// retried after a delay whose jitter is derived from `seed`.
   package func observed(
     for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64, forRemoval: Bool = false
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
@@ -59,11 +58,10 @@ extension Hypervisor {
     }
   }
 
-  /// Reads the cluster's pools, and all domains with their backing chains.
-  ///
-  /// The chains of the cluster's own disks are read only if `forRemoval` is true. They contain only
-  /// the cluster's base and prepared images, which matter only for a removal, and skipping them
-  /// saves one call per disk.
+  /// Reads the cluster's pools, and all domains with their backing chains. The chains of the
+  /// cluster's own disks are read only if `forRemoval` is true. They contain only the cluster's
+  /// base and prepared images, which matter only for a removal, and skipping them saves one call
+  /// per disk.
   func storage(
     as name: String, of identity: ClusterIdentity, forRemoval: Bool
   ) async throws(ForgeError) -> HypervisorStorage {
@@ -173,9 +171,8 @@ struct HypervisorStorage {
   var directory: PoolDirectory?
   var foreignFiles: [String] = []
 
-  /// Adds file records, and uses them to complete each disk's backing chain.
-  ///
-  /// Only a running guest's XML lists the whole chain.
+  /// Adds file records, and uses them to complete each disk's backing chain. Only a running guest's
+  /// XML lists the whole chain.
   fileprivate mutating func add(_ more: [String: VolumeRecord]) {
     files.merge(more) { $1 }
     let files = files

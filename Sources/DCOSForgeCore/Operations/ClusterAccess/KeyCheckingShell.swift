@@ -1,11 +1,10 @@
 package import ForgeModel
 package import ForgePorts
 
-/// A shell that explains host key mismatches.
-///
-/// It distinguishes a key that has really changed from the key of an unfinished wipe's old VM, and
-/// from keys that belong to another state directory. The hypervisors are queried at most once, and
-/// only after a mismatch, because commands such as `exec` do not otherwise need them.
+/// A shell that explains host key mismatches. It distinguishes a key that has really changed from
+/// the key of an unfinished wipe's old VM, and from keys that belong to another state directory.
+/// The hypervisors are queried at most once, and only after a mismatch, because commands such as
+/// `exec` do not otherwise need them.
 package actor KeyCheckingShell: RemoteShell {
   package typealias Causes = [NodeName: ForgeError]
 

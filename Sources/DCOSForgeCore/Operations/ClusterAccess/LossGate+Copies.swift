@@ -6,9 +6,7 @@ import ForgeSupport
 
 extension LossGate {
   /// Returns a refusal if the volume may be the same file that a VM on another hypervisor uses
-  /// through a shared pool.
-  ///
-  /// Returns nil if the volume is not such a file.
+  /// through a shared pool. Returns nil if the volume is not such a file.
   package func sharedPoolRefusal(_ volume: VolumeID) async throws(ForgeError) -> ForgeError? {
     guard context.hypervisors.names.count > 1 else { return nil }
     return try await probe.refusal(volume)
@@ -16,10 +14,8 @@ extension LossGate {
 }
 
 /// Verifies that the pools of two hypervisors are different directories, by creating a volume with
-/// the same name in both.
-///
-/// NFS clients cache timestamps and listings, but an exclusive create is decided by the server.
-/// libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
+/// the same name in both. NFS clients cache timestamps and listings, but an exclusive create is
+/// decided by the server. libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
 struct PoolProbe: Sendable {
   private typealias Users = [String: [(vm: DomainRecord, path: String)]]
 
@@ -120,7 +116,6 @@ struct PoolProbe: Sendable {
   }
 
   /// Creates an empty volume in the pool, which tests whether two pools are the same directory.
-  ///
   /// Returns false if the pool is full.
   private func create(in pool: Pool) async throws(ForgeError) -> Bool {
     let volume = VolumeDefinition(

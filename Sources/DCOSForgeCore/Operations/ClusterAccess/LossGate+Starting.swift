@@ -66,9 +66,8 @@ extension LossGate {
     try await context.hypervisors.named(vm.hypervisor).resizeDomain(to: domain, parts: parts)
   }
 
-  /// Grows a VM's disk if it is smaller than `volume` specifies.
-  ///
-  /// Returns false if the volume does not exist.
+  /// Grows a VM's disk if it is smaller than `volume` specifies. Returns false if the volume does
+  /// not exist.
   package func grow(
     _ volume: VolumeDefinition, in pool: String, on host: String, of domain: DomainDefinition
   ) async throws(ForgeError) -> Bool {
@@ -81,9 +80,8 @@ extension LossGate {
     return try await hypervisor.growVolume(volume, in: pool)
   }
 
-  /// Returns the disks that use the volume as a backing file.
-  ///
-  /// The volume itself does not need to exist.
+  /// Returns the disks that use the volume as a backing file. The volume itself does not need to
+  /// exist.
   package func overlays(of volume: VolumeID) async throws(ForgeError) -> [String] {
     let disks = try await usage.readDisks(on: volume.hypervisor, forRemoval: true)
     return disks.overlays(of: disks.path(of: volume))

@@ -5,10 +5,9 @@ import ForgePorts
 import ForgeSupport
 
 /// Guards every destructive call, and refuses the call unless the plan declares what the call
-/// destroys or interrupts (its loss).
-///
-/// Seed images, logs, base images and unfinished prepared images (unsealed layers) are exempt,
-/// because they can be created again. So are VMs that have never completed their first boot.
+/// destroys or interrupts (its loss). Seed images, logs, base images and unfinished prepared images
+/// (unsealed layers) are exempt, because they can be created again. So are VMs that have never
+/// completed their first boot.
 package final class LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
@@ -53,10 +52,8 @@ package final class LossGate: Sendable {
   package func dataLosses(on node: NodeName) -> [Loss] { contents[node, default: []] }
 
   /// Runs `body`, which destroys or interrupts what `losses` names, and records that this has
-  /// happened.
-  ///
-  /// Throws without running `body` if the plan that was shown to the operator does not declare one
-  /// of the losses.
+  /// happened. Throws without running `body` if the plan that was shown to the operator does not
+  /// declare one of the losses.
   package func incur<Value>(
     _ losses: [Loss.Key], _ body: () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
@@ -138,10 +135,8 @@ package final class LossGate: Sendable {
 
   // MARK: volumes
 
-  /// Deletes a volume of the cluster.
-  ///
-  /// The deletion of a disk or a prepared image is refused if a domain whose UUID is not in `own`
-  /// uses the volume.
+  /// Deletes a volume of the cluster. The deletion of a disk or a prepared image is refused if a
+  /// domain whose UUID is not in `own` uses the volume.
   package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
     if PreparedLayer.owns(volume.name), disks[volume] == nil {
       return try await delete(volume, besides: own)
@@ -166,9 +161,8 @@ package final class LossGate: Sendable {
       volume.name, in: volume.pool)
   }
 
-  /// Deletes the cluster's volumes whose creation was interrupted.
-  ///
-  /// No VM can have used such a volume, so the plan does not need to declare a loss.
+  /// Deletes the cluster's volumes whose creation was interrupted. No VM can have used such a
+  /// volume, so the plan does not need to declare a loss.
   package func discardPartialVolumes(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     let partialVolumes =
@@ -178,9 +172,8 @@ package final class LossGate: Sendable {
     }
   }
 
-  /// Removes the cluster's storage pool and the volumes that remain in it.
-  ///
-  /// The pool is not removed while it contains a node's disk.
+  /// Removes the cluster's storage pool and the volumes that remain in it. The pool is not removed
+  /// while it contains a node's disk.
   package func erasePool(on name: String) async throws(ForgeError) {
     try await context.hypervisors.named(name).removePool(uuid: identity.poolUUID) { [identity] in
       identity.isManagedVolumeName($0) && !identity.isNodeDisk($0)

@@ -3,21 +3,18 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// Stores the lease of an imported cluster, which has no hypervisor, in a file on each master.
-///
-/// The store uses the masters that respond when the run starts. Two runs therefore exclude each
-/// other if they reach at least one master in common, and a run keeps its lease when a master fails
-/// or reboots later.
+/// Stores the lease of an imported cluster, which has no hypervisor, in a file on each master. The
+/// store uses the masters that respond when the run starts. Two runs therefore exclude each other
+/// if they reach at least one master in common, and a run keeps its lease when a master fails or
+/// reboots later.
 package final class MasterLeaseStore: LeaseStore {
   private let cluster: String
   private let connections: NodeConnections
   private let masters: Locked<[NodeSpec]>
   private let hasBegun = Locked(false)
 
-  /// Renewing the lease on a master may take this long.
-  ///
-  /// It is well below the time after which a renewal counts as overdue, so that a hung master does
-  /// not stall the run.
+  /// Renewing the lease on a master may take this long. It is well below the time after which a
+  /// renewal counts as overdue, so that a hung master does not stall the run.
   private static let renewalTimeout = Duration.seconds(8)
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
@@ -68,10 +65,8 @@ package final class MasterLeaseStore: LeaseStore {
     if let error = answers.error { throw error }
   }
 
-  /// Sends the request to all masters in use.
-  ///
-  /// Returns the resulting lease on each master that responded, and the error of the first master
-  /// that failed.
+  /// Sends the request to all masters in use. Returns the resulting lease on each master that
+  /// responded, and the error of the first master that failed.
   private func send(
     _ request: LeaseRequest, timeout: Duration
   ) async -> (leases: [NodeName: Lease?], error: ForgeError?) {

@@ -2,9 +2,8 @@ package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
 
-/// Sends queries and operator API calls to Mesos and Marathon.
-///
-/// Each request runs `curl` on a node over SSH. A master forwards the request to the leader.
+/// Sends queries and operator API calls to Mesos and Marathon. Each request runs `curl` on a node
+/// over SSH. A master forwards the request to the leader.
 package struct MesosClient: Sendable {
   private let masters: [NodeSpec]
   private let connections: NodeConnections
@@ -17,9 +16,8 @@ package struct MesosClient: Sendable {
 
   // MARK: masters
 
-  /// Returns the master to query in the given round of a poll.
-  ///
-  /// The masters take turns, so a master that is down wastes only one round.
+  /// Returns the master to query in the given round of a poll. The masters take turns, so a master
+  /// that is down wastes only one round.
   package func master(inRound round: Int) -> NodeSpec { masters[round % masters.count] }
 
   /// Returns the agents that the Mesos leader lists, or only the agent with the given `id`.
@@ -41,9 +39,8 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Sends a call to the Mesos operator API, and throws if the master rejects the call.
-  ///
-  /// Returns false for a `MARK_AGENT_GONE` call whose agent is not in the Mesos registry.
+  /// Sends a call to the Mesos operator API, and throws if the master rejects the call. Returns
+  /// false for a `MARK_AGENT_GONE` call whose agent is not in the Mesos registry.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)
@@ -77,11 +74,10 @@ package struct MesosClient: Sendable {
     return try ResidentsReport(result, on: master).instances
   }
 
-  /// Returns the workload definitions of Marathon and Metronome.
-  ///
-  /// The result comes from the first master that returns every kind of definition, or else from the
-  /// master that returns the most kinds. Masters are queried one at a time, because the response is
-  /// large and takes the leading Marathon seconds to produce.
+  /// Returns the workload definitions of Marathon and Metronome. The result comes from the first
+  /// master that returns every kind of definition, or else from the master that returns the most
+  /// kinds. Masters are queried one at a time, because the response is large and takes the leading
+  /// Marathon seconds to produce.
   package func workloads() async throws(ForgeError) -> Workloads {
     var best: Workloads?
     var errors: [ForgeError] = []
@@ -136,9 +132,8 @@ package struct MesosClient: Sendable {
     }.get()
   }
 
-  /// Combines the errors of all masters into one error.
-  ///
-  /// The category and advice come from a master that was reachable, if there is one.
+  /// Combines the errors of all masters into one error. The category and advice come from a master
+  /// that was reachable, if there is one.
   private static func combined(_ errors: [ForgeError]) -> ForgeError {
     let mostInformative = errors.first { $0.category != .unreachable } ?? errors.first
     return ForgeError(

@@ -18,9 +18,8 @@ package struct NodeBackup: Sendable {
   }
 
   /// Returns the masters that can be backed up: the ZooKeeper followers first, then the leader,
-  /// which is busier.
-  ///
-  /// A master whose ZooKeeper is not serving is omitted, because its data may be stale.
+  /// which is busier. A master whose ZooKeeper is not serving is omitted, because its data may be
+  /// stale.
   package func sources() async throws(ForgeError) -> [NodeSpec] {
     let masters = spec.nodes(.master)
     let round = await connections.readQuorum(masters)
@@ -37,9 +36,8 @@ package struct NodeBackup: Sendable {
       next: [.repair], note: "a backup needs the quorum", disposition: .retry)
   }
 
-  /// Verifies a downloaded archive by reading it.
-  ///
-  /// A corrupt archive is renamed to end in `.corrupt`, and an error is thrown.
+  /// Verifies a downloaded archive by reading it. A corrupt archive is renamed to end in
+  /// `.corrupt`, and an error is thrown.
   static func verify(
     _ path: String, of master: NodeName
   ) async throws(ForgeError) -> BackupArchive {
@@ -61,10 +59,9 @@ package struct NodeBackup: Sendable {
     "\(path).\(master).corrupt"
   }
 
-  /// Saves an archive and verifies it.
-  ///
-  /// If verification fails and the master has older ZooKeeper snapshots, which ZooKeeper would fall
-  /// back on, the archive is saved once more with those snapshots included.
+  /// Saves an archive and verifies it. If verification fails and the master has older ZooKeeper
+  /// snapshots, which ZooKeeper would fall back on, the archive is saved once more with those
+  /// snapshots included.
   static func verified(
     _ request: BackupRequest, at path: String, of master: NodeName,
     save: (BackupRequest) async throws(ForgeError) -> BackupReport
@@ -94,18 +91,16 @@ package struct NodeBackup: Sendable {
     return request
   }
 
-  /// Downloads a new archive of the node to `path`, and then removes the archive from the node.
-  ///
-  /// If `path` is nil, the download is discarded.
+  /// Downloads a new archive of the node to `path`, and then removes the archive from the node. If
+  /// `path` is nil, the download is discarded.
   package func save(
     _ node: NodeSpec, includingData: Bool, to path: String?
   ) async throws(ForgeError) -> BackupReport {
     try await save(request(for: node, includingData: includingData), on: node, to: path)
   }
 
-  /// Saves an archive that includes a master's data to `path`, and verifies the archive.
-  ///
-  /// If `isPartial` is true, a database that is down is left out of the archive.
+  /// Saves an archive that includes a master's data to `path`, and verifies the archive. If
+  /// `isPartial` is true, a database that is down is left out of the archive.
   package func saveVerified(
     _ master: NodeSpec, isPartial: Bool = false, to path: String,
     progress: (String) -> Void = { _ in }
@@ -121,9 +116,8 @@ package struct NodeBackup: Sendable {
     }
   }
 
-  /// Returns an archive of a master whose services are stopped.
-  ///
-  /// The archive is written to `path` and verified, or only kept in memory if `path` is nil.
+  /// Returns an archive of a master whose services are stopped. The archive is written to `path`
+  /// and verified, or only kept in memory if `path` is nil.
   package func saveOffline(
     _ master: NodeSpec, to path: String?
   ) async throws(ForgeError) -> BackupArchive {

@@ -4,9 +4,8 @@ package import ForgeNodeProtocol
 package import ForgePlanning
 package import ForgePorts
 
-/// Manages a run's SSH connections, one per node.
-///
-/// A connection is opened on first use and discarded when it breaks.
+/// Manages a run's SSH connections, one per node. A connection is opened on first use and discarded
+/// when it breaks.
 package actor NodeConnections {
   private let ssh: SSHSpec
   private let keys: ClusterKeys
@@ -62,9 +61,8 @@ package actor NodeConnections {
     }
   }
 
-  /// Writes a file on a node, unless the file already has the same content.
-  ///
-  /// Returns true if the file was uploaded.
+  /// Writes a file on a node, unless the file already has the same content. Returns true if the
+  /// file was uploaded.
   package func upload(
     _ artifact: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec,
     timeout: Duration, progress: @escaping @Sendable (Int64) -> Void = { _ in }
@@ -107,9 +105,7 @@ package actor NodeConnections {
   }
 
   /// Runs `body` for each node, for at most `atOnce` nodes at a time, and closes each node's
-  /// connection afterward.
-  ///
-  /// The results are in the same order as `nodes`.
+  /// connection afterward. The results are in the same order as `nodes`.
   package nonisolated func visit<Value: Sendable>(
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
@@ -129,9 +125,8 @@ package actor NodeConnections {
     }
   }
 
-  /// Reads the state of the masters' ZooKeeper and Exhibitor concurrently.
-  ///
-  /// The query runs on every master, or only on the masters in `some` if that is given.
+  /// Reads the state of the masters' ZooKeeper and Exhibitor concurrently. The query runs on every
+  /// master, or only on the masters in `some` if that is given.
   package nonisolated func readQuorum(
     _ masters: [NodeSpec], on some: [NodeSpec]? = nil
   ) async -> QuorumRound {

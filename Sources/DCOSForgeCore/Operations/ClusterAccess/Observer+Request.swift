@@ -9,9 +9,8 @@ import ForgeSupport
 extension Observer {
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// Reads the state of the cluster that is needed to plan the request.
-  ///
-  /// If `earlier` is given, its node readings are reused and the nodes are not queried again.
+  /// Reads the state of the cluster that is needed to plan the request. If `earlier` is given, its
+  /// node readings are reused and the nodes are not queried again.
   package func observe(
     awaitingShutdowns awaits: Bool = false, reusing earlier: ObservedCluster? = nil
   )
@@ -59,9 +58,8 @@ extension Observer {
     return observed
   }
 
-  /// Reads the cluster's objects on the hypervisors.
-  ///
-  /// This needs no reachable node, SSH key or input file.
+  /// Reads the cluster's objects on the hypervisors. This needs no reachable node, SSH key or input
+  /// file.
   package static func readHypervisorObjects(
     of spec: ClusterSpec, _ context: ForgeContext, reachableOnly: Bool = false
   )
@@ -115,9 +113,7 @@ extension Observer {
   }
 
   /// Returns the check that protects the masters' quorum, for a request that wipes a master or that
-  /// reboots one for `repair`.
-  ///
-  /// Returns nil for any other request.
+  /// reboots one for `repair`. Returns nil for any other request.
   private func quorumGuard(_ observed: ObservedCluster) async -> QuorumGuard? {
     let request = blueprint.request
     let masters = spec.nodes(.master)
@@ -141,9 +137,8 @@ extension Observer {
   }
 
   /// Returns the agents' persistent volumes that are missing from the ZooKeeper data of at least
-  /// one of `masters`, and the agents that cannot be asked for theirs.
-  ///
-  /// A master that cannot be asked may lack any of them.
+  /// one of `masters`, and the agents that cannot be asked for theirs. A master that cannot be
+  /// asked may lack any of them.
   package func volumes(unknownTo masters: [NodeName]) async -> AgentSurvey {
     var survey = await survey()
     guard !survey.volumes.isEmpty else { return survey }
@@ -159,9 +154,8 @@ extension Observer {
     return survey
   }
 
-  /// Collects the agents' persistent volumes and tasks from both the agents and a master.
-  ///
-  /// The agents respond even when Mesos has no leader, while the master also knows agents that are
+  /// Collects the agents' persistent volumes and tasks from both the agents and a master. The
+  /// agents respond even when Mesos has no leader, while the master also knows agents that are
   /// unreachable or not in the cluster file.
   private func survey() async -> AgentSurvey {
     var survey = AgentSurvey()

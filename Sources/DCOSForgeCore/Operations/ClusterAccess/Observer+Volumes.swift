@@ -8,7 +8,6 @@ extension Observer {
   private static let volumeLoginTimeout = Duration.seconds(5)
 
   /// Adds to `observed` whether the nodes' running VMs have DC/OS, and their persistent volumes.
-  ///
   /// Mesos is not asked, because it may still list the agent that such a VM has replaced.
   func addNewVMs(of nodes: Set<NodeName>, to observed: inout ObservedCluster) async {
     let spec = blueprint.wanted.spec

@@ -7,9 +7,8 @@ import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Reads the cluster state that a plan is based on.
-///
-/// It reads the hypervisors' objects first, and then the facts of all running nodes concurrently.
+/// Reads the cluster state that a plan is based on. It reads the hypervisors' objects first, and
+/// then the facts of all running nodes concurrently.
 package struct Observer: Sendable {
   let blueprint: Blueprint
   let context: ForgeContext
@@ -28,9 +27,8 @@ package struct Observer: Sendable {
   /// This is the timeout for connecting to a node that should not be running.
   private static let strayTimeout = Duration.seconds(3)
 
-  /// Reads the state of the hypervisors and the nodes.
-  ///
-  /// Throws only if a hypervisor cannot be queried.
+  /// Reads the state of the hypervisors and the nodes. Throws only if a hypervisor cannot be
+  /// queried.
   func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
     let request = blueprint.request
     var uninspected = request.extent.uninspected(of: blueprint.wanted.spec)
@@ -154,12 +152,9 @@ package struct Observer: Sendable {
   }
 
   /// Downloads the DC/OS configuration from the bootstrap node if a node has recorded a
-  /// configuration digest that does not match the local configuration.
-  ///
-  /// Returns nil otherwise.
-  ///
-  /// The text is needed because a configuration from an earlier dcosforge release may differ only
-  /// in formatting, which a digest cannot show.
+  /// configuration digest that does not match the local configuration. Returns nil otherwise. The
+  /// text is needed because a configuration from an earlier dcosforge release may differ only in
+  /// formatting, which a digest cannot show.
   private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
     guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
       blueprint.hasOtherInputs(observed)
@@ -221,10 +216,8 @@ package struct Observer: Sendable {
   }
 
   /// Queries the masters, and returns whether they keep their quorum without those in `stopping`,
-  /// and the order in which all masters should be shut down.
-  ///
-  /// Even if `stopping` is empty, `checksPaths` makes this read which ports are blocked between the
-  /// masters.
+  /// and the order in which all masters should be shut down. Even if `stopping` is empty,
+  /// `checksPaths` makes this read which ports are blocked between the masters.
   func readMasters(
     stopping: [NodeName], checksPaths: Bool = false
   ) async -> (quorum: QuorumGuard, order: [NodeName]) {

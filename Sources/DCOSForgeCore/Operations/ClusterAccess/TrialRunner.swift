@@ -13,10 +13,9 @@ package struct TrialRunner: Sendable {
   private let connections: NodeConnections
   private let mesos: MesosClient
   private let origin: TrialRequest.Origin
-  /// This counter selects the master that relays the requests to Marathon.
-  ///
-  /// It advances only when that master fails, because the master runs a watchdog that deletes
-  /// abandoned test apps, and that watchdog must receive every polling request.
+  /// This counter selects the master that relays the requests to Marathon. It advances only when
+  /// that master fails, because the master runs a watchdog that deletes abandoned test apps, and
+  /// that watchdog must receive every polling request.
   private var round = 0
   /// This is the reason why no further agent can be tested, or nil while testing can continue.
   private var blockingReason: String?
@@ -45,9 +44,7 @@ package struct TrialRunner: Sendable {
   }
 
   /// Runs a test task on each agent through Marathon, and returns whether each one passed, failed
-  /// or was not tested.
-  ///
-  /// Throws only if the operator interrupts the run.
+  /// or was not tested. Throws only if the operator interrupts the run.
   package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {
     let restore = await pendingRestore()
     blockingReason = restore.reason
@@ -141,7 +138,6 @@ package struct TrialRunner: Sendable {
   }
 
   /// Deletes the Marathon apps that test the agents, including any that earlier runs left behind.
-  ///
   /// Returns true if all of them are gone.
   private mutating func delete(_ ids: [String], _ run: String) async -> Bool {
     var remaining = ids
@@ -180,9 +176,8 @@ package struct TrialRunner: Sendable {
     }
   }
 
-  /// Polls until `isDone` returns true or the timeout expires.
-  ///
-  /// It calls `isDone` at least once, so that an interrupted run still deletes its apps.
+  /// Polls until `isDone` returns true or the timeout expires. It calls `isDone` at least once, so
+  /// that an interrupted run still deletes its apps.
   private static func poll(
     _ context: ForgeContext, for timeout: Duration, until isDone: () async -> Bool
   ) async {
@@ -210,9 +205,7 @@ private struct AgentTrial {
   /// `TASK_RUNNING` immediately after it forks.
   private static let minimumRunningTime = Duration.seconds(2)
   /// A test task that is not running counts as stuck once its status has been unchanged for this
-  /// long.
-  ///
-  /// If the test times out before this time has passed, the agent is reported as not tested.
+  /// long. If the test times out before this time has passed, the agent is reported as not tested.
   private static let stagingTimeout = Duration.seconds(55)
   private static let noOfferReason = "Marathon got no suitable offer"
 

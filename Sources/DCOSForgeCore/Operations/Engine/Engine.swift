@@ -5,9 +5,7 @@ package import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// Records the outcome and timing of one step.
-///
-/// Times are measured from the start of the run.
+/// Records the outcome and timing of one step. Times are measured from the start of the run.
 package struct StepRecord: Hashable, Sendable {
   package var step: PlannedStep
   package var outcome: StepOutcome
@@ -28,10 +26,8 @@ package struct StepRecord: Hashable, Sendable {
   }
 }
 
-/// Executes the steps of a plan.
-///
-/// Steps run as child tasks and return their outcomes. Only ``run(_:)`` changes the state of the
-/// run.
+/// Executes the steps of a plan. Steps run as child tasks and return their outcomes. Only
+/// ``run(_:)`` changes the state of the run.
 package struct Engine: Sendable {
   /// Runs one attempt of a step.
   package typealias Performer =

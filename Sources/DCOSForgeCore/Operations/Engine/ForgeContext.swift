@@ -11,16 +11,12 @@ package struct ForgeContext: Sendable {
   package var shell: any RemoteShell
   package var clock: any ForgeClock
   package var buildSeed: SeedBuilder
-  /// Receives the run's events in the order in which they occurred.
-  ///
-  /// It is called from many tasks.
+  /// Receives the run's events in the order in which they occurred. It is called from many tasks.
   package var sink: @Sendable (Event) -> Void
   package var stop: StopSignal
   /// Seeds the random jitter of the delays between retries.
   package var jitterSeed: UInt64
-  /// Backups are written to this directory.
-  ///
-  /// If it is nil, no backup is kept.
+  /// Backups are written to this directory. If it is nil, no backup is kept.
   package var backups: String?
   /// Downloads an input file once a plan is known to need that file.
   package var download: InputFile.Downloader?

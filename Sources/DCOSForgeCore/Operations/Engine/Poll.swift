@@ -4,9 +4,8 @@ import ForgeSupport
 
 package enum PollResult<Value> {
   case done(Value)
-  /// The condition is not met yet.
-  ///
-  /// The values are the current status text and the error to throw if the poll times out.
+  /// The condition is not met yet. The values are the current status text and the error to throw if
+  /// the poll times out.
   case pending(String, ForgeError)
   /// The check failed in a way that waiting cannot fix, so the poll ends at once.
   case failed(ForgeError)
@@ -21,10 +20,9 @@ package enum PollInterval: Sendable {
   /// for which the status has been unchanged.
   case backoff(from: Duration, upTo: Duration?)
 
-  /// Returns the delay before the next check.
-  ///
-  /// `total` is the poll's timeout. Except with `backoff`, a short timeout shortens the delay,
-  /// because the poll would otherwise give up long before its timeout.
+  /// Returns the delay before the next check. `total` is the poll's timeout. Except with `backoff`,
+  /// a short timeout shortens the delay, because the poll would otherwise give up long before its
+  /// timeout.
   fileprivate func next(checkTook: Duration, unchangedFor: Duration, total: Duration) -> Duration {
     switch self {
     case .fixed(let interval): return min(interval, total / 10)
@@ -44,10 +42,9 @@ enum PollLag {
 
 extension ForgeContext {
   /// Repeats `check` until it is done or fails, the run is interrupted, or the next check would
-  /// start after the deadline.
-  ///
-  /// `onChange` receives each status that differs from the previous one. If the deadline interrupts
-  /// a check or a pause, the error of the last completed check is thrown.
+  /// start after the deadline. `onChange` receives each status that differs from the previous one.
+  /// If the deadline interrupts a check or a pause, the error of the last completed check is
+  /// thrown.
   package func poll<Value>(
     until deadline: Moment, every interval: PollInterval,
     onChange: (String, ForgeError) -> Void = { _, _ in },

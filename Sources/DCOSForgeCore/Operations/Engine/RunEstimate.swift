@@ -66,30 +66,24 @@ package struct RunEstimate: Hashable, Sendable {
 
   private typealias Times = [StepGroup: [Duration]]
 
-  /// At most this many runs are simulated.
-  ///
-  /// Large plans get fewer simulations.
+  /// At most this many runs are simulated. Large plans get fewer simulations.
   private static let maximumSimulations = 100
   private static let steps = 50_000
   /// A whole run may be this many percent faster or slower than earlier runs, because the load on
-  /// the machines varies.
-  ///
-  /// The value is calibrated so that the range holds 80% of a simulated cluster's runs.
+  /// the machines varies. The value is calibrated so that the range holds 80% of a simulated
+  /// cluster's runs.
   private static let speedSpreadPercent = 24
   private static let usualVerification = Duration.seconds(10)
-  /// The time in which a master is back after a boot, even on a fast host.
-  ///
-  /// DC/OS 1.11.2 and 2.2.1 took 82 to 163 s, of which Exhibitor's polls are 60 s.
+  /// The time in which a master is back after a boot, even on a fast host. DC/OS 1.11.2 and 2.2.1
+  /// took 82 to 163 s, of which Exhibitor's polls are 60 s.
   private static let masterBoot = Duration.seconds(150)
   /// Recorded durations are capped at this value.
   private static let maximumStepDuration = Duration.seconds(7 * 24 * 3600)
 
   /// Simulates the plan many times, using the durations that each kind of step had in the `past`
-  /// runs.
-  ///
-  /// A kind of step that no past run had gets its default duration, scaled by the speed of the past
-  /// runs. Returns nil if the plan changes nothing. Also returns nil for the first run on emulated
-  /// VMs, whose speed depends on the hypervisor's hardware.
+  /// runs. A kind of step that no past run had gets its default duration, scaled by the speed of
+  /// the past runs. Returns nil if the plan changes nothing. Also returns nil for the first run on
+  /// emulated VMs, whose speed depends on the hypervisor's hardware.
   package init?(_ plan: Plan, of spec: ClusterSpec, from past: [[StepRecord]]) {
     let masters = Set(spec.nodes(.master).map(\.name))
     let runs = past.map { Self.times($0, masters) }.filter { !$0.isEmpty }

@@ -12,17 +12,15 @@ package struct RunReport: Sendable {
   /// This is the result of the run's health check if it found all nodes healthy, and nil otherwise.
   package var health: ClusterHealth?
 
-  /// Throws if the run was interrupted or a step failed.
-  ///
-  /// It is meant for commands that report only the first error.
+  /// Throws if the run was interrupted or a step failed. It is meant for commands that report only
+  /// the first error.
   package func check() throws(ForgeError) {
     if status == .interrupted { throw .stopped }
     if let failure = records.lazy.compactMap(\.failure).first { throw failure }
   }
 
-  /// Returns the run's exit status.
-  ///
-  /// An interruption takes precedence, followed by the status of the first step that failed.
+  /// Returns the run's exit status. An interruption takes precedence, followed by the status of the
+  /// first step that failed.
   package var status: ExitStatus {
     if records.contains(where: { $0.outcome == .stopped }) { return .interrupted }
     return records.lazy.compactMap(\.failure).first?.exitStatus ?? .success

@@ -3,7 +3,6 @@ import ForgePlanning
 import ForgeSupport
 
 /// Decides which steps of a plan may start, given their dependencies and the limits on parallelism.
-///
 /// The scheduler is a value type without side effects. Steps are identified by their index in the
 /// plan.
 struct Scheduler: Sendable {
@@ -29,23 +28,18 @@ struct Scheduler: Sendable {
   private var preparing: Set<NodeName> = []
   private(set) var records: [StepRecord] = []
 
-  /// Identifies a queue of ready steps that count against the same `parallel` limits.
-  ///
-  /// Only the first step of each queue is a candidate to start.
+  /// Identifies a queue of ready steps that count against the same `parallel` limits. Only the
+  /// first step of each queue is a candidate to start.
   private struct Queue: Hashable {
     let lane: Int
     /// This tells how the queue's steps relate to the limit on nodes being set up at once
-    /// (`parallel.preparations`).
-    ///
-    /// It is true if they must acquire a slot for their node, false if their node already holds
-    /// one, and nil if they need none.
+    /// (`parallel.preparations`). It is true if they must acquire a slot for their node, false if
+    /// their node already holds one, and nil if they need none.
     let startsNode: Bool?
 
-    /// These are all queues of ready steps, in the order in which they are scanned.
-    ///
-    /// A step whose node lost its slot among the nodes being set up at once
-    /// (`parallel.preparations`) thus moves to the queue of steps that need a slot before that
-    /// queue is scanned.
+    /// These are all queues of ready steps, in the order in which they are scanned. A step whose
+    /// node lost its slot among the nodes being set up at once (`parallel.preparations`) thus moves
+    /// to the queue of steps that need a slot before that queue is scanned.
     static let all = Lane.allCases.indices.flatMap { lane in
       ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
     }
@@ -89,9 +83,8 @@ struct Scheduler: Sendable {
     return records[first...]
   }
 
-  /// Fails the steps that are still waiting although no step is running.
-  ///
-  /// Such steps depend on a step that is not in the plan.
+  /// Fails the steps that are still waiting although no step is running. Such steps depend on a
+  /// step that is not in the plan.
   mutating func failBlockedSteps(at now: Duration) -> ArraySlice<StepRecord> {
     let first = records.count
     let finished = Set(records.map(\.step.id))
@@ -192,9 +185,8 @@ struct Scheduler: Sendable {
 }
 
 extension StepOutcome {
-  /// Returns the outcome for the steps that require this step, or nil if they may run.
-  ///
-  /// A skipped step always names the first failure in the chain, never another skipped step.
+  /// Returns the outcome for the steps that require this step, or nil if they may run. A skipped
+  /// step always names the first failure in the chain, never another skipped step.
   fileprivate func forDependents(of id: StepID) -> StepOutcome? {
     switch self {
     case .failed(let error): .skipped(because: id, error.description)

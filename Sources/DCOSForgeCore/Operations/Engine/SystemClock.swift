@@ -24,9 +24,8 @@ package struct HostClock<Base: Clock<Duration>>: ForgeClock {
 /// step time out.
 package typealias SystemClock = HostClock<SuspendingClock>
 
-/// This clock keeps counting while the workstation is suspended.
-///
-/// It suits leases, because other runs that wait for a lease to expire keep counting too.
+/// This clock keeps counting while the workstation is suspended. It suits leases, because other
+/// runs that wait for a lease to expire keep counting too.
 package typealias ContinuousSystemClock = HostClock<ContinuousClock>
 
 extension SystemClock {

@@ -2,15 +2,12 @@ package import ForgeEngine
 package import ForgePlanning
 import ForgeSupport
 
-/// Describes the chain of steps that determined how long a run took.
-///
-/// The chain is traced backward from the step that finished last, each time to the dependency that
-/// finished last. The planning time, the steps' durations and the time that `parallel` limits held
-/// the steps back add up to the run's duration.
+/// Describes the chain of steps that determined how long a run took. The chain is traced backward
+/// from the step that finished last, each time to the dependency that finished last. The planning
+/// time, the steps' durations and the time that `parallel` limits held the steps back add up to the
+/// run's duration.
 package struct CriticalPath: Hashable, Sendable {
-  /// The steps are in execution order.
-  ///
-  /// Steps that neither took time nor waited are omitted.
+  /// The steps are in execution order. Steps that neither took time nor waited are omitted.
   package let steps: [StepID]
   /// This is the sum of the steps' durations, excluding planning and waits.
   package let duration: Duration

@@ -4,7 +4,6 @@ package import ForgeModel
 import ForgeNodeProtocol
 
 /// Formats a cluster's health as Prometheus metrics, for the node exporter's textfile collector.
-///
 /// The output follows version 0.0.4 of Prometheus's text exposition format. Each metric's HELP and
 /// TYPE lines appear once, before its samples. Backslashes, quotes and line feeds in label values
 /// are escaped, and the text ends with a line feed.
@@ -76,10 +75,8 @@ package struct StatusMetrics: Sendable {
     [("node", node.node.description), ("role", node.role.rawValue)]
   }
 
-  /// Returns whether the node's VM is running.
-  ///
-  /// Returns nil if dcosforge did not create the node's machine, or if its hypervisor did not
-  /// respond.
+  /// Returns whether the node's VM is running. Returns nil if dcosforge did not create the node's
+  /// machine, or if its hypervisor did not respond.
   private static func isRunning(_ machine: NodeObservation.Machine) -> Bool? {
     switch machine {
     case .domain(let state): state == .running

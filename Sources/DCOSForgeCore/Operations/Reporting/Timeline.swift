@@ -16,9 +16,8 @@ package struct Timeline: Sendable {
     package var duration: Duration { record.ended - record.started }
   }
 
-  /// Each bar shows when one step was active.
-  ///
-  /// The bars are in the order in which their steps started.
+  /// Each bar shows when one step was active. The bars are in the order in which their steps
+  /// started.
   package let bars: [Bar]
   package let path: CriticalPath
   /// This is the time at which the last step finished, measured from the start of the run.

@@ -24,10 +24,9 @@ package final class PendingCommit: Sendable {
 
   var wipe: WipeCommit? { if case .wipe(let wipe)? = commit { wipe } else { nil } }
 
-  /// Makes the wipe binding for the node, if the node is part of it.
-  ///
-  /// All of its masters are taken at once. A part of them could be a minority that later runs
-  /// mistake for the cluster's last copy, or an empty majority that outvotes the rest.
+  /// Makes the wipe binding for the node, if the node is part of it. All of its masters are taken
+  /// at once. A part of them could be a minority that later runs mistake for the cluster's last
+  /// copy, or an empty majority that outvotes the rest.
   func takeHold(of node: NodeName, _ context: StepContext) async throws(ForgeError) {
     guard let commit, let wipe, wipe.generations[node] != nil, !nodes.contains(node),
       let own = context.spec.node(node)

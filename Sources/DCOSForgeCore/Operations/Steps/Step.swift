@@ -2,10 +2,9 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Implements one kind of step, whose stored properties are its inputs and outputs.
-///
-/// Every step must be idempotent, because it may be killed at any point and run again. Its order,
-/// timeout and retry policy are defined in its row of `StepCatalog`.
+/// Implements one kind of step, whose stored properties are its inputs and outputs. Every step must
+/// be idempotent, because it may be killed at any point and run again. Its order, timeout and retry
+/// policy are defined in its row of `StepCatalog`.
 protocol Step: Sendable {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome
 }
@@ -15,10 +14,8 @@ struct StepOutput<Value: Sendable>: Sendable {
   let name: StepValue
   private let stored: Locked<Value?>
 
-  /// Creates the holder for a value that one step passes to later steps.
-  ///
-  /// `observed` is the value that planning found, which is used if the run skips the producing
-  /// step.
+  /// Creates the holder for a value that one step passes to later steps. `observed` is the value
+  /// that planning found, which is used if the run skips the producing step.
   init(_ name: StepValue, observed: Value? = nil) {
     self.name = name
     stored = Locked(observed)

@@ -22,9 +22,7 @@ struct StepContext: Sendable {
   let gate: LossGate
   let commit: PendingCommit
   /// Describes the restore that recreates lost masters from a surviving master's data instead of
-  /// from a backup.
-  ///
-  /// ``SaveSurvivorStep`` adds that master's archive to it.
+  /// from a backup. ``SaveSurvivorStep`` adds that master's archive to it.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
   /// The final health check stores its result here once all nodes are healthy.
@@ -87,9 +85,8 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Uploads a file and reports the progress, unless the node already has the file.
-  ///
-  /// Returns true if the file was uploaded.
+  /// Uploads a file and reports the progress, unless the node already has the file. Returns true if
+  /// the file was uploaded.
   @discardableResult
   func upload(
     _ file: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec
@@ -100,10 +97,9 @@ struct StepContext: Sendable {
       progress: transferProgress(of: file.content.count, name: name))
   }
 
-  /// Polls a condition until the deadline, and reports its status as progress.
-  ///
-  /// A check that the deadline interrupted is inconclusive, so the error of the previous check is
-  /// thrown instead, or `timeout` if there was no previous check.
+  /// Polls a condition until the deadline, and reports its status as progress. A check that the
+  /// deadline interrupted is inconclusive, so the error of the previous check is thrown instead, or
+  /// `timeout` if there was no previous check.
   func wait<Value>(
     timeout: ForgeError, maxInterval: Duration? = nil, for check: () async -> PollResult<Value>
   ) async throws(ForgeError) -> Value {
@@ -121,9 +117,7 @@ struct StepContext: Sendable {
   }
 
   /// Adds the cause to an error about unresponsive nodes, if libvirt reports a fault for one of
-  /// their VMs.
-  ///
-  /// Other errors are returned unchanged.
+  /// their VMs. Other errors are returned unchanged.
   func addingVMFault(of nodes: [NodeSpec], to error: ForgeError) async -> ForgeError {
     guard [.nodeSilent, .portsSilent].contains(error.code) else { return error }
     for node in nodes where node.existing == nil {
@@ -140,9 +134,8 @@ struct StepContext: Sendable {
 
   var faultWatch: FaultWatch { FaultWatch(spec, connections: connections, clock: forge.clock) }
 
-  /// Returns a health reader for the given nodes, or for all nodes if `nodes` is nil.
-  ///
-  /// The reader also runs DC/OS's own checks.
+  /// Returns a health reader for the given nodes, or for all nodes if `nodes` is nil. The reader
+  /// also runs DC/OS's own checks.
   func healthReader(for nodes: [NodeSpec]? = nil) -> HealthReader {
     var spec = spec
     if let nodes { spec.nodes = nodes }

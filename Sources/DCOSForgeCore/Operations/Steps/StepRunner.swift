@@ -24,10 +24,9 @@ package struct StepRunner: Sendable {
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// Creates the runner for a plan.
-  ///
-  /// `hosts` describes each hypervisor, and `servedInstaller` is the checksum of the
-  /// `dcos_install.sh` that the bootstrap node serves, both as observed during planning.
+  /// Creates the runner for a plan. `hosts` describes each hypervisor, and `servedInstaller` is the
+  /// checksum of the `dcos_install.sh` that the bootstrap node serves, both as observed during
+  /// planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
     hosts: [String: HostFacts], servedInstaller: SHA256Sum?, commit: PendingCommit = PendingCommit()
@@ -94,10 +93,8 @@ package struct StepRunner: Sendable {
   }
 
   /// Adds advice about the hypervisor's firewall if the error could be caused by blocked VM
-  /// traffic.
-  ///
-  /// Docker sets the hypervisor's forwarding policy to drop, which libvirt's nftables rules cannot
-  /// override (moby/moby issue 52612).
+  /// traffic. Docker sets the hypervisor's forwarding policy to drop, which libvirt's nftables
+  /// rules cannot override (moby/moby issue 52612).
   static func addingHostFirewall(
     to error: ForgeError, of node: NodeSpec, _ mode: NetworkSpec.Mode, in step: StepKind? = nil
   ) -> ForgeError {

@@ -73,9 +73,7 @@ extension ClusterFile {
     var archiveSHA256: SHA256Sum?
   }
 
-  /// Contains the VM size settings that a role or a node overrides.
-  ///
-  /// A nil value is inherited.
+  /// Contains the VM size settings that a role or a node overrides. A nil value is inherited.
   struct SizeOverride: Hashable, Sendable {
     var memory: ByteCount?
     var vcpus: Int?
@@ -121,9 +119,8 @@ extension ClusterFile {
 
   /// Describes how to log in to an existing machine, which dcosforge does not create.
   struct Existing: Hashable, Sendable {
-    /// This is an existing machine's SSH host key, as the line from its `.pub` file.
-    ///
-    /// It is nil if dcosforge creates the node's VM.
+    /// This is an existing machine's SSH host key, as the line from its `.pub` file. It is nil if
+    /// dcosforge creates the node's VM.
     var hostKey: String?
     var host: String?
     var user: String?
@@ -186,9 +183,8 @@ extension ClusterFile {
   }
 
   /// Returns a copy of the cluster file with the defaults that depend on other settings, such as
-  /// the Docker version for EL8.
-  ///
-  /// `given` reports whether the operator set a key path, such as `packages.docker.version`.
+  /// the Docker version for EL8. `given` reports whether the operator set a key path, such as
+  /// `packages.docker.version`.
   func deriving(given: (String) -> Bool) -> ClusterFile {
     var file = self
     // 19.03.15 is the last release of the newest Docker series that DC/OS supports. Docker's

@@ -54,17 +54,14 @@ struct ClusterFileDecoder {
   }
 
   /// Returns true if no error was found at a key path of the cluster file, such as `network.cidr`,
-  /// or in any key above or below it.
-  ///
-  /// Validation rules should check only such values.
+  /// or in any key above or below it. Validation rules should check only such values.
   func isValid(_ path: String) -> Bool {
     !invalidPaths.contains(path) && !ancestorsOfInvalidPaths.contains(path)
       && invalidPaths.isDisjoint(with: Self.ancestors(of: path))
   }
 
-  /// Returns the ancestors of a path.
-  ///
-  /// For `nodes[2].address`, they are the root, `nodes` and `nodes[2]`.
+  /// Returns the ancestors of a path. For `nodes[2].address`, they are the root, `nodes` and
+  /// `nodes[2]`.
   private static func ancestors(of path: String) -> [String] {
     guard !path.isEmpty else { return [] }
     return [""]
@@ -73,9 +70,7 @@ struct ClusterFileDecoder {
 
   // MARK: mappings
 
-  /// Decodes a YAML mapping into `root`.
-  ///
-  /// An empty value counts as a mapping without keys.
+  /// Decodes a YAML mapping into `root`. An empty value counts as a mapping without keys.
   mutating func section<Root>(
     _ node: YAMLNode, _ keys: [Key<Root>], at path: String, into root: inout Root
   ) {
@@ -106,10 +101,8 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Returns a mapping's values by key, and reports unknown and duplicate keys.
-  ///
-  /// The `guessed` result contains the known keys of which an unknown key is probably a
-  /// misspelling.
+  /// Returns a mapping's values by key, and reports unknown and duplicate keys. The `guessed`
+  /// result contains the known keys of which an unknown key is probably a misspelling.
   private mutating func index(_ pairs: [YAMLPair], known: [String], at path: String) -> (
     values: [String: YAMLNode], guessed: Set<String>
   ) {
@@ -173,10 +166,9 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Returns the known key that the unknown key `name` probably means.
-  ///
-  /// For a list, a matching suffix wins, so `disks: [...]` suggests `data_disks` although `disk` is
-  /// spelled more similarly.
+  /// Returns the known key that the unknown key `name` probably means. For a list, a matching
+  /// suffix wins, so `disks: [...]` suggests `data_disks` although `disk` is spelled more
+  /// similarly.
   private func guess(_ name: String, _ value: YAMLNode, among known: [String]) -> String? {
     if case .sequence = value.content, let key = known.first(where: { $0.hasSuffix("_\(name)") }) {
       return key
@@ -203,9 +195,7 @@ struct ClusterFileDecoder {
 
   // MARK: sequences
 
-  /// Decodes a sequence of mappings.
-  ///
-  /// Returns nil if the value is not a sequence.
+  /// Decodes a sequence of mappings. Returns nil if the value is not a sequence.
   mutating func sections<Part>(
     _ node: YAMLNode, of blank: Part, _ keys: [Key<Part>], at path: String
   ) -> [Part]? {
@@ -219,9 +209,8 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Decodes a sequence of scalars, or also a single scalar if `orOne` is true.
-  ///
-  /// Returns nil if the value as a whole is invalid.
+  /// Decodes a sequence of scalars, or also a single scalar if `orOne` is true. Returns nil if the
+  /// value as a whole is invalid.
   mutating func list<Value>(
     _ node: YAMLNode, of type: ScalarType<Value>, orOne: Bool, at path: String
   ) -> [Value]? {
@@ -252,9 +241,7 @@ struct ClusterFileDecoder {
 
   // MARK: scalars
 
-  /// Decodes a scalar.
-  ///
-  /// If the value is invalid, reports a finding and returns nil.
+  /// Decodes a scalar. If the value is invalid, reports a finding and returns nil.
   mutating func scalar<Value>(
     _ node: YAMLNode, as type: ScalarType<Value>, at path: String
   ) -> Value? {

@@ -1,24 +1,20 @@
 package import ForgeModel
 package import ForgeSupport
 
-/// Parses and validates the cluster file.
-///
-/// The reader accepts any bytes, and returns all their problems at once as findings sorted by
-/// position. It accesses neither the file system nor the process environment, because both are
-/// passed in as values.
+/// Parses and validates the cluster file. The reader accepts any bytes, and returns all their
+/// problems at once as findings sorted by position. It accesses neither the file system nor the
+/// process environment, because both are passed in as values.
 package struct ClusterFileReader: Sendable {
   package struct Reading: Sendable {
     /// This is the cluster that the file describes, or nil if the file has errors.
     package var cluster: ClusterSpec?
     /// These are the cluster file's errors and warnings, sorted by their position in the file.
     package var findings: [Finding]
-    /// These are the file's settings with defaults filled in, as `config show` prints them.
-    ///
-    /// The value is nil if the file has errors.
+    /// These are the file's settings with defaults filled in, as `config show` prints them. The
+    /// value is nil if the file has errors.
     package var settings: JSONValue?
-    /// This is the position of `dcos.version` in the file.
-    ///
-    /// It is nil if the file omits that key or has errors.
+    /// This is the position of `dcos.version` in the file. It is nil if the file omits that key or
+    /// has errors.
     package var dcosVersionPosition: SourcePosition?
   }
 
@@ -32,10 +28,9 @@ package struct ClusterFileReader: Sendable {
 
   package init(environment: [String: String]) { self.environment = environment }
 
-  /// Parses and validates the bytes of a cluster file.
-  ///
-  /// `file` is the name to show in findings. Relative paths are resolved against the absolute path
-  /// `baseDirectory`, and `locate` normalizes each local path.
+  /// Parses and validates the bytes of a cluster file. `file` is the name to show in findings.
+  /// Relative paths are resolved against the absolute path `baseDirectory`, and `locate` normalizes
+  /// each local path.
   package func read(
     _ bytes: [UInt8], file: String, baseDirectory: String,
     locate: (String) -> String = { $0.normalizedPath }

@@ -7,11 +7,9 @@ package enum ClusterFileText {
   /// The template's lines are laid out for this width, in characters.
   static let width = 100
 
-  /// Returns a template of the cluster file that shows every key with a comment.
-  ///
-  /// A line that starts with `#` directly followed by a key or by two spaces is a commented-out
-  /// setting. It shows the key's default, or an example if there is no default, and removing the
-  /// `#` enables it.
+  /// Returns a template of the cluster file that shows every key with a comment. A line that starts
+  /// with `#` directly followed by a key or by two spaces is a commented-out setting. It shows the
+  /// key's default, or an example if there is no default, and removing the `#` enables it.
   static func commented(_ keys: [KeyDescription]) -> String {
     let head = """
       # A DC/OS cluster on libvirt. Every key except version is optional.

@@ -1,7 +1,5 @@
 /// These rules warn about attributes that Mesos accepts, but that Marathon's placement constraints
-/// would not match as they are written.
-///
-/// They follow Constraints.scala in Marathon.
+/// would not match as they are written. They follow Constraints.scala in Marathon.
 extension ClusterRules {
   mutating func checkAttributes(_ attributes: [String], at path: String) {
     guard decoder.isValid(path) else { return }

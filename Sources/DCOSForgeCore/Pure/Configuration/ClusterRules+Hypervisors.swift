@@ -101,10 +101,8 @@ extension ClusterRules {
     }
   }
 
-  /// Validates `dcos.region`.
-  ///
-  /// It requires masters that dcosforge creates, because the region is recorded on their VMs so
-  /// that a change can be detected.
+  /// Validates `dcos.region`. It requires masters that dcosforge creates, because the region is
+  /// recorded on their VMs so that a change can be detected.
   mutating func checkRegion() {
     guard file.dcos.region != nil else { return }
     guard !file.nodes.contains(where: { $0.role == .master && $0.existing.hostKey != nil }) else {

@@ -3,17 +3,15 @@ import ForgeModel
 /// These rules check the settings that cloud-init applies to a VM: SSH keys, account, hostname and
 /// resolvers.
 extension ClusterRules {
-  /// An `ssh.authorized_keys` list of more than this many bytes causes a warning.
-  ///
-  /// `json_lines` in settings.sh reads back at most 300 kB from a node, which must also cover keys
-  /// that were added by hand.
+  /// An `ssh.authorized_keys` list of more than this many bytes causes a warning. `json_lines` in
+  /// settings.sh reads back at most 300 kB from a node, which must also cover keys that were added
+  /// by hand.
   private static let maximumKeyListBytes = 250_000
   /// A hostname may have at most this many bytes, which is Linux's `HOST_NAME_MAX`.
   private static let hostnameLimit = 64
-  /// cloud-init cannot create a login with any of these names.
-  ///
-  /// It treats `default` as the image's own account. The other names are EL7 accounts without a
-  /// shell, or EL7 groups, whose names useradd refuses.
+  /// cloud-init cannot create a login with any of these names. It treats `default` as the image's
+  /// own account. The other names are EL7 accounts without a shell, or EL7 groups, whose names
+  /// useradd refuses.
   private static let reservedUsers: Set<String> = [
     "default", "adm", "bin", "daemon", "ftp", "games", "halt", "lp", "mail", "nobody", "operator",
     "shutdown", "sshd", "sync", "audio", "disk", "man", "sys", "tty", "users", "video", "wheel",

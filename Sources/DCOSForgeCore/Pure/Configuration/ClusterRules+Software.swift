@@ -32,9 +32,8 @@ extension ClusterRules {
   }
 
   /// Warns if the configured Docker version cannot pull the default nginx image, which is in OCI
-  /// format.
-  ///
-  /// Docker reads OCI images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue 39727).
+  /// format. Docker reads OCI images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue
+  /// 39727).
   mutating func checkNginxImage() {
     let nginx = file.dcos.nginx
     let written = file.packages.dockerVersion

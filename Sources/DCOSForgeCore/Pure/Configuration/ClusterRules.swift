@@ -27,9 +27,8 @@ struct ClusterRules {
     var path: String
   }
 
-  /// Runs every check and returns the expanded list of nodes.
-  ///
-  /// The list is valid only if no error was reported.
+  /// Runs every check and returns the expanded list of nodes. The list is valid only if no error
+  /// was reported.
   mutating func check() -> [NodeSpec] {
     checkVersion()
     checkRelease()
@@ -359,9 +358,8 @@ struct ClusterRules {
 
   // MARK: result
 
-  /// Builds the cluster specification from a cluster file and its expanded nodes.
-  ///
-  /// The file must have no errors, and its local paths must already be absolute.
+  /// Builds the cluster specification from a cluster file and its expanded nodes. The file must
+  /// have no errors, and its local paths must already be absolute.
   static func cluster(of resolved: ClusterFile, nodes: [NodeSpec]) -> ClusterSpec {
     let network = resolved.network
     let source = resolved.dcos

@@ -1,13 +1,11 @@
 import ForgeModel
 
-/// Finds settings that were uncommented while their parent section is still commented out.
-///
-/// YAML assigns such a line to the preceding section, where it is either an error or, like `port`,
-/// a valid key with a different meaning.
+/// Finds settings that were uncommented while their parent section is still commented out. YAML
+/// assigns such a line to the preceding section, where it is either an error or, like `port`, a
+/// valid key with a different meaning.
 enum CommentedParents {
-  /// Represents a line that contains a key or a list item.
-  ///
-  /// The file that `init` writes comments out such a line with `#` in the first column.
+  /// Represents a line that contains a key or a list item. The file that `init` writes comments out
+  /// such a line with `#` in the first column.
   private struct Line {
     var number: Int
     var indent: Int

@@ -1,10 +1,9 @@
 import ForgeSupport
 
-/// Defines how one key of the cluster file is decoded and documented.
-///
-/// The table ``ClusterFile/keys`` is the only definition of the file's structure. Decoding,
-/// suggestions for misspelled keys, `config show`, the file that `init` writes, the JSON Schema and
-/// the reference page are all derived from it.
+/// Defines how one key of the cluster file is decoded and documented. The table
+/// ``ClusterFile/keys`` is the only definition of the file's structure. Decoding, suggestions for
+/// misspelled keys, `config show`, the file that `init` writes, the JSON Schema and the reference
+/// page are all derived from it.
 struct Key<Root>: Sendable {
   let name: String
   /// A mapping that lacks a required key is rejected.
@@ -79,9 +78,8 @@ extension Key {
     }
   }
 
-  /// Creates a key whose value is a list of scalars.
-  ///
-  /// If `orOne` is true, a single scalar is accepted as a list of one item.
+  /// Creates a key whose value is a list of scalars. If `orOne` is true, a single scalar is
+  /// accepted as a list of one item.
   static func list<Value>(
     _ name: String, _ target: Target<[Value]>, _ type: ScalarType<Value>, _ summary: String,
     orOne: Bool = false, minor isMinor: Bool = true, required isRequired: Bool = false,
@@ -117,9 +115,8 @@ extension Key {
     }
   }
 
-  /// Creates a key whose value is a list of mappings.
-  ///
-  /// Each mapping is decoded into a copy of `blank`.
+  /// Creates a key whose value is a list of mappings. Each mapping is decoded into a copy of
+  /// `blank`.
   static func sections<Part: Sendable>(
     _ name: String, _ target: Target<[Part]>, of blank: Part, _ keys: [Key<Part>],
     _ summary: String, minor isMinor: Bool = false,

@@ -13,9 +13,8 @@ struct EnvironmentReferences {
 
   init(environment: [String: String]) { self.environment = environment }
 
-  /// Expands `${env:NAME}` and `${env:NAME:-default}` in the text.
-  ///
-  /// The sequence `$${` produces a literal `${`.
+  /// Expands `${env:NAME}` and `${env:NAME:-default}` in the text. The sequence `$${` produces a
+  /// literal `${`.
   mutating func replace(
     in text: String, of node: YAMLNode
   ) throws(Finding) -> String {

@@ -2,11 +2,9 @@ package import ForgeModel
 import ForgeSupport
 
 /// Represents node names in the compact notation of cluster tools, such as `lxzk0[1-3]`, `n[08-11]`
-/// or `a,b[1,3]`.
-///
-/// Commas separate items. An item may contain several brackets, which are expanded from left to
-/// right. A range must be ascending, and leading zeros in its first number set the width of all its
-/// numbers.
+/// or `a,b[1,3]`. Commas separate items. An item may contain several brackets, which are expanded
+/// from left to right. A range must be ascending, and leading zeros in its first number set the
+/// width of all its numbers.
 package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
   /// A set may expand to at most this many names.
   package static let maximumCount = 8192
@@ -38,9 +36,8 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       }
     }
 
-    /// Returns the longest string that the piece expands to.
-    ///
-    /// Validating this one is enough, because all expansions use the same kinds of characters.
+    /// Returns the longest string that the piece expands to. Validating this one is enough, because
+    /// all expansions use the same kinds of characters.
     var longest: String {
       switch self {
       case .text(let text): String(text)

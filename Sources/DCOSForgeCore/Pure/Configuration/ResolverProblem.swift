@@ -9,17 +9,14 @@ package struct ResolverProblem: Sendable {
   /// This is true if the problem prevents DC/OS's DNS from working at all.
   package var isFatal = false
 
-  /// dcos-net listens on port 53 of these addresses.
-  ///
-  /// Other local addresses are omitted because a DNS cache may legitimately listen there.
+  /// dcos-net listens on port 53 of these addresses. Other local addresses are omitted because a
+  /// DNS cache may legitimately listen there.
   private static let dcosNetAddresses = [
     "198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0",
   ]
 
-  /// Returns all problems in a list of DNS servers.
-  ///
-  /// Each item is an address with an optional port, and `nodes` contains the addresses of the
-  /// cluster's nodes.
+  /// Returns all problems in a list of DNS servers. Each item is an address with an optional port,
+  /// and `nodes` contains the addresses of the cluster's nodes.
   package static func all(in items: [String], nodes: [String]) -> [ResolverProblem] {
     var faults: [ResolverProblem] = []
     if items.count > 3 {

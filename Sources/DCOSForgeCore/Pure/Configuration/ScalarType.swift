@@ -9,9 +9,8 @@ struct ScalarType<Value: Sendable>: Sendable {
   /// such as 10.1.1.8`.
   let name: String
   let schema: JSONValue
-  /// Parses a value from text in which environment variables are already expanded.
-  ///
-  /// If it throws, the error's reason is added to the message that the operator sees.
+  /// Parses a value from text in which environment variables are already expanded. If it throws,
+  /// the error's reason is added to the message that the operator sees.
   let read: @Sendable (String) throws(ScalarError) -> Value
   let write: @Sendable (Value) -> JSONValue
   /// If this is true, a leading `~/` is expanded to the home directory.
@@ -31,9 +30,8 @@ struct ScalarError: Error {
 }
 
 extension ScalarType {
-  /// Creates a type of cluster file value that is a string in the JSON Schema.
-  ///
-  /// `read` returns nil for invalid text.
+  /// Creates a type of cluster file value that is a string in the JSON Schema. `read` returns nil
+  /// for invalid text.
   init(
     _ name: String, pattern: String, write: @escaping @Sendable (Value) -> String,
     read: @escaping @Sendable (String) -> Value?
@@ -103,9 +101,8 @@ extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValu
   /// Accepts the raw value of any case of the enumeration, ignoring letter case.
   static var choice: ScalarType { choice(or: []) { Value(rawValue: $0.lowercased()) } }
 
-  /// Accepts any case of the enumeration, as parsed by `read`.
-  ///
-  /// The aliases are additional spellings for the JSON Schema.
+  /// Accepts any case of the enumeration, as parsed by `read`. The aliases are additional spellings
+  /// for the JSON Schema.
   static func choice(
     or aliases: [String], _ read: @escaping @Sendable (String) -> Value?
   ) -> ScalarType {
@@ -131,9 +128,8 @@ extension ScalarType where Value == NodeRole {
 }
 
 extension ScalarType where Value == String {
-  /// Accepts the name of a health check as `status` shows it.
-  ///
-  /// The quorum checks are rejected because they cannot be ignored.
+  /// Accepts the name of a health check as `status` shows it. The quorum checks are rejected
+  /// because they cannot be ignored.
   static var healthCheck: ScalarType {
     let check = ScalarType<HealthComponent>.choice
     return ScalarType(
@@ -148,9 +144,7 @@ extension ScalarType where Value == String {
 }
 
 extension ScalarType where Value == ByteCount {
-  /// Accepts a size in the range.
-  ///
-  /// All units are binary, so GB means GiB.
+  /// Accepts a size in the range. All units are binary, so GB means GiB.
   static func size(_ range: ClosedRange<ByteCount>) -> ScalarType {
     ScalarType(
       "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB (G, Gi and "
@@ -273,9 +267,7 @@ extension ScalarType where Value == TimeSpec.Server {
 
 extension StringProtocol {
   /// This is true if the text has the characters and colons of an IPv6 address, without brackets or
-  /// a zone.
-  ///
-  /// It is not a full validation.
+  /// a zone. It is not a full validation.
   var isIPv6Address: Bool {
     (String(self).contains("::") || count { $0 == ":" } == 7)
       && allSatisfy { $0.isASCII && ($0.isHexDigit || $0 == ":" || $0 == ".") }

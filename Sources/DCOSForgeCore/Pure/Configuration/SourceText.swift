@@ -7,14 +7,11 @@ import ForgeSupport
 package struct SourceText: Hashable, Sendable {
   /// An error or warning does not quote a source line that is longer than this many bytes.
   static let maximumQuotedLineBytes = 500
-  /// A value is assumed to span at most this many lines.
-  ///
-  /// This bounds the searches for secrets and invisible characters.
+  /// A value is assumed to span at most this many lines. This bounds the searches for secrets and
+  /// invisible characters.
   private static let lookahead = 200
 
-  /// The text is split at YAML's line breaks.
-  ///
-  /// Invalid UTF-8 bytes are replaced with U+FFFD.
+  /// The text is split at YAML's line breaks. Invalid UTF-8 bytes are replaced with U+FFFD.
   package let lines: [Substring]
 
   package init(_ bytes: [UInt8]) {
@@ -55,7 +52,6 @@ package struct SourceText: Hashable, Sendable {
   }
 
   /// Returns a hint about the first invisible character on the line of an error, ignoring comments.
-  ///
   /// If `orBefore` is true, the previous line is searched too, and earlier lines are searched for
   /// characters that look like spaces. Such a character turns a key into plain text, and the YAML
   /// parser reports the error only where that text ends.
@@ -146,9 +142,8 @@ package struct SourceSecrets {
 }
 
 extension String {
-  /// Returns the text with the password of a malformed URL redacted.
-  ///
-  /// ``Redaction`` misses such a password because it does not recognize the URL.
+  /// Returns the text with the password of a malformed URL redacted. ``Redaction`` misses such a
+  /// password because it does not recognize the URL.
   var withoutURLPassword: String {
     guard utf8.count <= SourceText.maximumQuotedLineBytes, contains("@") else { return self }
     return replacing(/(:\/\/[^:\s]+:|(?:^|url: *["']?)[^:\/\s]+:(?!\/\/| )).+@/) {

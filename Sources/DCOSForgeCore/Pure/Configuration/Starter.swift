@@ -7,10 +7,9 @@ import ForgeSupport
 package struct Starter: Sendable {
   private var file = ClusterFile()
 
-  /// Creates the initial cluster file from the options of `init`.
-  ///
-  /// `image` is the name of a ``CloudImage``, a path or a URL. Throws an error of category
-  /// `configuration` that names the invalid option.
+  /// Creates the initial cluster file from the options of `init`. `image` is the name of a
+  /// ``CloudImage``, a path or a URL. Throws an error of category `configuration` that names the
+  /// invalid option.
   package init(
     masters: Int = 3, agents: Int = 3, memory: String? = nil, version: DCOSVersion? = nil,
     cidr: String? = nil, image: String? = nil
@@ -30,9 +29,7 @@ package struct Starter: Sendable {
   }
 
   /// Creates the file for a small practice copy of a cluster, with different cluster and node
-  /// names.
-  ///
-  /// A nil `masters`, `agents` or `version` is derived from the original cluster.
+  /// names. A nil `masters`, `agents` or `version` is derived from the original cluster.
   package init(
     copying source: ClusterSpec, masters: Int?, agents: Int?, memory: String?,
     version: DCOSVersion?, cidr: String, image: String?
@@ -80,9 +77,8 @@ package struct Starter: Sendable {
     }
   }
 
-  /// Applies the `--name` option.
-  ///
-  /// The network is renamed too, because two clusters cannot share one network.
+  /// Applies the `--name` option. The network is renamed too, because two clusters cannot share one
+  /// network.
   package mutating func rename(_ name: String) throws(ForgeError) {
     file.cluster = try Self.read(name, .clusterName, "--name")
     guard name != ClusterFile().cluster else { return }
@@ -95,9 +91,8 @@ package struct Starter: Sendable {
 
   package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
 
-  /// Sets `ssh.authorized_keys` from the contents of a `.pub` file.
-  ///
-  /// It does nothing unless the file contains exactly one Ed25519 key.
+  /// Sets `ssh.authorized_keys` from the contents of a `.pub` file. It does nothing unless the file
+  /// contains exactly one Ed25519 key.
   package mutating func authorize(_ text: String) {
     let lines = text.split(whereSeparator: \.isNewline).map(String.init)
       .filter { line in !line.hasPrefix("#") && line.contains { !$0.isWhitespace } }
@@ -120,10 +115,8 @@ package struct Starter: Sendable {
     file.image.source.location = try Self.read(image, .pathOrURL, "--image")
   }
 
-  /// Assigns names and addresses to the nodes.
-  ///
-  /// The nodes use the default host numbers if those fit in the subnet, and consecutive addresses
-  /// otherwise.
+  /// Assigns names and addresses to the nodes. The nodes use the default host numbers if those fit
+  /// in the subnet, and consecutive addresses otherwise.
   private mutating func place(masters: Int, agents: Int) throws(ForgeError) {
     let cidr = file.network.cidr
     let size = 1 << (32 - cidr.prefixLength)
@@ -167,9 +160,8 @@ package struct Starter: Sendable {
       .configuration, "\(option) must be \(wanted)", next: [.external(.changeArguments, why)])
   }
 
-  /// Renders the cluster file.
-  ///
-  /// Rarely changed keys appear as comments if they have their default values.
+  /// Renders the cluster file. Rarely changed keys appear as comments if they have their default
+  /// values.
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)

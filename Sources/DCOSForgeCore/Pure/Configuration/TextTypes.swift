@@ -9,10 +9,8 @@ extension ScalarType where Value == String {
     ScalarType(name, pattern: pattern, write: { $0 }, read: { isValid($0) ? $0 : nil })
   }
 
-  /// Creates a type for ASCII words.
-  ///
-  /// `first` and `rest` are regular-expression character classes for the first character and for
-  /// the following ones.
+  /// Creates a type for ASCII words. `first` and `rest` are regular-expression character classes
+  /// for the first character and for the following ones.
   private static func word(
     _ name: String, first: String, rest: String, length: ClosedRange<Int>
   ) -> ScalarType {
@@ -125,10 +123,8 @@ extension ScalarType where Value == String {
   }
 
   /// Accepts a Mesos agent attribute of the form `NAME:VALUE`, where the value is a text, a number
-  /// or ranges.
-  ///
-  /// The syntax follows `Attributes::parse` in Mesos. Nodes store the attribute in single quotes in
-  /// an environment file.
+  /// or ranges. The syntax follows `Attributes::parse` in Mesos. Nodes store the attribute in
+  /// single quotes in an environment file.
   static var mesosAttribute: ScalarType {
     let name = "A-Za-z0-9_./-"
     let value = "A-Za-z0-9_./:,+=@-"
@@ -148,9 +144,8 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts a mount point for a data disk.
-  ///
-  /// Directories that the guest needs before it mounts the disk are rejected.
+  /// Accepts a mount point for a data disk. Directories that the guest needs before it mounts the
+  /// disk are rejected.
   static var mountPoint: ScalarType {
     let trees = [
       "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys",
@@ -214,9 +209,8 @@ extension ScalarType where Value == String {
       .asPath
   }
 
-  /// Accepts a path on the workstation.
-  ///
-  /// A relative path is resolved against the cluster file's directory.
+  /// Accepts a path on the workstation. A relative path is resolved against the cluster file's
+  /// directory.
   static var path: ScalarType { text("a path", pattern: "^([^~]|~/)") { isPath($0) }.asPath }
 
   /// Accepts a path on the workstation, or an `http`, `https` or `file` URL.
@@ -266,9 +260,8 @@ extension ScalarType where Value == String {
     }.explained { url in url.contains("@") ? encodingHint : urlHint(url) }
   }
 
-  /// Accepts a proxy URL that both curl and Docker can use.
-  ///
-  /// As in those tools, a bare `HOST:PORT` means an HTTP proxy.
+  /// Accepts a proxy URL that both curl and Docker can use. As in those tools, a bare `HOST:PORT`
+  /// means an HTTP proxy.
   static var proxyURL: ScalarType {
     ScalarType(
       "an http, https or socks5 URL", pattern: "://.|:[0-9]+/?$", write: { $0 },
@@ -286,9 +279,8 @@ extension ScalarType where Value == String {
     ).explained { hasEncodedCredentials($0) ? urlHint($0) : encodingHint }
   }
 
-  /// Returns true if the URL's credentials, if any, are a valid RFC 3986 userinfo.
-  ///
-  /// Docker (through Go's net/url) requires this of everything before the last `@`.
+  /// Returns true if the URL's credentials, if any, are a valid RFC 3986 userinfo. Docker (through
+  /// Go's net/url) requires this of everything before the last `@`.
   private static func hasEncodedCredentials(_ url: String) -> Bool {
     let parts = url[authority(of: url).startIndex...]
     guard let end = parts.lastIndex(of: "@") else { return true }
@@ -379,9 +371,8 @@ extension ScalarType where Value == String {
 
 extension OperatorLogin {
   /// Returns true if the text is a valid user name for `ssh -l` and contains nothing that a shell
-  /// would act on.
-  ///
-  /// This follows `valid_ruser` in OpenSSH's ssh.c. A trailing `$` is allowed for machine accounts.
+  /// would act on. This follows `valid_ruser` in OpenSSH's ssh.c. A trailing `$` is allowed for
+  /// machine accounts.
   package static func isUser(_ text: String) -> Bool {
     let name = text.hasSuffix("$") ? text.dropLast() : text[...]
     guard let first = name.first, let last = name.last, text.utf8.count <= 255 else { return false }
@@ -391,10 +382,8 @@ extension OperatorLogin {
   }
 
   /// Returns true if the text is `[ssh://][USER@]HOST[:PORT]`, or a comma-separated list of these
-  /// as for `ssh -J`.
-  ///
-  /// The allowed characters are restricted because ssh decodes a jump host's URI and passes its
-  /// parts to a shell unquoted.
+  /// as for `ssh -J`. The allowed characters are restricted because ssh decodes a jump host's URI
+  /// and passes its parts to a shell unquoted.
   package static func isDestination(_ text: String) -> Bool {
     let hops = text.split(separator: ",", omittingEmptySubsequences: false)
     return text.utf8.count <= 1024

@@ -19,9 +19,8 @@ package struct UpgradeFindings: Sendable {
     return "DC/OS \(installed) → \(wanted): \(isDocumented ? "" : "not ")a documented upgrade"
   }
 
-  /// Returns the findings, all located at `place`, where the requested version is set.
-  ///
-  /// A finding of severity error describes an upgrade that `up` refuses by default.
+  /// Returns the findings, all located at `place`, where the requested version is set. A finding of
+  /// severity error describes an upgrade that `up` refuses by default.
   package func findings(at place: SourcePosition?) -> [Finding] {
     if let reason = UpgradePaths.refusal(from: installed, to: wanted) {
       return [

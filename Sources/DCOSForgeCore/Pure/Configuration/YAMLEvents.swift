@@ -54,9 +54,8 @@ package struct YAMLParseError: Error {
 
   deinit { unsafe cyaml_close(parser) }
 
-  /// Returns the next event.
-  ///
-  /// The last event is `streamEnd`, and this method must not be called again after it.
+  /// Returns the next event. The last event is `streamEnd`, and this method must not be called
+  /// again after it.
   package mutating func next() throws(YAMLParseError) -> YAMLEvent {
     var raw = unsafe cyaml_event()
     var fault = unsafe cyaml_fault()

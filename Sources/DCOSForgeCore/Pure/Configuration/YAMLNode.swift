@@ -1,15 +1,11 @@
 package import ForgeModel
 
-/// Represents a YAML node exactly as written, without resolving types or merge keys.
-///
-/// Plain scalars keep their text, so that each reader can apply its own schema. The cluster file is
-/// read by the type that each key expects, and DC/OS's config.yaml by YAML 1.1 as PyYAML implements
-/// it.
+/// Represents a YAML node exactly as written, without resolving types or merge keys. Plain scalars
+/// keep their text, so that each reader can apply its own schema. The cluster file is read by the
+/// type that each key expects, and DC/OS's config.yaml by YAML 1.1 as PyYAML implements it.
 package struct YAMLNode: Hashable, Sendable {
   package enum Style: Sendable {
-    /// The scalar is unquoted.
-    ///
-    /// Only a plain scalar can be a number, a Boolean or null.
+    /// The scalar is unquoted. Only a plain scalar can be a number, a Boolean or null.
     case plain
     case singleQuoted
     case doubleQuoted
@@ -23,20 +19,16 @@ package struct YAMLNode: Hashable, Sendable {
     /// The scalar's text has its escapes and line folding already resolved.
     case scalar(String, Style)
     case sequence([YAMLNode])
-    /// The pairs are in file order.
-    ///
-    /// Keys may be any node, and may repeat.
+    /// The pairs are in file order. Keys may be any node, and may repeat.
     case mapping([YAMLPair])
   }
 
   package var content: Content
-  /// This is the resolved explicit tag, such as `tag:yaml.org,2002:str`, `!mine` or `!`.
-  ///
-  /// It is nil if the node has no tag.
+  /// This is the resolved explicit tag, such as `tag:yaml.org,2002:str`, `!mine` or `!`. It is nil
+  /// if the node has no tag.
   package var tag: String?
-  /// This is where the node starts.
-  ///
-  /// For an alias, it is the position of the alias and not of the anchor.
+  /// This is where the node starts. For an alias, it is the position of the alias and not of the
+  /// anchor.
   package var position: SourcePosition
   /// This is the number of nodes in the subtree, including this node, with every alias expanded.
   var weight: Int

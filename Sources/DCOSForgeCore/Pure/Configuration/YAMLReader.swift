@@ -3,19 +3,16 @@ package import ForgeModel
 import ForgeSupport
 
 /// Parses untrusted bytes as YAML into documents with source positions, or into one finding that
-/// explains the failure.
-///
-/// The reader preserves what is written, including repeated keys, tags and quoting, and leaves the
-/// interpretation of scalars and merge keys to its callers. ``Limits`` bounds its memory and time
-/// for any input.
+/// explains the failure. The reader preserves what is written, including repeated keys, tags and
+/// quoting, and leaves the interpretation of scalars and merge keys to its callers. ``Limits``
+/// bounds its memory and time for any input.
 package struct YAMLReader: Sendable {
   /// These limits bound the memory and time that parsing one input may take.
   package struct Limits: Sendable {
     /// The input may be at most this many bytes long.
     package var bytes = 1 << 20
-    /// This limits the nesting depth, including the levels inside aliases.
-    ///
-    /// libyaml's running time grows with the square of the depth.
+    /// This limits the nesting depth, including the levels inside aliases. libyaml's running time
+    /// grows with the square of the depth.
     package var depth = 64
     /// This limits the number of YAML nodes before aliases are expanded.
     package var nodes = 100_000
@@ -38,13 +35,11 @@ package struct YAMLReader: Sendable {
 
   /// Contains the parsed documents and the error, if any, that stopped the parser.
   package struct Reading: Sendable {
-    /// These are the documents before the first error.
-    ///
-    /// An empty document is represented as an empty plain scalar.
+    /// These are the documents before the first error. An empty document is represented as an empty
+    /// plain scalar.
     package var documents: [YAMLNode]
-    /// This is the error that stopped the parser, or nil if the whole input was read.
-    ///
-    /// Its `sourceLine` is not filled in yet.
+    /// This is the error that stopped the parser, or nil if the whole input was read. Its
+    /// `sourceLine` is not filled in yet.
     package var fault: Finding?
   }
 
@@ -52,9 +47,7 @@ package struct YAMLReader: Sendable {
 
   package init(limits: Limits = Limits()) { self.limits = limits }
 
-  /// Parses every document in the input.
-  ///
-  /// `file` is the file name to use in source positions.
+  /// Parses every document in the input. `file` is the file name to use in source positions.
   package func read(_ bytes: [UInt8], file: String) -> Reading {
     let hasByteOrderMark = bytes.starts(with: SavedText.byteOrderMark)
     var reading = Reading(documents: [], fault: nil)

@@ -1,9 +1,8 @@
 import CYAML
 
-/// Serializes nodes as block-style YAML with libyaml's emitter, without wrapping long lines.
-///
-/// Plain scalars stay unquoted where YAML allows it, so that a number remains a number. Source
-/// positions are ignored.
+/// Serializes nodes as block-style YAML with libyaml's emitter, without wrapping long lines. Plain
+/// scalars stay unquoted where YAML allows it, so that a number remains a number. Source positions
+/// are ignored.
 package enum YAMLWriter {
   /// Returns the node as one YAML document, or nil if a tag or text cannot be represented in YAML.
   package static func text(of node: YAMLNode) -> String? {

@@ -1,10 +1,8 @@
 package import ForgeModel
 
-/// Lists the TCP ports that DC/OS needs between nodes, most important first.
-///
-/// The sources are `gen/dcos-config.yaml` and `packages/` in dcos/dcos 1.11.13, 1.13.9 and 2.2.1.
-/// The other ports in DC/OS's documentation are local, unused, or only for TLS and DC/OS
-/// Enterprise.
+/// Lists the TCP ports that DC/OS needs between nodes, most important first. The sources are
+/// `gen/dcos-config.yaml` and `packages/` in dcos/dcos 1.11.13, 1.13.9 and 2.2.1. The other ports
+/// in DC/OS's documentation are local, unused, or only for TLS and DC/OS Enterprise.
 package enum ClusterPort: Int, CaseIterable, Sendable {
   case zooKeeperElection = 3888
   /// Only the ZooKeeper leader listens on this port.
@@ -59,10 +57,8 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
   }
 
   /// Returns the systemd unit that listens on this port if a master may lack that unit, and nil
-  /// otherwise.
-  ///
-  /// A master can lack the unit before an upgrade adds it, or because the configuration disables
-  /// it.
+  /// otherwise. A master can lack the unit before an upgrade adds it, or because the configuration
+  /// disables it.
   package var optionalUnit: String? {
     switch self {
     case .etcdPeer, .etcdClient: "dcos-etcd.service"

@@ -14,11 +14,10 @@ package struct DCOSCLISetup: Hashable, Sendable {
     self.options = options
   }
 
-  /// Returns the command and its arguments.
-  ///
-  /// If a login is required, the command uses HTTPS, because the login token must not cross the
-  /// network unencrypted, and it accepts Admin Router's self-signed certificate. The options are
-  /// valid since dcos-cli 0.5, which shipped with DC/OS 1.10.
+  /// Returns the command and its arguments. If a login is required, the command uses HTTPS, because
+  /// the login token must not cross the network unencrypted, and it accepts Admin Router's
+  /// self-signed certificate. The options are valid since dcos-cli 0.5, which shipped with DC/OS
+  /// 1.10.
   package var words: [String] {
     let place = dashboard.hasSuffix("/") ? String(dashboard.dropLast()) : dashboard
     let url =

@@ -1,10 +1,8 @@
 package import ForgeModel
 
-/// A systemd unit of DC/OS, and what it needs.
-///
-/// The node's `dcos.target.wants` decides which units it has. The table here comes from the unit
-/// files under `packages/` in each DC/OS release, and from the commands that they run before they
-/// start.
+/// A systemd unit of DC/OS, and what it needs. The node's `dcos.target.wants` decides which units
+/// it has. The table here comes from the unit files under `packages/` in each DC/OS release, and
+/// from the commands that they run before they start.
 package struct DCOSUnit: Hashable, Sendable {
   /// When a unit is expected to run.
   package enum Duty: Hashable, Sendable {
@@ -29,9 +27,7 @@ package struct DCOSUnit: Hashable, Sendable {
   /// The name with its suffix, such as `.service`.
   package var name: String
   package var duty: Duty
-  /// What the unit needs in order to start.
-  ///
-  /// Without it, the unit fails and systemd tries again.
+  /// What the unit needs in order to start. Without it, the unit fails and systemd tries again.
   package var needs: [Need] = []
   /// What the running unit needs in order to pass its health check.
   package var uses: [Need] = []

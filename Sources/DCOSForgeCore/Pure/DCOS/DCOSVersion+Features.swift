@@ -1,9 +1,7 @@
 package import ForgeModel
 
 /// These properties name the differences between DC/OS versions, so that each is defined in one
-/// place.
-///
-/// The sources are the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
+/// place. The sources are the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 extension DCOSVersion {
   /// This text describes the supported range of DC/OS versions in messages.
   package static let supported = "1.11 to 2.2"
@@ -52,9 +50,8 @@ extension DCOSVersion {
   package var endsUnreachableTasks: Bool { self >= DCOSVersion(2, 0, 0) }
 
   /// Starting with 1.13 (Marathon 1.8), Marathon releases the persistent volumes of a task that
-  /// ends because its agent is marked gone (MARATHON-8607).
-  ///
-  /// No version releases those of a task that had ended before, for example in a drain.
+  /// ends because its agent is marked gone (MARATHON-8607). No version releases those of a task
+  /// that had ended before, for example in a drain.
   package var releasesVolumesOfGoneAgents: Bool { self >= DCOSVersion(1, 13, 0) }
 
   /// DC/OS 1.11 sets `MESOS_SLAVE_REMOVAL_RATE_LIMIT=1/20mins` in `gen/dcos-config.yaml`.
@@ -65,7 +62,6 @@ extension DCOSVersion {
   package var dropsTaskAfterDrain: Bool { drainsAgents && self < DCOSVersion(2, 0, 5) }
 
   /// This is true if the installer's preflight check mistakes docker-init's version for Docker's.
-  ///
   /// Such a check rejects Docker 19.03 and later.
   package var misreadsDockerVersion: Bool {
     switch (major, minor) {
@@ -87,10 +83,8 @@ extension DCOSVersion {
   }
 
   /// This is true if dcos-net cannot start on Enterprise Linux when NetworkManager's unit is
-  /// installed.
-  ///
-  /// The cause is that `add_config` in `dcos-net-setup.py` mistakes a file path for its directory.
-  /// DC/OS 2.1.3 contains the fix.
+  /// installed. The cause is that `add_config` in `dcos-net-setup.py` mistakes a file path for its
+  /// directory. DC/OS 2.1.3 contains the fix.
   package var failsWithNetworkManager: Bool {
     switch (major, minor, patch) {
     case (2, 1, 2), (2, 2, ...1): true
@@ -104,9 +98,8 @@ extension DCOSVersion {
   /// This is true if the masters replicate a CockroachDB database in addition to ZooKeeper's data.
   package var hasSharedDatabase: Bool { self >= DCOSVersion(1, 13, 0) }
 
-  /// This is the version of the format in which dcos-net stores its state.
-  ///
-  /// No DC/OS release can read a newer format than its own.
+  /// This is the version of the format in which dcos-net stores its state. No DC/OS release can
+  /// read a newer format than its own.
   package var netStateFormat: Int {
     switch (major, minor, patch) {
     case (2, 2..., _), (3..., _, _): 3

@@ -1,9 +1,8 @@
 package import ForgeModel
 
-/// Identifies a part of a node, or of DC/OS on that node, whose health is reported separately.
-///
-/// The cases are in the order of `status`'s rows, which is that of DC/OS's troubleshooting guide.
-/// It does not say what causes what; ``DCOSUnit`` does.
+/// Identifies a part of a node, or of DC/OS on that node, whose health is reported separately. The
+/// cases are in the order of `status`'s rows, which is that of DC/OS's troubleshooting guide. It
+/// does not say what causes what; ``DCOSUnit`` does.
 package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// This check covers the libvirt domain that carries dcosforge's metadata for the node.
   case machine
@@ -75,10 +74,8 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// operating system.
   package var isDCOSService: Bool { self >= .exhibitor && self <= .nodeChecks }
 
-  /// Returns the systemd units of this component for a role.
-  ///
-  /// The list is empty for components without units, and for `otherUnits` and `nodeChecks`, which
-  /// cover the remaining units.
+  /// Returns the systemd units of this component for a role. The list is empty for components
+  /// without units, and for `otherUnits` and `nodeChecks`, which cover the remaining units.
   package func units(for role: NodeRole) -> [String] {
     switch self {
     case .machine, .address, .ssh, .disk, .connectivity, .frameworks, .taskLaunch, .installer: []

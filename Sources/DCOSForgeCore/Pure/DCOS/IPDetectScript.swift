@@ -3,9 +3,8 @@ import ForgeSupport
 /// Checks the text of DC/OS's `ip-detect` script, which prints a node's address, without running
 /// it.
 package enum IPDetectScript {
-  /// Returns the problems that would keep DC/OS from using the script.
-  ///
-  /// The script's line endings must already be converted, as DC/OS's installer converts them.
+  /// Returns the problems that would keep DC/OS from using the script. The script's line endings
+  /// must already be converted, as DC/OS's installer converts them.
   package static func findings(_ script: [UInt8]) -> [String] {
     guard !script.isEmpty else { return ["the file is empty"] }
     if let encoding = SavedText.foreignEncoding(of: script) {

@@ -3,9 +3,7 @@ import ForgeSupport
 
 extension ClusterSpec {
   /// Returns the error that refuses changes if this is an imported cluster of an unsupported kind,
-  /// or nil if changes are allowed.
-  ///
-  /// The error lists the commands that still work.
+  /// or nil if changes are allowed. The error lists the commands that still work.
   package var unsupported: ForgeError? {
     if imported?.variant == .enterprise { return Self.unsupported(name, isEnterprise: true, "") }
     guard imported != nil, !dcos.version.isSupported else { return nil }
@@ -18,9 +16,8 @@ extension ClusterSpec {
   }
 
   /// Returns the error that refuses changes to a cluster that runs DC/OS Enterprise or came from a
-  /// cloud template, or nil for any other cluster.
-  ///
-  /// `provider` is the cloud provider that a node reports, or is empty.
+  /// cloud template, or nil for any other cluster. `provider` is the cloud provider that a node
+  /// reports, or is empty.
   package static func unsupported(_ name: String, isEnterprise: Bool, _ provider: String)
     -> ForgeError?
   {

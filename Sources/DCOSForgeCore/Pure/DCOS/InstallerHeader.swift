@@ -1,22 +1,17 @@
 package import ForgeModel
 
 /// Parses the shell script at the start of `dcos_generate_config.sh` to identify the installer's
-/// build.
-///
-/// The format follows `make_installer_docker` in `gen/build_deploy/bash.py`.
+/// build. The format follows `make_installer_docker` in `gen/build_deploy/bash.py`.
 package struct InstallerHeader {
-  /// This is the script's length in bytes.
-  ///
-  /// A tar archive follows the script.
+  /// This is the script's length in bytes. A tar archive follows the script.
   package let length: Int
   /// This is the abbreviated Git commit in the name of the installer's Docker image, if the name
   /// has one.
   package let commit: String?
   package let isEnterprise: Bool
 
-  /// Parses the first bytes of `dcos_generate_config.sh`.
-  ///
-  /// Returns nil if they lack the `#EOF#` line that ends its shell script.
+  /// Parses the first bytes of `dcos_generate_config.sh`. Returns nil if they lack the `#EOF#` line
+  /// that ends its shell script.
   package init?(_ head: [UInt8]) {
     guard let end = head.firstRange(of: Array("\n#EOF#\n".utf8)) else { return nil }
     length = end.upperBound
@@ -29,9 +24,8 @@ package struct InstallerHeader {
   /// release.
   package var version: DCOSVersion? { DCOSVersion(Self.releases[commit ?? ""] ?? "") }
 
-  /// Maps the commit of each release tag in `dcos/dcos` to its version.
-  ///
-  /// 1.13.10, 2.1.1 and 2.1.3 have only a branch and no tag.
+  /// Maps the commit of each release tag in `dcos/dcos` to its version. 1.13.10, 2.1.1 and 2.1.3
+  /// have only a branch and no tag.
   private static let releases: [String: String] = [
     "14509fe1e7": "1.7.0", "586c049686": "1.8.0", "c1915a9f9f": "1.8.1",
     "4cfc235259": "1.8.2", "636f8b7228": "1.8.3", "e64024af95": "1.8.4",

@@ -30,16 +30,14 @@ package struct LogSource: Hashable, Sendable {
     HealthComponent.allCases.filter(hasJournal).map(\.rawValue)
     + ["install", "dcos-setup", "generate", "serve"]
 
-  /// Returns true if the component has systemd units.
-  ///
-  /// Components such as the VM, its address and its disk have none.
+  /// Returns true if the component has systemd units. Components such as the VM, its address and
+  /// its disk have none.
   private static func hasJournal(_ component: HealthComponent) -> Bool {
     component.isDCOSService || !component.units(for: .master).isEmpty
   }
 
-  /// These units install DC/OS on a node.
-  ///
-  /// Three belong to DC/OS, and `dcosforge-install.service` wraps them.
+  /// These units install DC/OS on a node. Three belong to DC/OS, and `dcosforge-install.service`
+  /// wraps them.
   static let installUnits = [
     "dcos-download.service", "dcos-link-env.service", "dcos-setup.service",
     "dcosforge-install.service",
@@ -48,13 +46,10 @@ package struct LogSource: Hashable, Sendable {
   package static let generateUnit = "dcosforge-generate.service"
   static let servingContainer = "dcosforge-serve"
 
-  /// Parses the name of a log source.
-  ///
-  /// The name may be a component, one of ``names``, a DC/OS unit with or without its suffix and
-  /// `dcos-` prefix, or any other unit with its suffix.
-  ///
-  /// Throws an error of category `configuration` for any other name. The error suggests the closest
-  /// match and lists all valid names.
+  /// Parses the name of a log source. The name may be a component, one of ``names``, a DC/OS unit
+  /// with or without its suffix and `dcos-` prefix, or any other unit with its suffix. Throws an
+  /// error of category `configuration` for any other name. The error suggests the closest match and
+  /// lists all valid names.
   package init(_ name: String, _ version: DCOSVersion) throws(ForgeError) {
     if let component = HealthComponent(rawValue: name), Self.hasJournal(component) {
       kind = .component(component)
@@ -147,9 +142,8 @@ package struct LogSource: Hashable, Sendable {
     }
   }
 
-  /// Returns a DC/OS unit together with the timer or socket of the same name.
-  ///
-  /// The result is empty if the unit belongs only to other roles.
+  /// Returns a DC/OS unit together with the timer or socket of the same name. The result is empty
+  /// if the unit belongs only to other roles.
   private func family(
     of name: String, for role: NodeRole, _ version: DCOSVersion
   ) -> [String] {

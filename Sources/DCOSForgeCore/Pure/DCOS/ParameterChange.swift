@@ -1,27 +1,20 @@
-/// Classifies the effect of changing a DC/OS parameter on a running cluster.
-///
-/// Any change restarts all DC/OS services on every node, because the whole configuration is shipped
-/// in one package.
+/// Classifies the effect of changing a DC/OS parameter on a running cluster. Any change restarts
+/// all DC/OS services on every node, because the whole configuration is shipped in one package.
 package enum ParameterChange: Hashable, Sendable {
   /// DC/OS documents that the parameter can be changed on a running cluster.
   case documented
   /// The change takes effect on a running cluster, but DC/OS does not document it, so it requires
-  /// `--accept-risk`.
-  ///
-  /// The associated value states the risk in one clause.
+  /// `--accept-risk`. The associated value states the risk in one clause.
   case risky(String)
-  /// Running nodes keep the old value, and only new nodes get the new one.
-  ///
-  /// The associated value gives the reason.
+  /// Running nodes keep the old value, and only new nodes get the new one. The associated value
+  /// gives the reason.
   case newNodesOnly(String)
-  /// The parameter cannot be changed on a running cluster.
-  ///
-  /// The associated value says what would break.
+  /// The parameter cannot be changed on a running cluster. The associated value says what would
+  /// break.
   case forbidden(String)
 
-  /// Classifies a change to a parameter, or to a file such as `genconf/ip-detect`.
-  ///
-  /// For a change of the DC/OS version, see ``UpgradePaths``.
+  /// Classifies a change to a parameter, or to a file such as `genconf/ip-detect`. For a change of
+  /// the DC/OS version, see ``UpgradePaths``.
   package static func of(_ parameter: String) -> ParameterChange {
     rows.first { $0.covers(parameter) }?.change ?? unknown
   }

@@ -3,10 +3,8 @@ package import ForgeModel
 /// Provides the URLs and known checksums of the open-source DC/OS installers that the vendor
 /// published.
 package enum PublishedInstaller {
-  /// This server published the installers.
-  ///
-  /// It has not been verified to still respond, and the vendor shut down its package catalog in
-  /// 2023.
+  /// This server published the installers. It has not been verified to still respond, and the
+  /// vendor shut down its package catalog in 2023.
   package static let host = "downloads.dcos.io"
 
   private static let prefix = "https://\(host)/dcos/stable/"
@@ -20,9 +18,8 @@ package enum PublishedInstaller {
     return DCOSVersion(String(url.dropFirst(prefix.count).dropLast(suffix.count)))
   }
 
-  /// Returns a warning if the checksum belongs to the installer of a different DC/OS version.
-  ///
-  /// A mismatch is never an error, because the table of checksums has not been verified against the
+  /// Returns a warning if the checksum belongs to the installer of a different DC/OS version. A
+  /// mismatch is never an error, because the table of checksums has not been verified against the
   /// actual files.
   package static func mismatch(_ sum: SHA256Sum, _ version: DCOSVersion) -> String? {
     guard let release = releases[sum.description], release != version.description else {

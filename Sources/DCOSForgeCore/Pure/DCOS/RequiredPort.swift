@@ -37,9 +37,7 @@ package struct RequiredPort: Hashable, Sendable {
     self.isListed = false
   }
 
-  /// Returns the ports that a role needs, sorted by number.
-  ///
-  /// The bootstrap node needs none.
+  /// Returns the ports that a role needs, sorted by number. The bootstrap node needs none.
   package static func list(for role: NodeRole, _ version: DCOSVersion) -> [RequiredPort] {
     let ports =
       switch role {

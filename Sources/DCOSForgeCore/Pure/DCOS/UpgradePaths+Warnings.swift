@@ -1,9 +1,8 @@
 package import ForgeModel
 
 extension UpgradePaths {
-  /// Returns the known problems and behavior changes of an upgrade between two versions.
-  ///
-  /// Each warning is one sentence that includes the remedy.
+  /// Returns the known problems and behavior changes of an upgrade between two versions. Each
+  /// warning is one sentence that includes the remedy.
   package static func warnings(from: DCOSVersion, to: DCOSVersion) -> [String] {
     guard from <= to else {
       return [
@@ -27,9 +26,8 @@ extension UpgradePaths {
     var text: String
   }
 
-  /// These known upgrade problems come from DC/OS's release notes.
-  ///
-  /// Each version range ends before the version that the notes list as fixed.
+  /// These known upgrade problems come from DC/OS's release notes. Each version range ends before
+  /// the version that the notes list as fixed.
   private static let faults = [
     KnownProblem(
       targets: [DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 0)],
@@ -64,9 +62,8 @@ extension UpgradePaths {
       text: "the DC/OS maintainers advise against 2.2.0: use 2.2.1"),
   ]
 
-  /// Lists the behavior changes that each minor version introduces with its first release.
-  ///
-  /// The sources are the release notes, `gen/dcos-config.yaml` and the packages at the tags of
+  /// Lists the behavior changes that each minor version introduces with its first release. The
+  /// sources are the release notes, `gen/dcos-config.yaml` and the packages at the tags of
   /// `dcos/dcos`.
   private static let changes: [(release: DCOSVersion, text: String)] = [
     (

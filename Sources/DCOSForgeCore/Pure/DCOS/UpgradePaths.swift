@@ -1,14 +1,11 @@
 package import ForgeModel
 
-/// Encodes the upgrade paths that DC/OS's documentation supports.
-///
-/// The DC/OS installer and its upgrade script do not enforce these paths. They only compare the
-/// installed version with the version that they were generated for.
+/// Encodes the upgrade paths that DC/OS's documentation supports. The DC/OS installer and its
+/// upgrade script do not enforce these paths. They only compare the installed version with the
+/// version that they were generated for.
 package enum UpgradePaths {
-  /// Represents one upgrade table in DC/OS's documentation.
-  ///
-  /// Each cell maps a patch number of the old minor version to the allowed patch numbers of the new
-  /// one.
+  /// Represents one upgrade table in DC/OS's documentation. Each cell maps a patch number of the
+  /// old minor version to the allowed patch numbers of the new one.
   private struct Table: Sendable {
     let from: DCOSVersion
     let to: DCOSVersion
@@ -40,11 +37,9 @@ package enum UpgradePaths {
   private static let omittedRelease = DCOSVersion(1, 13, 8)
 
   /// These tables come from "Upgrading" and "Patching" in the newest documentation of each minor
-  /// version (`mesosphere/dcos-docs-site`, `installing/production`).
-  ///
-  /// Where a "Patching" table is incomplete, the page's first sentence applies: "from any current
-  /// release to the next". This is the case for 1.13.8, for 2.1.1 and later, and for 2.2, which has
-  /// no table.
+  /// version (`mesosphere/dcos-docs-site`, `installing/production`). Where a "Patching" table is
+  /// incomplete, the page's first sentence applies: "from any current release to the next". This is
+  /// the case for 1.13.8, for 2.1.1 and later, and for 2.2, which has no table.
   private static let tables = [
     Table(
       v1_11, v1_11,
@@ -83,25 +78,22 @@ package enum UpgradePaths {
     Table(v2_2, v2_2, [0: 1...1]),
   ]
 
-  /// Returns true if DC/OS documents a direct upgrade between the two versions.
-  ///
-  /// Staying on the same version is a configuration change, which is always documented. A downgrade
-  /// is never documented.
+  /// Returns true if DC/OS documents a direct upgrade between the two versions. Staying on the same
+  /// version is a configuration change, which is always documented. A downgrade is never
+  /// documented.
   package static func isDocumented(from: DCOSVersion, to: DCOSVersion) -> Bool {
     from == to || to != omittedRelease && tables.contains { $0.allowsUpgrade(from, to) }
   }
 
-  /// Lists every release in order of preference as an intermediate upgrade step.
-  ///
-  /// Older minor versions come first, because they introduce fewer changes to a cluster that only
-  /// passes through them. Within a minor version, the newest patch comes first.
+  /// Lists every release in order of preference as an intermediate upgrade step. Older minor
+  /// versions come first, because they introduce fewer changes to a cluster that only passes
+  /// through them. Within a minor version, the newest patch comes first.
   static let releases = DCOSVersion.newest.flatMap { newest in
     (0...newest.patch).reversed().map { DCOSVersion(newest.major, newest.minor, $0) }
   }
 
-  /// Returns the versions between `from` and `to` that an upgrade should skip, oldest first.
-  ///
-  /// The source for each version is its release notes, or those of the release after it.
+  /// Returns the versions between `from` and `to` that an upgrade should skip, oldest first. The
+  /// source for each version is its release notes, or those of the release after it.
   package static func avoided(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion] {
     [
       DCOSVersion(1, 13, 0), omittedRelease, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),
@@ -110,7 +102,6 @@ package enum UpgradePaths {
   }
 
   /// Returns the shortest documented upgrade path, including both ends, or nil if there is none.
-  ///
   /// The path contains no version that should be avoided.
   package static func path(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion]? {
     let avoided = avoided(from: from, to: to)
@@ -129,10 +120,8 @@ package enum UpgradePaths {
     return nil
   }
 
-  /// Returns the reason why an upgrade to `to` is always refused, or nil if it is not.
-  ///
-  /// The sources are the warnings at the top of the release notes of 1.13.8, 2.0.3 and 2.1.0 to
-  /// 2.1.3.
+  /// Returns the reason why an upgrade to `to` is always refused, or nil if it is not. The sources
+  /// are the warnings at the top of the release notes of 1.13.8, 2.0.3 and 2.1.0 to 2.1.3.
   package static func refusal(from: DCOSVersion, to: DCOSVersion) -> String? {
     guard from != to else { return nil }
     switch (to.major, to.minor, to.patch) {

@@ -6,15 +6,13 @@ package enum VendorHost: String, CaseIterable, Sendable {
   case formerDownloads = "downloads.mesosphere.io"
   case releases = "downloads.dcos.io"
 
-  /// This is true if the vendor confirmed that the server is shut down.
-  ///
-  /// The other servers are probably gone too. In d2iq-archive/universe#2638, users report the
-  /// download and catalog servers as down, and the vendor confirms it on 2023-08-08.
+  /// This is true if the vendor confirmed that the server is shut down. The other servers are
+  /// probably gone too. In d2iq-archive/universe#2638, users report the download and catalog
+  /// servers as down, and the vendor confirms it on 2023-08-08.
   package var isKnownGone: Bool { self == .downloads || self == .catalog }
 
-  /// Returns the vendor hosts that appear in a URL or command line, with or without a scheme.
-  ///
-  /// A hostname inside a URL's path is ignored, because mirrors keep the original name there.
+  /// Returns the vendor hosts that appear in a URL or command line, with or without a scheme. A
+  /// hostname inside a URL's path is ignored, because mirrors keep the original name there.
   package static func named(in text: String) -> [VendorHost] {
     let slash = UInt8(ascii: "/")
     let words = text.lowercased().utf8.split { !wordBytes.contains($0) }

@@ -1,7 +1,6 @@
 import ForgeModel
 
 /// Locates the address detection scripts, such as `ip-detect`, that a DC/OS config.yaml refers to.
-///
 /// This follows `calculate_ip_detect_contents` and the related functions in `gen/calc.py`.
 package struct DetectScripts {
   /// Pairs each parameter that gives a script's path with the parameter that gives the script's
@@ -16,9 +15,8 @@ package struct DetectScripts {
 
   init(given: [String: String]) { self.given = given }
 
-  /// Parses a config.yaml.
-  ///
-  /// If the file is invalid, only the default script `genconf/ip-detect` is assumed.
+  /// Parses a config.yaml. If the file is invalid, only the default script `genconf/ip-detect` is
+  /// assumed.
   package init(_ config: [UInt8]) {
     guard case .dictionary(let pairs)? = Self.value(of: config) else {
       self.init(given: [:])

@@ -1,9 +1,8 @@
 package import ForgeConfiguration
 package import ForgeModel
 
-/// Completes DC/OS's config.yaml with the parameters that the cluster file implies.
-///
-/// Parameters that the operator has set are never replaced.
+/// Completes DC/OS's config.yaml with the parameters that the cluster file implies. Parameters that
+/// the operator has set are never replaced.
 package struct FilledGenconf: Sendable {
   /// Represents one parameter of the completed configuration.
   package struct Entry: Sendable {
@@ -14,19 +13,15 @@ package struct FilledGenconf: Sendable {
   }
 
   /// These are the parameters: first the operator's in file order, then those that dcosforge added,
-  /// sorted by name.
-  ///
-  /// The list is empty if the file cannot be parsed, in which case the installer receives the file
-  /// unchanged.
+  /// sorted by name. The list is empty if the file cannot be parsed, in which case the installer
+  /// receives the file unchanged.
   package let entries: [Entry]
-  /// This is the file that the installer receives.
-  ///
-  /// It is identical to the input if nothing had to be added.
+  /// This is the file that the installer receives. It is identical to the input if nothing had to
+  /// be added.
   package let config: [UInt8]
 
-  /// Completes a configuration for a cluster.
-  ///
-  /// `file` is the file name to show in each entry's origin.
+  /// Completes a configuration for a cluster. `file` is the file name to show in each entry's
+  /// origin.
   package init(config: [UInt8], file: String, cluster: ClusterSpec) {
     let version = cluster.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),

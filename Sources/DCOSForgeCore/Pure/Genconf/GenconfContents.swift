@@ -33,9 +33,8 @@ package struct GenconfContents: Sendable {
     case impossible
   }
 
-  /// Looks up a path as the installer would.
-  ///
-  /// Relative paths start at `/`, where the installer's container has the `genconf` directory.
+  /// Looks up a path as the installer would. Relative paths start at `/`, where the installer's
+  /// container has the `genconf` directory.
   func find(_ path: String) -> Finding {
     guard path.unicodeScalars.allSatisfy({ $0.isASCII && $0 != "\0" }) else { return .impossible }
     guard !path.isEmpty else { return .missing }
@@ -65,10 +64,8 @@ package struct GenconfContents: Sendable {
     String(validating: bytes, as: UTF8.self) != nil
   }
 
-  /// Returns the advice for a file that config.yaml names but that does not exist.
-  ///
-  /// Removing the parameter is not suggested for `genconf/ip-detect`, which DC/OS needs in any
-  /// case.
+  /// Returns the advice for a file that config.yaml names but that does not exist. Removing the
+  /// parameter is not suggested for `genconf/ip-detect`, which DC/OS needs in any case.
   static func fix(of path: String) -> String {
     path == defaultScript ? "add the file" : "add the file or remove the key"
   }

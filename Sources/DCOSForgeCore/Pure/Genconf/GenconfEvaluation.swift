@@ -12,16 +12,13 @@ package struct GenconfEvaluation: Sendable {
   }
 
   /// This is the predicted result of DC/OS's own validation, or nil if the file exceeds a limit of
-  /// dcosforge's parser.
-  ///
-  /// A value that passes validation but then breaks template rendering counts as accepted, and has
-  /// a `generation-fails` finding.
+  /// dcosforge's parser. A value that passes validation but then breaks template rendering counts
+  /// as accepted, and has a `generation-fails` finding.
   package var verdict: Verdict?
   /// This is true if DC/OS's installer would crash with a traceback that names no parameter.
   package var hasCrashed: Bool
-  /// Lists the parameters that DC/OS's error output would name, sorted.
-  ///
-  /// An empty name refers to the file as a whole.
+  /// Lists the parameters that DC/OS's error output would name, sorted. An empty name refers to the
+  /// file as a whole.
   package var reportedParameters: [String]
   /// Lists the keys that DC/OS does not recognize and silently ignores, sorted.
   package var ignoredKeys: [String]

@@ -1,10 +1,9 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Predicts how a DC/OS version would validate a config.yaml, without running the installer.
-///
-/// It follows `dcos_installer/config.py`, `gen/__init__.py`, `gen/internals.py` and `gen/calc.py`
-/// at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
+/// Predicts how a DC/OS version would validate a config.yaml, without running the installer. It
+/// follows `dcos_installer/config.py`, `gen/__init__.py`, `gen/internals.py` and `gen/calc.py` at
+/// the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfEvaluator: Sendable {
   package let version: DCOSVersion
   /// This is the DC/OS version that the nodes run before an upgrade.
@@ -12,10 +11,9 @@ package struct GenconfEvaluator: Sendable {
   private let parameters: [GenconfParameter]
   private let known: Set<String>
 
-  /// Creates an evaluator for a DC/OS version.
-  ///
-  /// `installed` is the version that the nodes run before an upgrade. If it is given, the evaluator
-  /// also reports the parameters that `installed` reads and `version` ignores.
+  /// Creates an evaluator for a DC/OS version. `installed` is the version that the nodes run before
+  /// an upgrade. If it is given, the evaluator also reports the parameters that `installed` reads
+  /// and `version` ignores.
   package init(version: DCOSVersion, installed: DCOSVersion? = nil) {
     self.version = version
     self.installed = installed
@@ -178,9 +176,8 @@ package struct GenconfEvaluator: Sendable {
 /// Converts each value in config.yaml to a string as DC/OS's installer does, and records the values
 /// that cannot be converted.
 struct GenconfTexts {
-  /// Maps the name of each `config.yaml` parameter to its value, converted to a string.
-  ///
-  /// A parameter may be missing if any value failed to convert.
+  /// Maps the name of each `config.yaml` parameter to its value, converted to a string. A parameter
+  /// may be missing if any value failed to convert.
   private(set) var texts: [String: String] = [:]
   /// Lists every top-level key of `config.yaml` as text, including keys that YAML does not read as
   /// strings.

@@ -1,10 +1,9 @@
 import ForgeModel
 
-/// Resolves parameter values as DC/OS's installer does.
-///
-/// It resolves only the parameters that the templates use with the chosen settings, each at most
-/// once, and silently skips those that depend on a rejected value. This follows `gen/internals.py`,
-/// which is identical in all supported versions.
+/// Resolves parameter values as DC/OS's installer does. It resolves only the parameters that the
+/// templates use with the chosen settings, each at most once, and silently skips those that depend
+/// on a rejected value. This follows `gen/internals.py`, which is identical in all supported
+/// versions.
 struct GenconfResolver {
   struct Outcome {
     /// Maps each rejected parameter to the error that DC/OS reports for it.
@@ -94,9 +93,7 @@ struct GenconfResolver {
   }
 
   /// Resolves a parameter unless that was already done, and records either its value or its
-  /// failure.
-  ///
-  /// Throws only if the installer would crash.
+  /// failure. Throws only if the installer would crash.
   private mutating func resolveIfNeeded(_ name: String) throws(GenconfError) {
     guard states[name] == nil else { return }
     do throws(GenconfError) {

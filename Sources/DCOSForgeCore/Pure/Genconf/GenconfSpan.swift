@@ -1,19 +1,15 @@
 package import ForgeModel
 
-/// Represents the DC/OS versions in which a parameter or rule applies.
-///
-/// DC/OS maintained several branches at once, so a change could arrive in 1.11.9 and 1.12.2 but be
-/// absent from 1.12.0. A span therefore has one first version per branch, and it includes all
-/// branches after the last one listed.
+/// Represents the DC/OS versions in which a parameter or rule applies. DC/OS maintained several
+/// branches at once, so a change could arrive in 1.11.9 and 1.12.2 but be absent from 1.12.0. A
+/// span therefore has one first version per branch, and it includes all branches after the last one
+/// listed.
 package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
-  /// Lists the first version of the span on each branch, in ascending order.
-  ///
-  /// If it is empty, the span starts at the oldest supported version.
+  /// Lists the first version of the span on each branch, in ascending order. If it is empty, the
+  /// span starts at the oldest supported version.
   package let firsts: [DCOSVersion]
   /// Lists, for each DC/OS release branch, the first version that is no longer in the span, in
-  /// ascending order.
-  ///
-  /// If the list is empty, the span has no end.
+  /// ascending order. If the list is empty, the span has no end.
   package let ends: [DCOSVersion]
 
   package init(from firsts: [DCOSVersion] = [], to ends: [DCOSVersion] = []) {

@@ -1,13 +1,11 @@
 import ForgeModel
 
-/// Normalizes DC/OS parameter values so that different YAML spellings compare equal.
-///
-/// The installer converts every value to a string, and lists and mappings to JSON. Therefore `true`
-/// equals `'true'`, and a list equals its JSON text.
+/// Normalizes DC/OS parameter values so that different YAML spellings compare equal. The installer
+/// converts every value to a string, and lists and mappings to JSON. Therefore `true` equals
+/// `'true'`, and a list equals its JSON text.
 package enum ParameterValue {
-  /// Returns the normalized value of each parameter, with the keys of mappings sorted.
-  ///
-  /// Returns nil if the installer could not parse the file.
+  /// Returns the normalized value of each parameter, with the keys of mappings sorted. Returns nil
+  /// if the installer could not parse the file.
   static func all(in config: [UInt8]) -> [String: String]? {
     guard let document = try? PythonYAML.load(config, file: "", version: .default),
       case .dictionary(let pairs) = document.value
@@ -27,9 +25,8 @@ package enum ParameterValue {
     return all(in: Array("value: \(lines)\n".utf8))?["value"]
   }
 
-  /// Returns the common YAML spellings of a value.
-  ///
-  /// Each spelling is the list of lines that would follow the parameter's key.
+  /// Returns the common YAML spellings of a value. Each spelling is the list of lines that would
+  /// follow the parameter's key.
   package static func spellings(of value: String) -> [[String]] {
     let quotes: [(String) -> String] = [
       { $0 }, { "'\($0.replacing("'", with: "''"))'" }, { PythonJSON.dump(.string($0)) ?? $0 },

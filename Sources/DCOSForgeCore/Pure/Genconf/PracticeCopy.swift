@@ -2,9 +2,7 @@ import ForgeConfiguration
 package import ForgeModel
 
 /// Adapts a cluster's DC/OS configuration for a practice copy, which is a separate cluster of VMs
-/// on which to rehearse upgrades.
-///
-/// The copy must never join or contact the original cluster.
+/// on which to rehearse upgrades. The copy must never join or contact the original cluster.
 package struct PracticeCopy: Sendable {
   /// Represents a range of addresses that the practice cluster's network must not overlap.
   private struct ReservedRange {
@@ -19,9 +17,8 @@ package struct PracticeCopy: Sendable {
   private let reservedRanges: [ReservedRange]
   private let file: String
 
-  /// Parses the config.yaml of the real cluster that is to be copied for practice.
-  ///
-  /// Throws an error of category `configuration` if it cannot be parsed.
+  /// Parses the config.yaml of the real cluster that is to be copied for practice. Throws an error
+  /// of category `configuration` if it cannot be parsed.
   package init(of source: ClusterSpec, config: [UInt8], file: String) throws(ForgeError) {
     let version = source.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -167,9 +164,8 @@ package struct PracticeCopy: Sendable {
     return reservedRanges.first { $0.span.overlaps(wanted) }
   }
 
-  /// Returns a private /24 for the practice cluster that the real cluster does not use.
-  ///
-  /// Throws an error of category `configuration` if none is free.
+  /// Returns a private /24 for the practice cluster that the real cluster does not use. Throws an
+  /// error of category `configuration` if none is free.
   package func freeNetwork() throws(ForgeError) -> IPv4Network {
     // Try high subnet numbers for the practice cluster, because the real cluster's site may use
     // more subnets than its nodes reveal, and sites usually allocate from the bottom.

@@ -2,9 +2,7 @@ import ForgeConfiguration
 package import ForgeModel
 
 /// Reconstructs the `genconf/` directory that a cluster was installed from, using the files on one
-/// of its nodes.
-///
-/// The same input always produces the same bytes, which `adopt` relies on.
+/// of its nodes. The same input always produces the same bytes, which `adopt` relies on.
 package struct RecoveredGenconf: Sendable {
   /// These are the contents of the reconstructed DC/OS configuration, `genconf/cluster.yaml`,
   /// including any secrets.
@@ -21,9 +19,7 @@ package struct RecoveredGenconf: Sendable {
   /// Lists the scripts in `/opt/mesosphere/bin` that were edited on the node and have no source
   /// file in `genconf/`.
   package private(set) var editsWithoutFile: [String] = []
-  /// Maps each parameter to its value as a string.
-  ///
-  /// DC/OS stores lists and mappings as JSON.
+  /// Maps each parameter to its value as a string. DC/OS stores lists and mappings as JSON.
   package let values: [String: String]
 
   /// Lists each detect script with the parameter that gives its path, its default file name, and
@@ -34,10 +30,9 @@ package struct RecoveredGenconf: Sendable {
     ("ip6_detect_filename", "ip6-detect", "detect_ip6"),
   ]
 
-  /// Reconstructs the directory from files read on a node.
-  ///
-  /// `files` contains `user.config.full.yaml` under the key `config`, DC/OS's generated script
-  /// parameters under `generated`, and the scripts of `/opt/mesosphere/bin` under their names.
+  /// Reconstructs the directory from files read on a node. `files` contains `user.config.full.yaml`
+  /// under the key `config`, DC/OS's generated script parameters under `generated`, and the scripts
+  /// of `/opt/mesosphere/bin` under their names.
   package init(_ files: [String: [UInt8]], of node: String) throws(ForgeError) {
     let reading = YAMLReader().read(files["config"] ?? [], file: "user.config.full.yaml")
     let unreadable = ForgeError(
@@ -78,9 +73,8 @@ package struct RecoveredGenconf: Sendable {
     config = Array(lines.joined().utf8)
   }
 
-  /// Extracts a script from the node's generated parameters.
-  ///
-  /// Each entry there is a JSON string that contains the `yaml.dump` of a script (`gen/calc.py`).
+  /// Extracts a script from the node's generated parameters. Each entry there is a JSON string that
+  /// contains the `yaml.dump` of a script (`gen/calc.py`).
   private static func script(_ parameter: String, in entries: [UInt8]) -> [UInt8]? {
     let key = Array("\"\(parameter)\":".utf8)
     guard let entry = entries.split(separator: 0x0A).first(where: { $0.starts(with: key) }),
@@ -90,10 +84,8 @@ package struct RecoveredGenconf: Sendable {
     return Array(script.utf8)
   }
 
-  /// Returns the addresses in `master_list`.
-  ///
-  /// The result is empty unless master discovery is static, because DC/OS otherwise ignores that
-  /// list.
+  /// Returns the addresses in `master_list`. The result is empty unless master discovery is static,
+  /// because DC/OS otherwise ignores that list.
   package var masters: [IPv4Address] {
     let list =
       values["master_discovery", default: "static"] == "static" ? values["master_list"] : ""

@@ -8,9 +8,8 @@ package enum ShippedGenconf {
     package var isExecutable = false
   }
 
-  /// Returns the example files, filled in with a cluster's name and addresses.
-  ///
-  /// If `cluster` is nil, they keep the default cluster's values.
+  /// Returns the example files, filled in with a cluster's name and addresses. If `cluster` is nil,
+  /// they keep the default cluster's values.
   package static func files(for cluster: ClusterSpec? = nil) -> [File] {
     var config = String(decoding: PackageResources.cluster_yaml, as: UTF8.self)
     var detect = String(decoding: PackageResources.ip_detect, as: UTF8.self)
@@ -40,14 +39,11 @@ package enum ShippedGenconf {
 extension ShippedGenconf {
   static let derivedNote =
     "# bootstrap_url, cluster_name and the masters come from the cluster file"
-  /// This placeholder expands to the cluster file's resolvers.
-  ///
-  /// The `resolvers` key cannot simply be omitted, because DC/OS would then default to Google's
-  /// servers.
+  /// This placeholder expands to the cluster file's resolvers. The `resolvers` key cannot simply be
+  /// omitted, because DC/OS would then default to Google's servers.
   private static let resolvers = "${network.resolvers}"
-  /// This placeholder expands to the first master's address.
-  ///
-  /// If the script runs unexpanded, the RFC 5737 fallback address selects the default route.
+  /// This placeholder expands to the first master's address. If the script runs unexpanded, the RFC
+  /// 5737 fallback address selects the default route.
   private static let peer = "${FIRST_MASTER:-192.0.2.1}"
   private static let peerNote = (
     starter: "dcosforge fills in that master's address from the cluster file.",
@@ -73,9 +69,8 @@ extension ShippedGenconf {
     return files
   }
 
-  /// Returns true if `init` wrote this genconf file, even if it was edited since.
-  ///
-  /// Such a file still has a placeholder or comment that refers to the cluster file.
+  /// Returns true if `init` wrote this genconf file, even if it was edited since. Such a file still
+  /// has a placeholder or comment that refers to the cluster file.
   package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
     [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
   }
@@ -87,10 +82,9 @@ extension ShippedGenconf {
     return config.replacing(Array(resolvers.utf8), with: "[\(servers)]".utf8)
   }
 
-  /// Replaces the placeholder in `ip-detect` with the first master's address.
-  ///
-  /// The result is byte for byte what dcosforge up to 0.2.0 wrote, because nodes record the
-  /// script's digest, and any difference would count as a change.
+  /// Replaces the placeholder in `ip-detect` with the first master's address. The result is byte
+  /// for byte what dcosforge up to 0.2.0 wrote, because nodes record the script's digest, and any
+  /// difference would count as a change.
   package static func expanding(ipDetect: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
     guard let master = cluster.nodes(.master).first else { return ipDetect }
     return ipDetect.replacing(Array(peer.utf8), with: master.address.description.utf8)

@@ -2,11 +2,10 @@ import ForgeConfiguration
 package import ForgeModel
 
 extension WrittenParameter {
-  /// Returns the top-level parameters of a DC/OS configuration, in file order.
-  ///
-  /// In a block-style file, each parameter keeps its original lines, because earlier dcosforge
-  /// releases used those lines to record what DC/OS's installation files were generated from. A
-  /// file that is not a mapping is treated as a single parameter.
+  /// Returns the top-level parameters of a DC/OS configuration, in file order. In a block-style
+  /// file, each parameter keeps its original lines, because earlier dcosforge releases used those
+  /// lines to record what DC/OS's installation files were generated from. A file that is not a
+  /// mapping is treated as a single parameter.
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
     let values = ParameterValue.all(in: config)
     var parameters = written(in: config)
@@ -61,9 +60,8 @@ extension WrittenParameter {
     return parameters.map(\.trimmed)
   }
 
-  /// Returns true if the line is blank or a comment.
-  ///
-  /// The result is meaningless for a line inside a quoted or block scalar.
+  /// Returns true if the line is blank or a comment. The result is meaningless for a line inside a
+  /// quoted or block scalar.
   fileprivate static func isComment(_ line: some StringProtocol) -> Bool {
     let first = line.first { $0 != " " && $0 != "\t" }
     return first == nil || first == "#"
@@ -157,9 +155,8 @@ private struct GenconfOutline {
 }
 
 extension GenconfOutline.Entry {
-  /// Creates the parameter from the line that contains its key.
-  ///
-  /// The caller appends the remaining lines.
+  /// Creates the parameter from the line that contains its key. The caller appends the remaining
+  /// lines.
   func parameter(startingAt line: Substring) -> WrittenParameter {
     var name = line.prefix { $0 != ":" }
     var rest = line.dropFirst(name.count)

@@ -27,10 +27,8 @@ extension DomainXML {
     }
   }
 
-  /// Returns two XML updates that reattach a running VM's network interface.
-  ///
-  /// The first moves it to `network`, and the second moves it back to the source in the persistent
-  /// definition.
+  /// Returns two XML updates that reattach a running VM's network interface. The first moves it to
+  /// `network`, and the second moves it back to the source in the persistent definition.
   package static func interfaceUpdates(live: String, defined: String, via network: String)
     -> (away: String, back: String)?
   {
@@ -50,10 +48,8 @@ extension DomainXML {
   }
 
   /// Reads the domain's disks and interfaces into `record`, and lists the devices that dcosforge
-  /// did not add.
-  ///
-  /// The disks that dcosforge adds are vda, the seed image, and the data disks in the domain's
-  /// metadata.
+  /// did not add. The disks that dcosforge adds are vda, the seed image, and the data disks in the
+  /// domain's metadata.
   static func readDevices(of domain: XMLTree?, into record: inout DomainRecord) {
     let devices = domain?.first("devices")
     record.disks = diskRecords(of: domain)

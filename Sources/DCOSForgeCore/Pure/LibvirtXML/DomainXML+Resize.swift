@@ -3,10 +3,8 @@ import FoundationXML
 
 extension DomainXML {
   /// Removes `migratable="off"` from a domain's XML, or returns nil if the attribute is not
-  /// present.
-  ///
-  /// dcosforge up to 0.1.0 set it, which exposes the invariant TSC to the guest and so blocks
-  /// saving and migration.
+  /// present. dcosforge up to 0.1.0 set it, which exposes the invariant TSC to the guest and so
+  /// blocks saving and migration.
   package static func migratable(_ xml: String) -> String? {
     guard let tree = XMLTree(xml, root: "domain"), tree.first("cpu")?["migratable"] == "off" else {
       return nil
@@ -17,12 +15,9 @@ extension DomainXML {
   }
 
   /// Applies the settings named in `parts`, and the metadata, from `wanted` to a domain's XML,
-  /// leaving everything else unchanged.
-  ///
-  /// `data` contains the paths of the data volumes.
-  ///
-  /// Returns nil if the XML cannot be parsed, has no free target for a new disk, or has NUMA cells
-  /// that would have to change.
+  /// leaving everything else unchanged. `data` contains the paths of the data volumes. Returns nil
+  /// if the XML cannot be parsed, has no free target for a new disk, or has NUMA cells that would
+  /// have to change.
   package static func resized(
     _ xml: String, to wanted: DomainDefinition, parts: Set<MachinePart>, data: [String]
   ) -> String? {

@@ -7,10 +7,9 @@ package enum DomainXML {
   package static let namespace = "urn:dcosforge:mark:1"
   package static let prefix = "dcosforge"
 
-  /// Contains the paths of a domain's volumes on the hypervisor host.
-  ///
-  /// Disks are attached as files instead of pool volumes, because libvirt's AppArmor helper does
-  /// not resolve volumes and QEMU would be denied access.
+  /// Contains the paths of a domain's volumes on the hypervisor host. Disks are attached as files
+  /// instead of pool volumes, because libvirt's AppArmor helper does not resolve volumes and QEMU
+  /// would be denied access.
   package struct Paths: Hashable, Sendable {
     var disk: String
     var seed: String
@@ -26,9 +25,8 @@ package enum DomainXML {
     }
   }
 
-  /// Returns the domain XML for a node.
-  ///
-  /// The VM is a minimal q35 machine without USB or a memory balloon.
+  /// Returns the domain XML for a node. The VM is a minimal q35 machine without USB or a memory
+  /// balloon.
   package static func render(_ domain: DomainDefinition, paths: Paths) -> String {
     XMLElement(
       "domain", ["type": domain.usesKVM ? "kvm" : "qemu"],
@@ -167,9 +165,8 @@ package enum DomainXML {
 
   // MARK: metadata
 
-  /// Returns the metadata in the form that libvirt's call to set it expects.
-  ///
-  /// The XML has no namespace, because libvirt adds that itself.
+  /// Returns the metadata in the form that libvirt's call to set it expects. The XML has no
+  /// namespace, because libvirt adds that itself.
   package static func metadataXML(_ metadata: VMMetadata) -> String {
     element(metadata, prefix: "").rendered
   }
@@ -215,9 +212,8 @@ package enum DomainXML {
     return element
   }
 
-  /// Parses the metadata element that libvirt returns for dcosforge's namespace.
-  ///
-  /// Returns nil if the element is not valid node metadata.
+  /// Parses the metadata element that libvirt returns for dcosforge's namespace. Returns nil if the
+  /// element is not valid node metadata.
   package static func metadata(in xml: String) -> VMMetadata? {
     guard let root = XMLTree(xml), root.localName == "node",
       let cluster = root["cluster"],
@@ -258,9 +254,7 @@ package enum DomainXML {
   /// running guest.
   package static let shutdownNamespace = "urn:dcosforge:shutdown:1"
 
-  /// Returns the metadata element that records a shutdown request.
-  ///
-  /// `time` is in seconds since 1970.
+  /// Returns the metadata element that records a shutdown request. `time` is in seconds since 1970.
   package static func shutdown(at time: Int64) -> String {
     XMLElement("shutdown", ["requested": String(time)]).rendered
   }
@@ -282,9 +276,8 @@ package enum DomainXML {
       .replacing(#"<link state="down""#, with: #"<link state="up""#)
   }
 
-  /// Returns the node's network interface if its link is down.
-  ///
-  /// Only the first interface is the node's, because an operator may have added others.
+  /// Returns the node's network interface if its link is down. Only the first interface is the
+  /// node's, because an operator may have added others.
   private static func disconnectedInterface(of root: XMLTree?) -> XMLTree? {
     let interface = root?.first("devices")?.first("interface")
     return interface?.first("link")?["state"] == "down" ? interface : nil

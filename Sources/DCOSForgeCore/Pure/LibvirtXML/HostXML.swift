@@ -3,7 +3,6 @@ package import ForgeModel
 /// Parses libvirt's descriptions of the hypervisor host (`https://libvirt.org/formatcaps.html`).
 package enum HostXML {
   /// Returns the user and group that QEMU runs as, or nil if the capabilities do not name them.
-  ///
   /// They come from the base label of the `dac` security model, such as `+64055:+109`.
   package static func emulator(in capabilities: String) -> HostFacts.Account? {
     let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")

@@ -7,16 +7,14 @@ package enum LeaseXML {
   package static let namespace = "urn:dcosforge:lease:1"
   package static let prefix = "dcosforge"
 
-  /// A combination of domain type, OS type and architecture that a hypervisor accepts.
-  ///
-  /// An example is `qemu`, `hvm` and `x86_64`.
+  /// A combination of domain type, OS type and architecture that a hypervisor accepts. An example
+  /// is `qemu`, `hvm` and `x86_64`.
   package struct Machine: Hashable, Sendable {
     var type: String
     var system: String
     var architecture: String
 
     /// Chooses a guest type from libvirt's capabilities XML, or returns nil if the XML lists none.
-    ///
     /// The host's own architecture is preferred, and emulation is preferred to KVM. See
     /// `https://libvirt.org/formatcaps.html`.
     package init?(_ capabilities: String) {

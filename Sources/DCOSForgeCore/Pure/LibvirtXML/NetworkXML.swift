@@ -4,7 +4,6 @@ package import FoundationXML
 /// Renders and parses the XML of libvirt networks (`https://libvirt.org/formatnetwork.html`).
 package enum NetworkXML {
   /// Returns the XML of a network whose DHCP and DNS servers have static entries for the nodes.
-  ///
   /// DHCP serves no other hosts. Names and the bridge's MAC address are derived from the
   /// definition, so defining the network again changes nothing. STP is off because the bridge
   /// cannot have a loop, and STP would block each new port for seconds.
@@ -45,9 +44,7 @@ package enum NetworkXML {
   package static func temporaryNetworkName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
 
   /// Returns the XML of a temporary network without addresses, which one domain joins briefly to be
-  /// reattached to its real bridge.
-  ///
-  /// The network has the domain's UUID.
+  /// reattached to its real bridge. The network has the domain's UUID.
   package static func detour(domain uuid: String) -> String {
     let name = temporaryNetworkName(domain: uuid)
     return XMLElement(

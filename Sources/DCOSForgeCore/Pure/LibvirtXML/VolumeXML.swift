@@ -14,11 +14,9 @@ package enum VolumeXML {
     }
   }
 
-  /// Returns the XML of a sparse volume.
-  ///
-  /// Base images are world-readable, because QEMU's user reads them through overlays. Overlays and
-  /// seed images contain secrets, so only their owner may read them; libvirt changes that owner
-  /// when a domain starts.
+  /// Returns the XML of a sparse volume. Base images are world-readable, because QEMU's user reads
+  /// them through overlays. Overlays and seed images contain secrets, so only their owner may read
+  /// them; libvirt changes that owner when a domain starts.
   package static func render(_ volume: VolumeDefinition, backing: Backing?) -> String {
     let isBaseImage = volume.format == .qcow2 && backing == nil && !volume.isPrivate
     return XMLElement(
@@ -47,9 +45,7 @@ package enum VolumeXML {
     ).rendered
   }
 
-  /// Parses libvirt's XML dump of a volume.
-  ///
-  /// A size that cannot be parsed becomes zero.
+  /// Parses libvirt's XML dump of a volume. A size that cannot be parsed becomes zero.
   package static func record(_ name: String, in xml: String) -> VolumeRecord {
     let root = XMLTree(xml, root: "volume")
     func size(_ element: String) -> ByteCount {

@@ -1,10 +1,8 @@
 import Foundation
 import FoundationXML
 
-/// An immutable XML element, parsed from libvirt's output.
-///
-/// It uses the streaming parser because `XMLDocument` crashes on some malformed documents, and
-/// leaks the memory of well-formed ones.
+/// An immutable XML element, parsed from libvirt's output. It uses the streaming parser because
+/// `XMLDocument` crashes on some malformed documents, and leaks the memory of well-formed ones.
 package struct XMLTree: Hashable, Sendable {
   /// The name includes the namespace prefix, if there is one.
   private(set) var name: String
@@ -35,10 +33,8 @@ package struct XMLTree: Hashable, Sendable {
   }
 
   /// Makes FoundationXML install its hook in libxml2, and must be called before libvirt is first
-  /// used.
-  ///
-  /// libvirt uses libxml2 too. FoundationXML installs the hook in two steps on first use, and the
-  /// process crashes if libvirt reads a file between them (seen with swift-corelibs-foundation
+  /// used. libvirt uses libxml2 too. FoundationXML installs the hook in two steps on first use, and
+  /// the process crashes if libvirt reads a file between them (seen with swift-corelibs-foundation
   /// 6.3).
   package static func prepare() { _ = isPrepared }
 
@@ -48,9 +44,8 @@ package struct XMLTree: Hashable, Sendable {
 
   package subscript(attribute: String) -> String? { attributes[attribute] }
 
-  /// Returns an attribute as a number, or nil if it is missing, not numeric or out of range.
-  ///
-  /// The range is checked because anyone with write access to the hypervisor can store any number.
+  /// Returns an attribute as a number, or nil if it is missing, not numeric or out of range. The
+  /// range is checked because anyone with write access to the hypervisor can store any number.
   func number<Number: FixedWidthInteger>(
     _ attribute: String, in range: ClosedRange<Number>
   ) -> Number? {

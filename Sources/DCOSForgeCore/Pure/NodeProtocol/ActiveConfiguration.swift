@@ -11,13 +11,10 @@ package struct ActiveConfiguration: Hashable, Sendable {
     /// This is the ID of the `dcos-config` package.
     package var id = ""
     /// These are the values that the DC/OS configuration was generated from, as dcosforge recorded
-    /// them on the node.
-    ///
-    /// The text is empty if it recorded none.
+    /// them on the node. The text is empty if it recorded none.
     package var inputs = ""
-    /// This configuration ID was active when ``inputs`` was recorded.
-    ///
-    /// dcosforge up to commit f3c29dd did not record it.
+    /// This configuration ID was active when ``inputs`` was recorded. dcosforge up to commit
+    /// f3c29dd did not record it.
     package var recordedID = ""
 
     package init() {}
@@ -36,17 +33,14 @@ package struct ActiveConfiguration: Hashable, Sendable {
   }
 
   package var record = Record()
-  /// This maps a name to a file's content.
-  ///
-  /// The names are `config`, each detect script's name in `/opt/mesosphere/bin`, and `generated`
-  /// for the detect scripts' entries in `expanded.config.json`.
+  /// This maps a name to a file's content. The names are `config`, each detect script's name in
+  /// `/opt/mesosphere/bin`, and `generated` for the detect scripts' entries in
+  /// `expanded.config.json`.
   package var files: [String: [UInt8]] = [:]
   /// This maps the file name of each program from `genconf/check_bins` to its checksum.
   package var checkPrograms: [String: SHA256Sum] = [:]
-  /// This is true if `genconf/check_bins` existed.
-  ///
-  /// Even an empty directory changes the configuration ID (`calculate_custom_check_bins_provided`
-  /// in `gen/build_deploy/bash.py`).
+  /// This is true if `genconf/check_bins` existed. Even an empty directory changes the
+  /// configuration ID (`calculate_custom_check_bins_provided` in `gen/build_deploy/bash.py`).
   package var hasCheckDirectory = false
 
   /// DC/OS adds this file to the directory of check programs.
@@ -65,9 +59,8 @@ package struct ActiveConfiguration: Hashable, Sendable {
 
   package init() {}
 
-  /// Parses the output of the script that reports a node's active DC/OS configuration.
-  ///
-  /// Returns nil if the output describes none.
+  /// Parses the output of the script that reports a node's active DC/OS configuration. Returns nil
+  /// if the output describes none.
   init?(_ report: NodeReport) {
     guard let record = report.records(Record.kind, as: Record.self).last else { return nil }
     self.record = record

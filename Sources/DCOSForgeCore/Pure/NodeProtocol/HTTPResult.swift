@@ -8,9 +8,8 @@ package struct HTTPResult: Codable, Hashable, Sendable {
   @InRange<NodeNumbers.HTTPStatus> package var http: Int
   /// This is the final URL, after redirects.
   package var url: String
-  /// This is the response body, or the fields that the node script extracted from it.
-  ///
-  /// It is never truncated.
+  /// This is the response body, or the fields that the node script extracted from it. It is never
+  /// truncated.
   package var text: String
   /// This is the error message from `curl`.
   package var error: String

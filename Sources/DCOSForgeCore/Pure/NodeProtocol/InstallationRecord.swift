@@ -1,11 +1,9 @@
 /// The state of the DC/OS installation on a node, as detected by `lib/dcos.sh`.
-///
 /// ``NodeTask/facts(_:)`` prints it as the record `dcos`. ``NodeTask/preflight(_:)`` and
 /// ``NodeTask/readHealth(_:)`` print it as the record `installation`.
 package struct InstallationRecord: Codable, Hashable, Sendable {
-  /// The state is `absent`, `installing`, `installed` or `broken`.
-  ///
-  /// `installing` includes an interrupted installation that can be resumed.
+  /// The state is `absent`, `installing`, `installed` or `broken`. `installing` includes an
+  /// interrupted installation that can be resumed.
   package var state: String
   /// This lists the DC/OS roles in `/etc/mesosphere/roles`, separated by spaces.
   package var roles: String

@@ -3,9 +3,8 @@ package import ForgeDCOS
 /// A listening socket, parsed from one line of `ss -lntup`.
 package struct ListeningSocket: Hashable, Sendable {
   package var transport: RequiredPort.Transport
-  /// The local address is kept as `ss` prints it, including any zone or brackets.
-  ///
-  /// `*` or `0.0.0.0` means all addresses.
+  /// The local address is kept as `ss` prints it, including any zone or brackets. `*` or `0.0.0.0`
+  /// means all addresses.
   package var address: String
   package var port: Int
   /// This names the program that owns the socket, and is empty if `ss` did not report it.

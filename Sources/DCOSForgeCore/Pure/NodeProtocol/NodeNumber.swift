@@ -1,8 +1,6 @@
-/// A kind of number in a node's output, with its valid range.
-///
-/// A node can print any number, so a record or line that contains an out-of-range value is skipped.
-/// The ranges ensure that adding or subtracting two values of one kind, or multiplying one by 100,
-/// cannot overflow.
+/// A kind of number in a node's output, with its valid range. A node can print any number, so a
+/// record or line that contains an out-of-range value is skipped. The ranges ensure that adding or
+/// subtracting two values of one kind, or multiplying one by 100, cannot overflow.
 package protocol NodeNumber {
   associatedtype Value: Codable, Hashable, Numeric, Comparable, LosslessStringConvertible, Sendable
   static var range: ClosedRange<Value> { get }
@@ -29,9 +27,8 @@ package enum NodeNumbers {
   package enum Milliseconds: NodeNumber { package static let range = 0...86_400_000 }
   /// A duration in seconds, of at most one day.
   package enum Seconds: NodeNumber { package static let range = 0.0...86_400 }
-  /// A clock's estimated error in milliseconds, of at most one day.
-  ///
-  /// Linux itself caps the estimate at 16 s.
+  /// A clock's estimated error in milliseconds, of at most one day. Linux itself caps the estimate
+  /// at 16 s.
   package enum ClockError: NodeNumber { package static let range = 0.0...86_400_000 }
   /// A timestamp in seconds since 1970-01-01 00:00 UTC, up to the year 9999.
   package enum EpochSeconds: NodeNumber {

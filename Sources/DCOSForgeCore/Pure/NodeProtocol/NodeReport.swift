@@ -3,33 +3,25 @@ import ForgeSupport
 import FoundationEssentials
 
 /// The parsed output of a node script, which has one JSON object per line with its kind in the
-/// field `record`.
-///
-/// The last line must be `{"record":"end"}`, or the output counts as truncated. Other lines, such
-/// as stray output from a tool, are skipped. Real nodes print records through `lib/prelude.sh`, and
-/// the simulation through ``line(_:_:)``.
+/// field `record`. The last line must be `{"record":"end"}`, or the output counts as truncated.
+/// Other lines, such as stray output from a tool, are skipped. Real nodes print records through
+/// `lib/prelude.sh`, and the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// This says what kind of data a JSON line from a node script contains.
-    ///
-    /// It is optional because throwing a decoding error for a line without it is slower than the
-    /// decoding itself.
+    /// This says what kind of data a JSON line from a node script contains. It is optional because
+    /// throwing a decoding error for a line without it is slower than the decoding itself.
     var record: String?
   }
 
   /// At most this many JSON lines of a node script's output are parsed, and longer output counts as
-  /// truncated.
-  ///
-  /// A large node prints a few hundred.
+  /// truncated. A large node prints a few hundred.
   static let objectLimit = 20_000
 
   private let lines: [(record: String, json: Substring)]
 
-  /// Parses the result of a node script.
-  ///
-  /// `action` describes the task for error messages, such as "reading facts". Throws a `step` error
-  /// with the end of standard error if the script failed or its output is truncated. The error is
-  /// retryable after a signal or truncated output.
+  /// Parses the result of a node script. `action` describes the task for error messages, such as
+  /// "reading facts". Throws a `step` error with the end of standard error if the script failed or
+  /// its output is truncated. The error is retryable after a signal or truncated output.
   package init(
     _ result: CommandResult, of action: String, on node: String = ""
   ) throws(ForgeError) {
@@ -63,9 +55,8 @@ package struct NodeReport: Sendable {
     self.lines = lines
   }
 
-  /// Returns a line's record kind, which dcosforge's scripts print as the first field.
-  ///
-  /// The rest of the line is validated only when the record is decoded.
+  /// Returns a line's record kind, which dcosforge's scripts print as the first field. The rest of
+  /// the line is validated only when the record is decoded.
   private static func kind(of json: Substring.UTF8View) -> String? {
     if json.elementsEqual(end.utf8.dropLast()) { return "end" }
     let start = #"{"record":""#.utf8

@@ -44,20 +44,15 @@ package enum NodeTask: Hashable, Sendable {
   /// Runs DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
   case preflight(Installation)
   /// Unpacks the DC/OS packages that the bootstrap node serves next to `/opt/mesosphere`, ahead of
-  /// the installation, and prints a ``StageReport``.
-  ///
-  /// The configuration packages are not unpacked.
+  /// the installation, and prints a ``StageReport``. The configuration packages are not unpacked.
   case stagePackages(url: String)
-  /// Runs `dcos_install.sh` and waits for it to finish.
-  ///
-  /// It runs detached, so that a lost connection does not interrupt it.
+  /// Runs `dcos_install.sh` and waits for it to finish. It runs detached, so that a lost connection
+  /// does not interrupt it.
   case install(Installation)
   /// Downloads the packages for an upgrade without affecting the running services.
   case fetchPackages(Upgrade)
   /// Switches DC/OS to the new packages, or finishes an interrupted switch, which restarts all
-  /// DC/OS units.
-  ///
-  /// It runs detached, like ``install(_:)``.
+  /// DC/OS units. It runs detached, like ``install(_:)``.
   case upgrade(Upgrade)
   /// Archives the node's settings, and optionally a master's data, into a file on the node.
   case backUp(BackupRequest)
@@ -65,9 +60,8 @@ package enum NodeTask: Hashable, Sendable {
   case restore(RestoreRequest)
   /// Formats blank data disks, mounts them, and grows every file system to its disk.
   case setUpDisks(DiskSetup)
-  /// Steps the clock to match its time source.
-  ///
-  /// A clock without a source is set to the given time, in seconds since 1970.
+  /// Steps the clock to match its time source. A clock without a source is set to the given time,
+  /// in seconds since 1970.
   case stepClock(to: Int64?)
   /// Starts the given services, without waiting for them.
   case rerunUnits([String])
@@ -83,9 +77,7 @@ package enum NodeTask: Hashable, Sendable {
   /// Lists or archives DC/OS's packages without changing the node.
   case readPackages(PackageRequest)
   /// Marks a node of an imported cluster as managed by dcosforge, and records the inputs of its
-  /// DC/OS configuration.
-  ///
-  /// The output is parsed as an ``AuthorizeReport``.
+  /// DC/OS configuration. The output is parsed as an ``AuthorizeReport``.
   case claim(Adoption)
   /// Reads or changes the lease that a master of an imported cluster stores to keep concurrent
   /// dcosforge runs out, and prints that lease.
@@ -96,7 +88,6 @@ package enum NodeTask: Hashable, Sendable {
   /// Reads ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
   /// Lists the agents known to the Mesos leader, which is found through the master at this address.
-  ///
   /// If an agent ID is given, the response contains only that agent, however large the cluster is.
   case listAgents(at: IPv4Address, only: String? = nil)
   /// Reads the state of this node and of every DC/OS component on it.
@@ -117,14 +108,11 @@ package enum NodeTask: Hashable, Sendable {
   /// Queries the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
   /// Turns the node's disk into a template for other VMs by removing its machine-specific identity,
-  /// and powers the VM off.
-  ///
-  /// It refuses to run on a node that has DC/OS.
+  /// and powers the VM off. It refuses to run on a node that has DC/OS.
   case seal
-  /// Authorizes a public key, given as a line of `authorized_keys`, to log in to the account.
-  ///
-  /// A claim names the cluster and node that a machine belongs to. If one is given, the task
-  /// refuses a machine that already has a different claim.
+  /// Authorizes a public key, given as a line of `authorized_keys`, to log in to the account. A
+  /// claim names the cluster and node that a machine belongs to. If one is given, the task refuses
+  /// a machine that already has a different claim.
   case authorize(key: String, account: String, claim: String? = nil)
   /// Applies the edit, if any, to the account's `authorized_keys`, and prints a ``KeysReport``.
   case setKeys(account: String, KeyEdit?)
@@ -138,10 +126,8 @@ extension NodeTask {
   /// hundred records and file excerpts.
   private static let smallOutputLimit = 1 << 20
   /// This output limit applies to tasks that relay other programs' output, or whose output grows
-  /// with the cluster.
-  ///
-  /// Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much output needs less than 100
-  /// MiB of memory.
+  /// with the cluster. Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much output
+  /// needs less than 100 MiB of memory.
   private static let largeOutputLimit = 8 << 20
 
   /// The task may print at most this many bytes on both streams together, and is terminated if it
@@ -166,11 +152,9 @@ extension NodeTask {
     }
   }
 
-  /// This is the text that is sent to the node.
-  ///
-  /// For ``shell(_:)``, it is the operator's command line for the login user's shell. Otherwise it
-  /// is a complete bash script that must run as root with empty standard input. These scripts are
-  /// idempotent and print JSON lines (``NodeReport``).
+  /// This is the text that is sent to the node. For ``shell(_:)``, it is the operator's command
+  /// line for the login user's shell. Otherwise it is a complete bash script that must run as root
+  /// with empty standard input. These scripts are idempotent and print JSON lines (``NodeReport``).
   package var script: String { nodeScript.text }
 
   /// These are the run-time values that go into the task's shell script, without the fixed script

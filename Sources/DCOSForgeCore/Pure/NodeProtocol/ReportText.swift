@@ -4,10 +4,9 @@ import FoundationEssentials
 
 /// Helpers for parsing and shortening the output of command-line tools.
 package enum ReportText {
-  /// At most this many lines of one output are parsed.
-  ///
-  /// The longest outputs, which are logs, stay below the limit: `journalctl` uses at least 400
-  /// bytes per line of its 4 MiB, and only 20,000 lines are requested from a container.
+  /// At most this many lines of one output are parsed. The longest outputs, which are logs, stay
+  /// below the limit: `journalctl` uses at least 400 bytes per line of its 4 MiB, and only 20,000
+  /// lines are requested from a container.
   package static let lineLimit = 50_000
   /// Only this many bytes at the end of a text are searched for its last lines.
   static let tailLimit = 64 << 10

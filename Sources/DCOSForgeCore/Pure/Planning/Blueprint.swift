@@ -1,9 +1,8 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Derives the names, UUIDs, libvirt definitions and node task requests for a wanted cluster.
-///
-/// The same wanted cluster always yields the same names and UUIDs, so a later run finds the objects
+/// Derives the names, UUIDs, libvirt definitions and node task requests for a wanted cluster. The
+/// same wanted cluster always yields the same names and UUIDs, so a later run finds the objects
 /// that a killed run created.
 package final class Blueprint: Sendable {
   package let wanted: WantedCluster
@@ -217,9 +216,8 @@ package final class Blueprint: Sendable {
     }
   }
 
-  /// Returns the parameters for installing DC/OS on a node.
-  ///
-  /// `installer` is the checksum of the served `dcos_install.sh`.
+  /// Returns the parameters for installing DC/OS on a node. `installer` is the checksum of the
+  /// served `dcos_install.sh`.
   package func installation(_ node: NodeSpec, installer: SHA256Sum) -> Installation {
     var installation = Installation(
       role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
@@ -246,10 +244,9 @@ package final class Blueprint: Sendable {
     return TimeSettings(servers: servers, clientNetwork: serves ? timeClients : nil)
   }
 
-  /// The bootstrap node serves time to this network.
-  ///
-  /// The nodes of an imported cluster may be outside the configured range, in which case this is
-  /// the smallest network that contains them all.
+  /// The bootstrap node serves time to this network. The nodes of an imported cluster may be
+  /// outside the configured range, in which case this is the smallest network that contains them
+  /// all.
   private var timeClients: IPv4Network? {
     let cidr = spec.network.cidr
     let addresses = spec.nodes.map(\.address)
@@ -269,26 +266,22 @@ package final class Blueprint: Sendable {
   }
 }
 
-/// The action that brings a node's VM from its observed state to its wanted state.
-///
-/// The cases cover every combination of the two.
+/// The action that brings a node's VM from its observed state to its wanted state. The cases cover
+/// every combination of the two.
 package enum MachineTransition: Hashable, Sendable {
   /// The VM is already running as wanted.
   case keep
-  /// The VM must be created.
-  ///
-  /// Either none exists, or the existing one was defined over an earlier VM's disks with unverified
-  /// settings, which the operator has since corrected in the cluster file.
+  /// The VM must be created. Either none exists, or the existing one was defined over an earlier
+  /// VM's disks with unverified settings, which the operator has since corrected in the cluster
+  /// file.
   case create
-  /// The cluster's own VM must be created again, and the string gives the reason.
-  ///
-  /// Its system disk may have nothing of value, because its first boot was interrupted or it only
-  /// served to build a prepared disk image. Otherwise, it is an agent that gets a new system disk
-  /// and keeps its data disks.
+  /// The cluster's own VM must be created again, and the string gives the reason. Its system disk
+  /// may have nothing of value, because its first boot was interrupted or it only served to build a
+  /// prepared disk image. Otherwise, it is an agent that gets a new system disk and keeps its data
+  /// disks.
   case remake(DomainRecord, String)
-  /// The cluster's own VM is off, paused or disconnected, and must be started.
-  ///
-  /// If it is off, the changes are applied when it starts.
+  /// The cluster's own VM is off, paused or disconnected, and must be started. If it is off, the
+  /// changes are applied when it starts.
   case start(DomainRecord.State, [MachineChange])
   /// The VM is running, and needs a restart to apply these changes.
   case restart([MachineChange])
@@ -348,7 +341,6 @@ package enum MachineTransition: Hashable, Sendable {
   }
 
   /// This is true if the node's libvirt domain must stay defined while its VM is recreated.
-  ///
   /// Otherwise, a killed run could leave data disks without a domain, which are assumed to contain
   /// data.
   package var keepsDomainDefined: Bool {
@@ -357,7 +349,6 @@ package enum MachineTransition: Hashable, Sendable {
   }
 
   /// These are the changes to the VM's settings that take effect when it is started or restarted.
-  ///
   /// The list is empty if the transition does neither.
   package var appliedChanges: [MachineChange] {
     switch self {
@@ -372,9 +363,8 @@ package enum MachineTransition: Hashable, Sendable {
 }
 
 extension DomainRecord {
-  /// This explains why the VM's system disk has nothing worth keeping.
-  ///
-  /// It is nil if the disk may be worth keeping, or if the domain has no dcosforge metadata.
+  /// This explains why the VM's system disk has nothing worth keeping. It is nil if the disk may be
+  /// worth keeping, or if the domain has no dcosforge metadata.
   package var disposableDiskReason: String? {
     guard let metadata else { return nil }
     if metadata.isLayerBuilder { return "prepared layer build was not finished" }
@@ -387,11 +377,9 @@ extension DomainRecord {
 
 extension Blueprint {
   /// Returns whether dcosforge may already have verified the current masters' quorum, so that they
-  /// may form a ZooKeeper ensemble.
-  ///
-  /// The result comes from the hypervisor, so that an unreachable or misreporting node cannot
-  /// change it. A disk without a domain has lost its metadata, and therefore counts as a possible
-  /// member.
+  /// may form a ZooKeeper ensemble. The result comes from the hypervisor, so that an unreachable or
+  /// misreporting node cannot change it. A disk without a domain has lost its metadata, and
+  /// therefore counts as a possible member.
   package func mayHaveFormedEnsemble(among domains: [DomainRecord], volumes: [String]?) -> Bool {
     spec.nodes(.master).contains { master in
       if master.existing != nil { return true }

@@ -5,14 +5,11 @@ package struct MachineVolumes: Hashable, Sendable {
   /// A naming scheme for volumes, as listed in `docs/formats.md`.
   package enum Format: CaseIterable, Sendable {
     /// Volumes of new VMs are named `NODE-N-DIGEST.qcow2` (format 2), where N is the node's wipe
-    /// counter.
-    ///
-    /// A volume has no metadata, so the digest serves as the sign of ownership: no unrelated file
-    /// contains it by chance.
+    /// counter. A volume has no metadata, so the digest serves as the sign of ownership: no
+    /// unrelated file contains it by chance.
     case digest
-    /// Volumes are named `NODE-N.qcow2` (format 1), where N is the node's wipe counter.
-    ///
-    /// An unrelated file such as `debian-12.qcow2` can also match this older scheme.
+    /// Volumes are named `NODE-N.qcow2` (format 1), where N is the node's wipe counter. An
+    /// unrelated file such as `debian-12.qcow2` can also match this older scheme.
     case plain
   }
 
@@ -41,9 +38,7 @@ package struct MachineVolumes: Hashable, Sendable {
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
   /// Returns the same volumes with a timestamped system disk name, which cannot collide with that
-  /// of a missing disk.
-  ///
-  /// `time` is in seconds since 1970.
+  /// of a missing disk. `time` is in seconds since 1970.
   package func withSystemDisk(createdAt time: Int64) -> MachineVolumes {
     var volumes = self
     volumes.disk = "\(stem).system-\(time).qcow2"
@@ -61,9 +56,7 @@ package struct MachineVolumes: Hashable, Sendable {
   }
 
   /// Returns the timestamp in the name of a replacement system disk, or 0 for the VM's original
-  /// system disk.
-  ///
-  /// Returns nil for any other volume.
+  /// system disk. Returns nil for any other volume.
   func creationTime(ofSystemDisk name: String) -> Int64? {
     guard name.hasPrefix(stem), name.hasSuffix(".qcow2") else { return nil }
     let infix = name.dropFirst(stem.count).dropLast(".qcow2".count)
@@ -77,9 +70,8 @@ package struct MachineVolumes: Hashable, Sendable {
       && name.utf8.count == stem.utf8.count + ".data-01234567.qcow2".utf8.count
   }
 
-  /// Returns whether the name belongs to one of these volumes, not counting data disks.
-  ///
-  /// Rotated console logs count too, which virtlogd names `NAME.0` and so on.
+  /// Returns whether the name belongs to one of these volumes, not counting data disks. Rotated
+  /// console logs count too, which virtlogd names `NAME.0` and so on.
   package func contains(_ name: String) -> Bool {
     if all.contains(name) { return true }
     if format == .digest, name == metadataVolume || name == checkpoint { return true }
@@ -120,7 +112,6 @@ extension ClusterIdentity {
   }
 
   /// Returns the volumes in `names` that belong to any generation of a node, with the disks first.
-  ///
   /// A disk with a plain name (`NODE-N.qcow2`) belongs to the node only if the node's domain uses
   /// it, or if its seed image or console log exists too. Deleting in the returned order ensures
   /// that no disk outlives the files that prove its ownership.
@@ -171,9 +162,8 @@ extension ClusterIdentity {
       || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
-  /// Returns the volumes that record the settings of removed VMs whose disks were kept.
-  ///
-  /// For each VM, that is the metadata volume if there is one, and otherwise the seed image.
+  /// Returns the volumes that record the settings of removed VMs whose disks were kept. For each
+  /// VM, that is the metadata volume if there is one, and otherwise the seed image.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in
@@ -197,10 +187,9 @@ extension ClusterIdentity {
     "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
   }
 
-  /// This empty volume is created to test whether hypervisors share a storage pool.
-  ///
-  /// Its name follows the pattern of the volumes that record additional pools, but names the
-  /// cluster's own pool. A leftover is therefore recognized as the cluster's and has no effect.
+  /// This empty volume is created to test whether hypervisors share a storage pool. Its name
+  /// follows the pattern of the volumes that record additional pools, but names the cluster's own
+  /// pool. A leftover is therefore recognized as the cluster's and has no effect.
   package var probeVolume: String { reference(toPool: poolName) }
 
   private func referencedPool(_ volume: String) -> String? {
@@ -213,9 +202,8 @@ extension ClusterIdentity {
   /// left the cluster file.
   package func owner(of volume: String) -> NodeName? { origin(of: volume, isPlain: false)?.node }
 
-  /// Parses a volume's name into its node and generation (the node's wipe counter).
-  ///
-  /// Pass true for `isPlain` to parse names like `NODE-N.qcow2` instead of `NODE-N-DIGEST.qcow2`.
+  /// Parses a volume's name into its node and generation (the node's wipe counter). Pass true for
+  /// `isPlain` to parse names like `NODE-N.qcow2` instead of `NODE-N-DIGEST.qcow2`.
   package func origin(of volume: String, isPlain: Bool) -> (node: NodeName, generation: Int)? {
     var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
     if ["seed", "console"].contains(parts.last) { parts.removeLast() }
@@ -227,9 +215,8 @@ extension ClusterIdentity {
     return volumes.contains(volume) || volumes.isDataDisk(volume) ? (node, generation) : nil
   }
 
-  /// Returns the storage pools, other than the cluster's own, that may contain its data disks.
-  ///
-  /// A pool counts if it is named by the cluster file, by a VM's metadata, or by one of the empty
+  /// Returns the storage pools, other than the cluster's own, that may contain its data disks. A
+  /// pool counts if it is named by the cluster file, by a VM's metadata, or by one of the empty
   /// volumes in `volumes` that exist only to record such a pool.
   package func dataPools(among domains: [DomainRecord], volumes: [String]) -> Set<String> {
     let disks =

@@ -1,10 +1,9 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Derives the names and UUIDs of a cluster's libvirt objects.
-///
-/// They depend only on the cluster's name and the VMs' metadata, so a later run finds the objects
-/// no matter what else changed in the cluster file.
+/// Derives the names and UUIDs of a cluster's libvirt objects. They depend only on the cluster's
+/// name and the VMs' metadata, so a later run finds the objects no matter what else changed in the
+/// cluster file.
 package final class ClusterIdentity: Sendable {
   package let spec: ClusterSpec
   package let networkUUID: String
@@ -21,10 +20,8 @@ package final class ClusterIdentity: Sendable {
   package var poolName: String { "dcosforge-\(spec.name)" }
 
   /// Returns the definition of the cluster's storage pool on a hypervisor that has the given pools
-  /// and domains.
-  ///
-  /// An active pool keeps its directory. Otherwise the path in the cluster file is preferred, then
-  /// that of the inactive pool, then that of the VMs' disks.
+  /// and domains. An active pool keeps its directory. Otherwise the path in the cluster file is
+  /// preferred, then that of the inactive pool, then that of the VMs' disks.
   package func pool(
     on hypervisor: HypervisorSpec, pools: [PoolRecord] = [], domains: [DomainRecord] = []
   ) -> PoolDefinition {
@@ -56,9 +53,8 @@ package final class ClusterIdentity: Sendable {
   }
 
   /// Returns another pool that has the same name as the cluster's pool, or that uses one of these
-  /// directories.
-  ///
-  /// libvirt allows only one pool per directory, whether active or not (virStoragePoolObjListAdd).
+  /// directories. libvirt allows only one pool per directory, whether active or not
+  /// (virStoragePoolObjListAdd).
   package func conflictingPool(among pools: [PoolRecord], at paths: [String]) -> PoolRecord? {
     pools.first { pool in
       pool.uuid != poolUUID
@@ -73,10 +69,8 @@ package final class ClusterIdentity: Sendable {
 
   package func domainName(_ node: NodeName) -> String { "\(spec.name)-\(node)" }
 
-  /// Returns the UUID of a node's domain.
-  ///
-  /// It changes with `generation`, the node's wipe counter, because systemd 219 and later derive
-  /// the guest's machine ID from it (`machine-id-setup`).
+  /// Returns the UUID of a node's domain. It changes with `generation`, the node's wipe counter,
+  /// because systemd 219 and later derive the guest's machine ID from it (`machine-id-setup`).
   package func domainUUID(_ node: NodeName, generation: Int) -> String {
     Self.uuid("domain", spec.name, node.description, String(generation))
   }
@@ -95,7 +89,6 @@ package final class ClusterIdentity: Sendable {
   }
 
   /// Returns a node's domain, even if the node has since been wiped or has left the cluster file.
-  ///
   /// If a migration left a second definition behind, the running one is preferred.
   package func domain(
     of node: NodeName, among domains: [DomainRecord]
@@ -112,10 +105,8 @@ package final class ClusterIdentity: Sendable {
   }
 
   /// Groups the domains by the node that they could belong to, so that a lookup for every node need
-  /// not scan them all.
-  ///
-  /// A domain is a candidate if its metadata names the node, or if it has the name of the node's
-  /// domain.
+  /// not scan them all. A domain is a candidate if its metadata names the node, or if it has the
+  /// name of the node's domain.
   package func candidates(among domains: [DomainRecord]) -> [NodeName: [DomainRecord]] {
     let nodes = Dictionary(spec.nodes.map { (domainName($0.name), $0.name) }) { first, _ in first }
     var candidates: [NodeName: [DomainRecord]] = [:]
@@ -129,10 +120,8 @@ package final class ClusterIdentity: Sendable {
   }
 
   /// Returns a refusal if the built-in default cluster must not touch these domains because a
-  /// cluster file manages them.
-  ///
-  /// VMs from earlier dcosforge releases do not record their origin, so they are recognized only if
-  /// their settings differ from the built-in cluster's.
+  /// cluster file manages them. VMs from earlier dcosforge releases do not record their origin, so
+  /// they are recognized only if their settings differ from the built-in cluster's.
   package func builtInRefusal(among domains: [DomainRecord]) -> ForgeError? {
     let other = owned(among: domains).first { _, metadata in
       guard !metadata.isFromFile, let node = spec.node(metadata.node) else { return true }

@@ -1,10 +1,9 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A decision to wipe nodes, or to start or abandon a snapshot restore.
-///
-/// The first step that cannot simply be left undone records it in the VMs' metadata, so that it
-/// survives an interrupted run. A run that is stopped earlier leaves no trace of it.
+/// A decision to wipe nodes, or to start or abandon a snapshot restore. The first step that cannot
+/// simply be left undone records it in the VMs' metadata, so that it survives an interrupted run. A
+/// run that is stopped earlier leaves no trace of it.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
   /// A snapshot restore has started, so no VM may start until it has been reverted or the restore
@@ -33,15 +32,12 @@ package enum Commit: Hashable, Sendable {
 }
 
 /// The decision to give nodes new VMs, which is the only way to get a clean node because DC/OS has
-/// no uninstaller.
-///
-/// It takes hold of a node once that node's VM is powered off: it is recorded in the VM's metadata,
-/// and the node's generation is then incremented. Any later run goes on with the replacement of
-/// that node, and keeps its disks.
+/// no uninstaller. It takes hold of a node once that node's VM is powered off: it is recorded in
+/// the VM's metadata, and the node's generation is then incremented. Any later run goes on with the
+/// replacement of that node, and keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
-  /// The highest generation among each node's VM and kept disks.
-  ///
-  /// A wipe continues from there, so that it never reuses existing disks.
+  /// The highest generation among each node's VM and kept disks. A wipe continues from there, so
+  /// that it never reuses existing disks.
   package private(set) var generations: [NodeName: Int] = [:]
   /// The masters that have no data that the wipe could lose.
   package let mastersWithoutData: Set<NodeName>

@@ -160,9 +160,8 @@ struct ConvergencePlanner {
     machines.steps(nodeState) + installation.preparationSteps(nodeState)
   }
 
-  /// Lists the steps from the first phase to the last.
-  ///
-  /// Each step runs as soon as its dependencies in `StepCatalog` allow, so the phases overlap.
+  /// Lists the steps from the first phase to the last. Each step runs as soon as its dependencies
+  /// in `StepCatalog` allow, so the phases overlap.
   private func steps() -> [PlannedStep] {
     let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
     // 1. Create the network and the storage pool, and upload the base image.
@@ -322,9 +321,8 @@ private struct Refusal {
 
 extension [PlannedStep] {
   /// These are the steps except those that build a backing image with the prerequisites
-  /// preinstalled.
-  ///
-  /// Such an image only saves time, so the failure to build one must not block other steps.
+  /// preinstalled. Such an image only saves time, so the failure to build one must not block other
+  /// steps.
   fileprivate var withoutLayers: [PlannedStep] {
     filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
   }

@@ -15,9 +15,8 @@ package struct PlannedStep: Hashable, Sendable {
   /// limit.
   package var usesPreparationSlot: Bool
   /// This is true if the step may start even when the `parallel.preparations` limit is reached,
-  /// because the whole run waits for it.
-  ///
-  /// Only the default limit may be exceeded, never one that is set in the cluster file.
+  /// because the whole run waits for it. Only the default limit may be exceeded, never one that is
+  /// set in the cluster file.
   package var mayExceedPreparationLimit = false
   package var arguments: StepArguments?
   package var losses: [Loss] = []
@@ -38,9 +37,7 @@ package struct PlannedStep: Hashable, Sendable {
   }
 }
 
-/// A plan describes what a run will do.
-///
-/// The `plan` command prints it, and `up` executes it.
+/// A plan describes what a run will do. The `plan` command prints it, and `up` executes it.
 package struct Plan: Hashable, Sendable {
   /// The steps are sorted by scheduling priority, and each comes after the steps that it waits for.
   package var steps: [PlannedStep]
@@ -48,30 +45,23 @@ package struct Plan: Hashable, Sendable {
   package var refusals: [ForgeError]
   /// Warnings are shown to the operator, but do not stop the run.
   package var warnings: [String]
-  /// These nodes can be repaired only by replacing their VMs.
-  ///
-  /// The list is empty unless replacing them would remove every reason for which the plan is
-  /// refused.
+  /// These nodes can be repaired only by replacing their VMs. The list is empty unless replacing
+  /// them would remove every reason for which the plan is refused.
   package var nodesNeedingNewVM: [NodeName]
-  /// This maps each running node that did not respond to the text of its connection failure.
-  ///
-  /// The steps that are planned for such a node may turn out to be unnecessary.
+  /// This maps each running node that did not respond to the text of its connection failure. The
+  /// steps that are planned for such a node may turn out to be unnecessary.
   package var unseen: [NodeName: String]
   /// These nodes were not queried, so the plan has no steps for them.
   package var uninspected: Set<NodeName> = []
-  /// This maps each unreachable hypervisor to its error.
-  ///
-  /// The plan's steps do not use these hypervisors.
+  /// This maps each unreachable hypervisor to its error. The plan's steps do not use these
+  /// hypervisors.
   package var unreachable: [String: ForgeError] = [:]
-  /// This gives the hypervisor of each existing or new VM.
-  ///
-  /// It is nil if the plan concerns no VM.
+  /// This gives the hypervisor of each existing or new VM. It is nil if the plan concerns no VM.
   package var placement: Placement?
   /// This is true if the VMs are emulated, which is many times slower than KVM.
   package var isEmulated = false
-  /// These limit how many steps run concurrently, given the cluster's hypervisors.
-  ///
-  /// They are nil if the plan installs nothing.
+  /// These limit how many steps run concurrently, given the cluster's hypervisors. They are nil if
+  /// the plan installs nothing.
   package var parallel: ParallelSpec?
   /// This is true if the hypervisors have no VM and no disk of the cluster yet.
   package var createsCluster = false
@@ -92,7 +82,6 @@ package struct Plan: Hashable, Sendable {
   /// The agents that an undo returns to their disks, but that cannot rejoin.
   package var goneAgents: [NodeName] = []
   /// This error says that the plan skips some of the selected nodes, and is nil if it skips none.
-  ///
   /// The run ends with this error even if all its steps succeed.
   package var skipped: ForgeError?
 
@@ -154,10 +143,8 @@ package struct Plan: Hashable, Sendable {
   }
 
   /// Creates a plan from unordered steps, and sorts the steps with the longest remaining path
-  /// first.
-  ///
-  /// Dependencies on steps that are not in the list are dropped. A dependency cycle produces a plan
-  /// with a refusal and no steps.
+  /// first. Dependencies on steps that are not in the list are dropped. A dependency cycle produces
+  /// a plan with a refusal and no steps.
   init(
     ordering steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],
     nodesNeedingNewVM: [NodeName] = [], unseen: [NodeName: String] = [:]
@@ -173,10 +160,8 @@ package struct Plan: Hashable, Sendable {
   }
 
   /// Sorts the steps by the longest path from each step to the end of the plan, measured in step
-  /// timeouts.
-  ///
-  /// The longest path comes first, and ties stay in topological order. Throws if the steps have a
-  /// dependency cycle.
+  /// timeouts. The longest path comes first, and ties stay in topological order. Throws if the
+  /// steps have a dependency cycle.
   private static func ordered(_ steps: [PlannedStep]) throws(ForgeError) -> [PlannedStep] {
     let known = Set(steps.map(\.id))
     var steps = steps
@@ -207,9 +192,8 @@ package struct Plan: Hashable, Sendable {
     }.map { steps[$0.element] }
   }
 
-  /// Returns an error that names one dependency cycle.
-  ///
-  /// Each of the `stuck` steps must wait for at least one other of them.
+  /// Returns an error that names one dependency cycle. Each of the `stuck` steps must wait for at
+  /// least one other of them.
   private static func cycle(_ stuck: [PlannedStep]) -> ForgeError {
     let waits = Dictionary(stuck.map { ($0.id, $0.waits) }) { first, _ in first }
     var path: [StepID] = []
@@ -230,9 +214,8 @@ extension PlannedStep {
   package var waits: [StepID] { requires + after }
 }
 
-/// This is the dependency graph of a list of steps.
-///
-/// It identifies each step by its index in that list.
+/// This is the dependency graph of a list of steps. It identifies each step by its index in that
+/// list.
 package struct StepGraph: Sendable {
   /// `followers[i]` lists the steps that wait for step `i` to finish.
   package private(set) var followers: [[Int]]

@@ -2,9 +2,8 @@ package import ForgeModel
 import ForgeNodeProtocol
 
 /// The planner turns a request into a plan, as a pure function of the wanted and the observed
-/// cluster.
-///
-/// It delegates to a specialized planner for each job, and runs every safety check on the result.
+/// cluster. It delegates to a specialized planner for each job, and runs every safety check on the
+/// result.
 package struct Planner: Sendable {
   private let file: ClusterSpec
   private let beforeCommit: ObservedCluster
@@ -131,9 +130,7 @@ package struct Planner: Sendable {
   }
 
   /// These errors are the reasons for which planning would refuse the VMs' names, addresses, or the
-  /// settings that they were created with.
-  ///
-  /// The `doctor` command lists them.
+  /// settings that they were created with. The `doctor` command lists them.
   package var vmRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {

@@ -1,8 +1,7 @@
 package import ForgeModel
 
-/// A replacement tracks which nodes get new VMs in a run.
-///
-/// It starts with the nodes that `wipe` names. `up` and `repair` add the nodes with broken VMs.
+/// A replacement tracks which nodes get new VMs in a run. It starts with the nodes that `wipe`
+/// names. `up` and `repair` add the nodes with broken VMs.
 package struct Replacement: Hashable, Sendable {
   package var nodes: Set<NodeName>
   /// The nodes that an earlier plan of this command has already taken hold of.
@@ -14,9 +13,8 @@ package struct Replacement: Hashable, Sendable {
 }
 
 extension Blueprint {
-  /// This is the command name under which the journal lists the run.
-  ///
-  /// Every run that replaces a VM is listed as a `wipe`, whichever command started it.
+  /// This is the command name under which the journal lists the run. Every run that replaces a VM
+  /// is listed as a `wipe`, whichever command started it.
   package var journalName: String {
     if !replacement.nodes.isEmpty { return Command.wipe.rawValue }
     return request.action == .repair(.start) ? Command.repair.rawValue : request.command.rawValue

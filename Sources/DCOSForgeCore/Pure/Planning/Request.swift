@@ -1,9 +1,7 @@
 package import ForgeModel
 
 /// A request holds the action and the options given on the command line, and does not change during
-/// a run.
-///
-/// The contents of the cluster file are in ``WantedCluster``.
+/// a run. The contents of the cluster file are in ``WantedCluster``.
 package struct Request: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
     case up(RunExtent = .cluster(until: .health))
@@ -26,14 +24,12 @@ package struct Request: Hashable, Sendable {
     case start
     case insideNodes([Problem], awaitsHealth: Bool)
     /// This round of `repair` recreates missing VMs and finishes installations, as `up` would.
-    ///
     /// Unlike `up`, it does not upgrade, resize, or remove nodes that left the cluster file.
     case machines(rebooting: Set<NodeName>)
   }
 
-  /// One phase of creating, restoring or deleting a snapshot of the cluster.
-  ///
-  /// An `id` is the name that the snapshot has in libvirt.
+  /// One phase of creating, restoring or deleting a snapshot of the cluster. An `id` is the name
+  /// that the snapshot has in libvirt.
   package enum SnapshotPhase: Hashable, Sendable {
     case create(id: String)
     case restore, delete
@@ -113,9 +109,8 @@ package struct Request: Hashable, Sendable {
 
   var wiping: [NodeName] { if case .wipe(let nodes, _) = action { nodes } else { [] } }
 
-  /// Only a `wipe` that names the node erases its old disks.
-  ///
-  /// When `up` or `repair` replaces a VM, the old disks are kept.
+  /// Only a `wipe` that names the node erases its old disks. When `up` or `repair` replaces a VM,
+  /// the old disks are kept.
   package func erasesDisks(of node: NodeName) -> Bool { wiping.contains(node) }
 
   /// Returns true if a plan with these losses needs `--yes` or a confirmation at the prompt.
@@ -135,9 +130,8 @@ package enum PowerAction: String, CaseIterable, Sendable { case stop, start, res
 /// Limits a run to some nodes, or ends it early, such as once the VMs accept SSH logins.
 package enum RunExtent: Hashable, Sendable {
   case cluster(until: Stage)
-  /// The run covers these nodes, the masters and the bootstrap node.
-  ///
-  /// It neither reads nor changes any other agent.
+  /// The run covers these nodes, the masters and the bootstrap node. It neither reads nor changes
+  /// any other agent.
   case nodes([NodeName], until: Stage)
   /// The run ends once the VMs of these nodes accept SSH logins, and installs nothing.
   case machines(of: [NodeName])

@@ -4,7 +4,6 @@ struct KnownSecrets: Sendable {
   /// The secrets are indexed by their first eight bytes.
   private let secrets: [UInt64: [[UInt8]]]
   /// `prefixFilter[hash(window)]` is true if a secret may start with the eight bytes in `window`.
-  ///
   /// This filter is cheaper than a dictionary lookup.
   private let prefixFilter: [Bool]
   /// Secrets with fewer bytes than this are ignored.

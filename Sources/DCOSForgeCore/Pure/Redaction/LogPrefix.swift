@@ -1,15 +1,11 @@
-/// This locates the prefix that precedes the message in a log line.
-///
-/// It recognizes journalctl's `short-iso` format, Docker's timestamps, and the kernel's uptime in
-/// seconds.
+/// This locates the prefix that precedes the message in a log line. It recognizes journalctl's
+/// `short-iso` format, Docker's timestamps, and the kernel's uptime in seconds.
 struct LogPrefix {
-  /// The log line's message starts at this index, after the timestamp and program name.
-  ///
-  /// It is the start of the line if the line has no such prefix.
+  /// The log line's message starts at this index, after the timestamp and program name. It is the
+  /// start of the line if the line has no such prefix.
   let end: Int
-  /// This range covers the host, program and process ID.
-  ///
-  /// It excludes the timestamp, so its text is the same in every line of one process.
+  /// This range covers the host, program and process ID. It excludes the timestamp, so its text is
+  /// the same in every line of one process.
   let source: Range<Int>
 
   init(_ bytes: [UInt8], _ line: Range<Int>) {
@@ -62,9 +58,8 @@ struct LogPrefix {
         && take("]: ")
     }
 
-    /// Consumes `pattern`, in which `0` matches any digit.
-    ///
-    /// If the input does not match, consumes nothing and returns false.
+    /// Consumes `pattern`, in which `0` matches any digit. If the input does not match, consumes
+    /// nothing and returns false.
     mutating func take(_ pattern: String) -> Bool {
       var place = index
       for wanted in pattern.utf8 {

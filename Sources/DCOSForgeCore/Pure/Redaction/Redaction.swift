@@ -25,9 +25,8 @@ package struct Redaction: Sendable {
 
 /// This judges whether the last word of a line is base64 data from a private key.
 private struct KeyLine {
-  /// This range covers the line's last word and any quotes or punctuation after it.
-  ///
-  /// It is empty for an empty line.
+  /// This range covers the line's last word and any quotes or punctuation after it. It is empty for
+  /// an empty line.
   let word: Range<Int>
   /// This is true if the line's last word could be base64 data of a private key that started on an
   /// earlier line.
@@ -40,9 +39,8 @@ private struct KeyLine {
   private static let behind = ByteSet(" \t\"',;=")
   /// The backslash is included, because a key's line breaks may be escaped as `\n`.
   private static let base64 = ByteSet(ByteSet.letters + ByteSet.digits + "+/\\")
-  /// A word after other text must be this long to count as key data.
-  ///
-  /// PEM lines have 64, 70 or 76 characters, except for the last one.
+  /// A word after other text must be this long to count as key data. PEM lines have 64, 70 or 76
+  /// characters, except for the last one.
   private static let minimumLength = 60
   private static let minimumLengthAlone = 20
   /// SSH public keys start with one of these prefixes, and are not secret.
@@ -82,7 +80,6 @@ extension OpenSecret {
   }
 
   /// Returns the part of `line` that continues this secret, and the state for the line after it.
-  ///
   /// Returns nil if the line does not continue the secret.
   fileprivate func part(
     of line: Range<Int>, in bytes: [UInt8], _ key: KeyLine
@@ -105,17 +102,15 @@ extension OpenSecret {
 }
 
 extension Redaction {
-  /// A stream redacts a sequence of texts, and keeps state between them.
-  ///
-  /// A secret may span several lines, and the lines of several programs may be interleaved.
+  /// A stream redacts a sequence of texts, and keeps state between them. A secret may span several
+  /// lines, and the lines of several programs may be interleaved.
   package struct Stream: Sendable {
     private let redaction: Redaction
     /// This maps each log source (host, program and process ID) to the multiline secret that it has
     /// begun and not yet ended.
     private var open: [String: OpenSecret] = [:]
-    /// This is the log source of the previous line.
-    ///
-    /// A line without a log prefix is attributed to that source.
+    /// This is the log source of the previous line. A line without a log prefix is attributed to
+    /// that source.
     private var source = ""
 
     /// This is true if no secret continues into the next line.

@@ -1,8 +1,6 @@
 /// This table recognizes the names that announce a secret, such as `DB_PASSWORD`, `x-api-key` and
-/// `Authorization`.
-///
-/// The keywords are stored in a trie that is matched from the end of a name, so a lookup reads only
-/// the letters that the name shares with a keyword.
+/// `Authorization`. The keywords are stored in a trie that is matched from the end of a name, so a
+/// lookup reads only the letters that the name shares with a keyword.
 struct SecretNames: Sendable {
   enum Meaning: Sendable {
     /// A name with this keyword, such as `DB_PASSWORD`, is followed by a secret value.
@@ -87,10 +85,8 @@ struct SecretNames: Sendable {
   }
 
   /// Classifies the variable or header name at the range `name` by its keyword, such as `password`,
-  /// and returns the index at which that keyword starts.
-  ///
-  /// Returns nil if the name has no keyword. The match ignores case, trailing digits, and `_`, `-`
-  /// and `.` between letters.
+  /// and returns the index at which that keyword starts. Returns nil if the name has no keyword.
+  /// The match ignores case, trailing digits, and `_`, `-` and `.` between letters.
   func meaning(of name: Range<Int>, in bytes: [UInt8]) -> (Meaning, start: Int)? {
     var found = (Meaning.addition, start: name.upperBound)
     while found.0 == .addition {

@@ -59,9 +59,8 @@ extension SecretScanner {
   private static let tokenInitials = ByteSet("eAgxhndsbL")
   /// A token must have at least this many letters and digits after its prefix.
   private static let tokenLength = 10
-  /// The user name in a URL counts as a token if it has at least this many characters.
-  ///
-  /// GitHub's tokens have 40, and real names rarely have 20.
+  /// The user name in a URL counts as a token if it has at least this many characters. GitHub's
+  /// tokens have 40, and real names rarely have 20.
   static let minimumTokenUserLength = 20
 
   /// After the name of a secret, its value is expected within this many lines.

@@ -24,9 +24,7 @@ extension SecretScanner {
   }
 
   /// Returns the index after a separator such as `=`, `:`, `=>`, `:=`, `->` or `%3D`, or nil if
-  /// there is none.
-  ///
-  /// The `::` of a qualified name is not a separator.
+  /// there is none. The `::` of a qualified name is not a separator.
   private func endOfSign(at index: Int) -> Int? {
     if has("-> ", at: index) { return index + 2 }
     if has("%3d", at: index) || has("%3a", at: index) { return index + 3 }
@@ -44,9 +42,8 @@ extension SecretScanner {
 
   // MARK: where values end
 
-  /// Returns the index at which an unquoted value ends.
-  ///
-  /// `Bearer abc` and `x="a b"` each count as one word.
+  /// Returns the index at which an unquoted value ends. `Bearer abc` and `x="a b"` each count as
+  /// one word.
   func endOfUnquoted(from first: Int, _ extent: ValueExtent) -> Int {
     if extent == .line { return end }
     var index = first
@@ -85,10 +82,8 @@ extension SecretScanner {
   }
 
   /// Returns the range of a value in Scala's unquoted `toString` format, or nil if the value is in
-  /// another format.
-  ///
-  /// Examples are `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))` and `Map(token
-  /// -> a b)`.
+  /// another format. Examples are `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))`
+  /// and `Map(token -> a b)`.
   func scalaValue(of name: Range<Int>, at value: Int) -> Range<Int>? {
     let wrapper = Self.wrappers.first { has($0, at: value) }
     guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
@@ -140,9 +135,7 @@ extension SecretScanner {
   }
 
   /// Returns the index at which a quoted string ends, or the end of the line if the string is not
-  /// closed.
-  ///
-  /// `opening` is the range of the opening quote, including the backslashes that escape it.
+  /// closed. `opening` is the range of the opening quote, including the backslashes that escape it.
   func endOfQuoted(_ opening: Range<Int>, from first: Int) -> Int {
     let quote = bytes[opening.upperBound - 1]
     let depth = opening.count - 1
@@ -171,10 +164,9 @@ extension SecretScanner {
   }
 
   /// Returns the length in bytes of an escaped quote, as in `'it''s'`, `'it'\''s'` and
-  /// `'it'"'"'s'`.
-  ///
-  /// Returns 0 if the quote at `index` closes the string. `depth` is the number of backslashes
-  /// before the string's opening quote, and `own` the number of further ones before this quote.
+  /// `'it'"'"'s'`. Returns 0 if the quote at `index` closes the string. `depth` is the number of
+  /// backslashes before the string's opening quote, and `own` the number of further ones before
+  /// this quote.
   private func lengthOfEscape(at index: Int, _ depth: Int, _ own: Int) -> Int {
     guard index + 1 < end else { return 0 }
     let quote = bytes[index]
@@ -191,9 +183,7 @@ extension SecretScanner {
   }
 
   /// Returns the index of the `@` in a URL whose password contains a `/`, `?` or `#` that seemed to
-  /// end the host.
-  ///
-  /// If there is no such `@`, returns the index up to which the line was searched.
+  /// end the host. If there is no such `@`, returns the index up to which the line was searched.
   func endOfPassword(behind host: Range<Int>) -> Int {
     let stop = host.upperBound
     guard stop < end, bytes[host].first != UInt8(ascii: "["),
@@ -221,7 +211,6 @@ extension SecretScanner {
   }
 
   /// Returns the end of a path such as `/etc/ssl/x.key`, or nil if no path starts at `first`.
-  ///
   /// Uppercase letters are not accepted in a path, which distinguishes it from a base64 password.
   private func endOfPath(from first: Int) -> Int? {
     let path = bytes[first..<end].prefix { Self.path.contains($0) }

@@ -1,8 +1,7 @@
 /// This describes how a secret, or a certificate, continues on the following lines.
 enum OpenSecret: Sendable {
-  /// The following lines belong to a PEM key or certificate.
-  ///
-  /// They are redacted only for a private key.
+  /// The following lines belong to a PEM key or certificate. They are redacted only for a private
+  /// key.
   case key(isPrivate: Bool)
   /// The secret continues on the following lines that are indented more deeply than `indent`.
   case block(indent: Int)
@@ -27,10 +26,9 @@ enum ValueExtent {
   case line
 }
 
-/// The scanner finds the secrets in one line, reading its bytes from left to right.
-///
-/// The line is untrusted, so the running time is linear in its length for any input. Each lookahead
-/// is either redacted and skipped, or ends before the next lookahead of the same kind starts.
+/// The scanner finds the secrets in one line, reading its bytes from left to right. The line is
+/// untrusted, so the running time is linear in its length for any input. Each lookahead is either
+/// redacted and skipped, or ends before the next lookahead of the same kind starts.
 struct SecretScanner {
   struct Secret {
     let range: Range<Int>
@@ -312,9 +310,8 @@ struct SecretScanner {
     return stop
   }
 
-  /// Redacts the password in a URL such as `scheme://user:password@host`.
-  ///
-  /// The slashes may be escaped with backslashes, as they are in Mesos's JSON.
+  /// Redacts the password in a URL such as `scheme://user:password@host`. The slashes may be
+  /// escaped with backslashes, as they are in Mesos's JSON.
   private mutating func readAddress(at colon: Int) -> Int {
     var index = colon + 1
     for _ in 0..<2 {
@@ -347,9 +344,7 @@ struct SecretScanner {
   }
 
   /// Checks whether a secret's name, such as `password`, is the name of an XML start tag, so that
-  /// the element's content can be redacted later.
-  ///
-  /// Returns the index after the name.
+  /// the element's content can be redacted later. Returns the index after the name.
   private mutating func readStart(ofElement name: Range<Int>) -> Int {
     let stop = name.upperBound
     if name.lowerBound > start, Self.beforeElement.contains(bytes[name.lowerBound - 1]),

@@ -2,9 +2,8 @@ import CCrypto
 
 /// This is the kind of object that libcrypto recognizes in DER-encoded bytes.
 package enum DERObject: Sendable {
-  /// `expiry` is the X.509 certificate's `notAfter` time in seconds since 1970.
-  ///
-  /// `isAltered` is true if the certificate is self-signed and its signature does not verify.
+  /// `expiry` is the X.509 certificate's `notAfter` time in seconds since 1970. `isAltered` is true
+  /// if the certificate is self-signed and its signature does not verify.
   case certificate(expiry: Int64, isAltered: Bool)
   case pkcs7
   case pkcs12

@@ -1,7 +1,6 @@
 extension Duration {
-  /// Parses a duration such as `90s`, `10m` or `1h30m`.
-  ///
-  /// Hours, minutes and seconds must be in that order, and each may appear at most once.
+  /// Parses a duration such as `90s`, `10m` or `1h30m`. Hours, minutes and seconds must be in that
+  /// order, and each may appear at most once.
   package init?(_ text: some StringProtocol) {
     var seconds = 0
     var digits = ""

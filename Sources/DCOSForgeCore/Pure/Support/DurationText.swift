@@ -7,9 +7,8 @@ extension Duration {
     components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
   }
 
-  /// This formats the duration for display, such as `45s`, `3m05s` or `1h02m`.
-  ///
-  /// Durations under ten seconds include tenths, such as `4.2s`.
+  /// This formats the duration for display, such as `45s`, `3m05s` or `1h02m`. Durations under ten
+  /// seconds include tenths, such as `4.2s`.
   package var brief: String {
     let seconds = wholeSeconds
     func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }

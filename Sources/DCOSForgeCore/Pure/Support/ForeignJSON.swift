@@ -3,17 +3,14 @@ package import FoundationEssentials
 /// This decodes untrusted JSON, and rejects a document that is too deeply nested or has too many
 /// values before parsing it.
 package enum ForeignJSON {
-  /// Arrays and objects may be nested this deeply.
-  ///
-  /// The output of the nodes' tools has about ten levels.
+  /// Arrays and objects may be nested this deeply. The output of the nodes' tools has about ten
+  /// levels.
   package static let depthLimit = 100
-  /// A document may have this many values by default.
-  ///
-  /// Decoding takes up to 100 bytes of memory per value, however short the value is.
+  /// A document may have this many values by default. Decoding takes up to 100 bytes of memory per
+  /// value, however short the value is.
   package static let valueLimit = 300_000
-  /// This limit on the number of JSON values suits a document of up to 64 MB.
-  ///
-  /// Real documents have one value for every 16 bytes.
+  /// This limit on the number of JSON values suits a document of up to 64 MB. Real documents have
+  /// one value for every 16 bytes.
   package static let largeValueLimit = 8_000_000
 
   /// Throws `DecodingError` if the JSON is invalid or exceeds a limit.

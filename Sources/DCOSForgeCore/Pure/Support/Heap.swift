@@ -1,6 +1,4 @@
-/// This is a binary min-heap.
-///
-/// Equal elements are removed in no particular order.
+/// This is a binary min-heap. Equal elements are removed in no particular order.
 @usableFromInline package struct Heap<Element: Comparable> {
   /// The children of the element at index `i` are at `2 * i + 1` and `2 * i + 2`, and neither is
   /// less than their parent.

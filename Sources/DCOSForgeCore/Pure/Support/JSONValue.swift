@@ -1,8 +1,6 @@
 import FoundationEssentials
 
-/// This represents any JSON value.
-///
-/// An object keeps the order of its members until it is encoded.
+/// This represents any JSON value. An object keeps the order of its members until it is encoded.
 package indirect enum JSONValue: Hashable, Sendable {
   package struct Member: Hashable, Sendable {
     package var name: String
@@ -32,9 +30,8 @@ package indirect enum JSONValue: Hashable, Sendable {
     if case .object(let members) = self { members } else { [] }
   }
 
-  /// Returns the object with `more` members appended.
-  ///
-  /// A value that is not an object is returned unchanged.
+  /// Returns the object with `more` members appended. A value that is not an object is returned
+  /// unchanged.
   package func adding(_ more: [Member]) -> JSONValue {
     guard case .object(let members) = self else { return self }
     return .object(members + more)

@@ -1,8 +1,6 @@
 /// This buffer splits a stream of bytes into lines as the bytes arrive.
 package struct LineBuffer {
-  /// An unfinished line is buffered up to this many bytes.
-  ///
-  /// A longer line is returned in pieces.
+  /// An unfinished line is buffered up to this many bytes. A longer line is returned in pieces.
   package static let limit = 64 * 1024
 
   private var rest: [UInt8] = []

@@ -1,18 +1,14 @@
 internal import Foundation
 
-/// This class protects a value with a lock.
-///
-/// It replaces the standard library's `Mutex`, which Thread Sanitizer does not recognize and for
-/// which it reports false data races.
+/// This class protects a value with a lock. It replaces the standard library's `Mutex`, which
+/// Thread Sanitizer does not recognize and for which it reports false data races.
 @safe @usableFromInline package final class Locked<Value: ~Copyable>: @unchecked Sendable {
   private let lock = NSLock()
   @usableFromInline var value: Value
 
   package init(_ value: consuming Value) { self.value = value }
 
-  /// Calls `body` with exclusive access to the value.
-  ///
-  /// `body` must not block.
+  /// Calls `body` with exclusive access to the value. `body` must not block.
   @inlinable package func withLock<Result, Failure: Error>(
     _ body: (inout Value) throws(Failure) -> Result
   ) throws(Failure) -> Result {

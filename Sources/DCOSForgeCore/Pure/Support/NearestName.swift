@@ -1,7 +1,6 @@
-/// Returns the known name that a misspelled name most likely means, or nil if none is close.
-///
-/// The distance counts inserted, deleted and replaced characters, and swaps of adjacent characters.
-/// It ignores case, and treats hyphens and underscores as equal.
+/// Returns the known name that a misspelled name most likely means, or nil if none is close. The
+/// distance counts inserted, deleted and replaced characters, and swaps of adjacent characters. It
+/// ignores case, and treats hyphens and underscores as equal.
 package func nearest(to name: String, among known: [String]) -> String? {
   let limit = max(1, min(3, name.utf8.count / 3))
   guard name.utf8.count <= 64 else { return nil }

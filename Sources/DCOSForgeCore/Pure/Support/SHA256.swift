@@ -23,9 +23,7 @@ import CCrypto
     precondition(done, "out of memory")
   }
 
-  /// This is the 32-byte digest of all bytes so far.
-  ///
-  /// Reading it does not prevent further updates.
+  /// This is the 32-byte digest of all bytes so far. Reading it does not prevent further updates.
   package var digest: [UInt8] {
     var digest = [UInt8](repeating: 0, count: CCRYPTO_DIGEST)
     precondition(unsafe ccrypto_hash_digest(raw, &digest), "out of memory")

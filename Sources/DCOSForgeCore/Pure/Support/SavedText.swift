@@ -4,7 +4,6 @@ package enum SavedText {
   package static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
   /// Returns `UTF-16` or `UTF-32` if the file appears to have that encoding, and otherwise nil.
-  ///
   /// UTF-16 is detected even without a byte order mark.
   package static func foreignEncoding(of bytes: [UInt8]) -> String? {
     if bytes.starts(with: [0xFF, 0xFE, 0, 0]) || bytes.starts(with: [0, 0, 0xFE, 0xFF]) {

@@ -21,9 +21,7 @@ package struct SeededGenerator: Sendable {
     return mixed ^ mixed >> 31
   }
 
-  /// Returns a random index in `0..<count`.
-  ///
-  /// `count` must be at least 1.
+  /// Returns a random index in `0..<count`. `count` must be at least 1.
   package mutating func index(below count: Int) -> Int { Int(next() % UInt64(count)) }
 
   /// Returns true with a probability of `percent` percent.

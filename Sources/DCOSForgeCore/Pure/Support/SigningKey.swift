@@ -1,8 +1,7 @@
 import CCrypto
 
-/// This is an Ed25519 private key.
-///
-/// libcrypto stores the key, and erases it when the object is released.
+/// This is an Ed25519 private key. libcrypto stores the key, and erases it when the object is
+/// released.
 @safe package final class SigningKey: Sendable {
   private nonisolated(unsafe) let raw: OpaquePointer
   /// This is the raw Ed25519 public key, which has 32 bytes.

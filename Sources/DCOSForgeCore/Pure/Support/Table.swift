@@ -12,9 +12,8 @@ package struct Table {
 
   package mutating func add(_ row: [String]) { rows.append(row) }
 
-  /// These are the table's formatted lines.
-  ///
-  /// A multiline cell continues on the lines below, and the last column is not padded.
+  /// These are the table's formatted lines. A multiline cell continues on the lines below, and the
+  /// last column is not padded.
   package var lines: [String] {
     let split: [[[String]]] = rows.map { row in
       row.map { cell in

@@ -1,7 +1,5 @@
 /// This is text that is safe to print to a terminal, because any control characters in its input
-/// are replaced.
-///
-/// Only this type creates escape sequences, and all output for users goes through it.
+/// are replaced. Only this type creates escape sequences, and all output for users goes through it.
 package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
   /// This is the text to print, including any escape sequences that this type has added.
   package private(set) var content: String
@@ -39,9 +37,8 @@ package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
   package static let clearLine = TerminalText(sequence: "\r\u{1B}[K")
 
   /// Returns the sequence that moves the cursor up `count` lines and clears the screen from there
-  /// down.
-  ///
-  /// It first returns to the first column, because an echoed key such as `^C` moves the cursor.
+  /// down. It first returns to the first column, because an echoed key such as `^C` moves the
+  /// cursor.
   package static func clear(lines count: Int) -> TerminalText {
     TerminalText(sequence: "\r\u{1B}[\(count)A\u{1B}[J")
   }
@@ -76,10 +73,9 @@ extension Substring.UnicodeScalarView {
 }
 
 extension String {
-  /// The text as it may be shown, whatever its source.
-  ///
-  /// Escape sequences, such as colors, and carriage returns are removed. Any other character that
-  /// could control a terminal becomes U+FFFD, except for tabs and line feeds.
+  /// The text as it may be shown, whatever its source. Escape sequences, such as colors, and
+  /// carriage returns are removed. Any other character that could control a terminal becomes
+  /// U+FFFD, except for tabs and line feeds.
   package var cleaned: String {
     let isPlain = utf8.allSatisfy { 0x20...0x7E ~= $0 || $0 == 0x0A || $0 == 0x09 }
     if isPlain { return self }
@@ -95,9 +91,8 @@ extension String {
     return String(text)
   }
 
-  /// This single-line copy can safely be truncated or padded to a width.
-  ///
-  /// Tabs become spaces, and line feeds and other control characters become U+FFFD.
+  /// This single-line copy can safely be truncated or padded to a width. Tabs become spaces, and
+  /// line feeds and other control characters become U+FFFD.
   package var printable: String {
     let text = cleaned
     guard text.utf8.contains(where: { $0 < 0x20 }) else { return text }
@@ -105,9 +100,7 @@ extension String {
   }
 
   /// This is a copy of the string in which each character that could control a terminal is replaced
-  /// with a `\uXXXX` escape.
-  ///
-  /// JSON text keeps its meaning when it is escaped this way.
+  /// with a `\uXXXX` escape. JSON text keeps its meaning when it is escaped this way.
   package var escaped: String {
     guard unicodeScalars.contains(where: \.controlsTerminal) else { return self }
     var text = ""
@@ -124,9 +117,8 @@ extension String {
     return text
   }
 
-  /// This is the number of terminal columns that the text occupies.
-  ///
-  /// East Asian wide characters and emoji count as two.
+  /// This is the number of terminal columns that the text occupies. East Asian wide characters and
+  /// emoji count as two.
   package var terminalWidth: Int {
     reduce(0) { $0 + ($1.unicodeScalars.first.map(Self.isWide) == true ? 2 : 1) }
   }
@@ -164,9 +156,8 @@ extension Int {
 }
 
 extension StringProtocol {
-  /// Returns the first `limit` Unicode scalars, followed by an ellipsis if the text was longer.
-  ///
-  /// The limit counts scalars because a single character can consist of any number of them.
+  /// Returns the first `limit` Unicode scalars, followed by an ellipsis if the text was longer. The
+  /// limit counts scalars because a single character can consist of any number of them.
   package func shortened(to limit: Int) -> String {
     let rest = unicodeScalars.dropFirst(limit)
     return rest.isEmpty ? String(self) : String(self[..<rest.startIndex]) + "…"

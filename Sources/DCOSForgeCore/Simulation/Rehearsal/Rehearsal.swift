@@ -23,9 +23,8 @@ package struct Rehearsal: Sendable {
   let cache = OutputCache()
   private let healthy = Locked<HealthyCluster?>(nil)
 
-  /// Creates a rehearsal of a cluster file.
-  ///
-  /// Stand-ins replace the files that it refers to, such as the image and the installer.
+  /// Creates a rehearsal of a cluster file. Stand-ins replace the files that it refers to, such as
+  /// the image and the installer.
   package init(_ spec: ClusterSpec) {
     var spec = spec
     if spec.ssh.authorizedKeys.isEmpty { spec.ssh.authorizedKeys = [Self.key(1)] }
@@ -42,9 +41,8 @@ package struct Rehearsal: Sendable {
   }
 
   /// Returns the desired state of the simulated cluster after the operator has edited the cluster
-  /// file for `act`, such as by choosing a newer version for an upgrade.
-  ///
-  /// The image and the installer are stand-ins.
+  /// file for `act`, such as by choosing a newer version for an upgrade. The image and the
+  /// installer are stand-ins.
   func wanted(_ keys: ClusterKeys, after act: Scenario.Act) -> WantedCluster {
     var spec = spec
     var genconf = genconf
@@ -102,9 +100,8 @@ package struct Rehearsal: Sendable {
   /// Runs the random scenario that `seed` determines.
   package func simulate(seed: UInt64) -> SimulationRun { simulate(.drawn(seed: seed, for: spec)) }
 
-  /// Runs a complete scenario.
-  ///
-  /// If the scenario starts from a healthy cluster, that cluster is created first.
+  /// Runs a complete scenario. If the scenario starts from a healthy cluster, that cluster is
+  /// created first.
   func simulate(_ scenario: Scenario) -> SimulationRun {
     simulate(scenario, scenario.beginning == .healthy ? healthyCluster() : nil)
   }
@@ -125,10 +122,9 @@ package struct Rehearsal: Sendable {
     return driver.healthyCluster
   }
 
-  /// Runs `up` with the scenario's faults and interruption, and then runs `up` again.
-  ///
-  /// The simulation starts with no cluster, or with a healthy cluster of the DC/OS version
-  /// `release` if that is given.
+  /// Runs `up` with the scenario's faults and interruption, and then runs `up` again. The
+  /// simulation starts with no cluster, or with a healthy cluster of the DC/OS version `release` if
+  /// that is given.
   package func trial(_ scenario: Scenario, from release: DCOSVersion? = nil) -> SimulationRun {
     var driver = driver(scenario, from: release)
     driver.runUpTwice()
@@ -145,9 +141,7 @@ package struct Rehearsal: Sendable {
   }
 
   /// Runs `up` twice like ``trial(_:from:)``, keeps the events, and then diagnoses the cluster for
-  /// a report.
-  ///
-  /// Throws if the simulated cluster cannot be read.
+  /// a report. Throws if the simulated cluster cannot be read.
   package func reportedTrial(
     _ scenario: Scenario, from release: DCOSVersion? = nil
   ) throws -> (simulationRun: SimulationRun, diagnosis: Diagnosis, time: Int64) {
@@ -158,9 +152,7 @@ package struct Rehearsal: Sendable {
     return (driver.simulationRun, diagnosis, driver.cluster.clock.wallMilliseconds)
   }
 
-  /// Simulates each seed, using all processors.
-  ///
-  /// `onProgress` receives the number of finished seeds.
+  /// Simulates each seed, using all processors. `onProgress` receives the number of finished seeds.
   package func simulate(
     seeds: ClosedRange<UInt64>, onProgress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async -> SeedSummary {
@@ -218,13 +210,10 @@ package struct SimulationRun: Sendable {
     /// The simulated dcosforge command wrote this many entries to the cluster's run journal.
     package var records: Int
     /// The simulation's Swift concurrency executor ran this many jobs during this dcosforge
-    /// command.
-    ///
-    /// The count is 0 if the command did not finish.
+    /// command. The count is 0 if the command did not finish.
     package var jobs = 0
-    /// This is the simulated command's report on its steps.
-    ///
-    /// It is nil if the command did not finish, or is one that produces no such report.
+    /// This is the simulated command's report on its steps. It is nil if the command did not
+    /// finish, or is one that produces no such report.
     package var report: RunReport?
 
     package var isKilled: Bool { if case .killed = ending { true } else { false } }
@@ -233,16 +222,14 @@ package struct SimulationRun: Sendable {
     package var succeeded: Bool { if case .ended(.success) = ending { true } else { false } }
   }
 
-  /// This is the scenario that was simulated.
-  ///
-  /// It was either generated from a seed or specified by the caller.
+  /// This is the scenario that was simulated. It was either generated from a seed or specified by
+  /// the caller.
   package var scenario: Scenario
   /// These are the results of the dcosforge commands in the simulation, in the order in which they
   /// ran.
   package var commandRuns: [CommandRun] = []
-  /// These are the progress events of all dcosforge commands in the simulation.
-  ///
-  /// The list is empty unless the caller asked to keep them.
+  /// These are the progress events of all dcosforge commands in the simulation. The list is empty
+  /// unless the caller asked to keep them.
   package var events: [Event] = []
   /// This describes the violated invariant, or is nil if every invariant held.
   package var violation: String?
@@ -252,9 +239,8 @@ package struct SimulationRun: Sendable {
   package var timeToHealthy: Duration?
   /// This counts the invariant checks that were made.
   package var checks = 0
-  /// This digest covers every event of the simulation.
-  ///
-  /// The same seed gives the same digest on every machine.
+  /// This digest covers every event of the simulation. The same seed gives the same digest on every
+  /// machine.
   package var digest: UInt64 = 0
 }
 
@@ -287,9 +273,7 @@ package struct SeedSummary: Sendable {
   }
 
   package let cluster: String
-  /// Each entry summarizes the simulation of one seed.
-  ///
-  /// The entries are sorted by seed.
+  /// Each entry summarizes the simulation of one seed. The entries are sorted by seed.
   package let entries: [Entry]
 
   init(_ cluster: String, _ entries: [Entry]) {

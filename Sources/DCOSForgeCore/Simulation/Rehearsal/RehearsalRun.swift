@@ -70,10 +70,8 @@ final class RunRecorder: Sendable {
   }
 
   /// Runs `body` as one simulated dcosforge command while holding the cluster's lock (lease) on
-  /// each hypervisor.
-  ///
-  /// All commands of a scenario count as using the same state directory, so the lock of a killed
-  /// command is taken over immediately.
+  /// each hypervisor. All commands of a scenario count as using the same state directory, so the
+  /// lock of a killed command is taken over immediately.
   private func locked(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -100,10 +98,8 @@ final class RunRecorder: Sendable {
   }
 
   /// Runs `body` as one simulated dcosforge command while holding the cluster's lock on each
-  /// hypervisor.
-  ///
-  /// If the scenario asks for a cancellation, `body` is canceled once it has written the specified
-  /// number of journal records.
+  /// hypervisor. If the scenario asks for a cancellation, `body` is canceled once it has written
+  /// the specified number of journal records.
   func run(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -126,9 +122,8 @@ final class RunRecorder: Sendable {
   }
 }
 
-/// These are the fake SSH keys of a simulated cluster.
-///
-/// A node's host key changes each time the node is wiped.
+/// These are the fake SSH keys of a simulated cluster. A node's host key changes each time the node
+/// is wiped.
 final class SimulatedKeys: Sendable {
   /// Every fake private key contains this marker, so that the invariants can detect a leaked key.
   static let secret = "REHEARSED PRIVATE KEY"

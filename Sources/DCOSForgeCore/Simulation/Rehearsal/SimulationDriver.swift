@@ -28,13 +28,10 @@ struct SimulationDriver {
   var keepsEvents = false
 
   /// The driver makes at most this many attempts to bring the cluster up while the injected faults
-  /// are active.
-  ///
-  /// Then it removes the faults.
+  /// are active. Then it removes the faults.
   static let attemptsUnderFaults = 2
-  /// Once the injected faults are removed, `up` must succeed within this virtual time.
-  ///
-  /// The limit is longer if the cluster file allows little parallelism.
+  /// Once the injected faults are removed, `up` must succeed within this virtual time. The limit is
+  /// longer if the cluster file allows little parallelism.
   private var bound: Duration {
     let parallel = rehearsal.spec.parallel
     let nodesAtOnce = min(
@@ -43,9 +40,8 @@ struct SimulationDriver {
     return max(.seconds(2 * 3600), oneByOne / nodesAtOnce)
   }
 
-  /// A simulated command that exceeds these limits counts as never finishing.
-  ///
-  /// The limits grow with the number of nodes, because a large cluster takes days of virtual time.
+  /// A simulated command that exceeds these limits counts as never finishing. The limits grow with
+  /// the number of nodes, because a large cluster takes days of virtual time.
   private var limits: Simulation.Limits {
     var limits = Simulation.Limits.standard
     limits.virtualTime = max(limits.virtualTime, bound)
@@ -53,10 +49,8 @@ struct SimulationDriver {
     return limits
   }
 
-  /// Creates the simulated world for a scenario.
-  ///
-  /// If the scenario needs a healthy cluster and `healthyCluster` is nil, it is changed to run `up`
-  /// on an empty hypervisor.
+  /// Creates the simulated world for a scenario. If the scenario needs a healthy cluster and
+  /// `healthyCluster` is nil, it is changed to run `up` on an empty hypervisor.
   init(_ rehearsal: Rehearsal, _ scenario: Scenario, _ healthyCluster: HealthyCluster? = nil) {
     self.rehearsal = rehearsal
     keys = SimulatedKeys(rehearsal.spec)
@@ -83,9 +77,8 @@ struct SimulationDriver {
     began = cluster.virtualClock.now
   }
 
-  /// This is a copy of the simulated cluster's state, from which other scenarios can start.
-  ///
-  /// It is nil if the cluster is not healthy or an invariant was violated.
+  /// This is a copy of the simulated cluster's state, from which other scenarios can start. It is
+  /// nil if the cluster is not healthy or an invariant was violated.
   var healthyCluster: HealthyCluster? {
     isUp && simulationRun.violation == nil
       ? HealthyCluster(world: cluster.state, knowledge: invariants.knowledge) : nil
@@ -93,9 +86,8 @@ struct SimulationDriver {
 
   // MARK: scenarios
 
-  /// Runs `up`, interrupting it if the scenario says so, and then runs `up` again.
-  ///
-  /// If the first run left the cluster healthy, the second must change no node.
+  /// Runs `up`, interrupting it if the scenario says so, and then runs `up` again. If the first run
+  /// left the cluster healthy, the second must change no node.
   mutating func runUpTwice() {
     up(interruptedBy: simulationRun.scenario.interruption)
     up(changing: isUp ? [] : nil)
@@ -172,9 +164,8 @@ struct SimulationDriver {
     simulationRun.checks = invariants.checks
   }
 
-  /// Runs `diagnose` on the simulated cluster.
-  ///
-  /// `edited`, if given, replaces the scenario's cluster file and SSH keys.
+  /// Runs `diagnose` on the simulated cluster. `edited`, if given, replaces the scenario's cluster
+  /// file and SSH keys.
   func diagnose(_ edited: WantedCluster? = nil) throws -> Diagnosis {
     let spec = edited?.spec ?? rehearsal.spec
     let keys = edited?.keys ?? self.keys.current
@@ -205,9 +196,8 @@ struct SimulationDriver {
       invariants: invariants, keys: keys, cluster: cluster)
   }
 
-  /// Runs `up --yes` on the simulated cluster.
-  ///
-  /// If `changing` is not nil, `up` must succeed and may change only the nodes in that set.
+  /// Runs `up --yes` on the simulated cluster. If `changing` is not nil, `up` must succeed and may
+  /// change only the nodes in that set.
   mutating func up(
     changing: Set<NodeName>? = nil, interruptedBy interruption: Scenario.Interruption? = nil
   ) {
@@ -237,9 +227,8 @@ struct SimulationDriver {
     }
   }
 
-  /// Runs `stop`, `start` or `restart`.
-  ///
-  /// Without faults or an interruption, it must succeed unless the quorum guard refuses it.
+  /// Runs `stop`, `start` or `restart`. Without faults or an interruption, it must succeed unless
+  /// the quorum guard refuses it.
   private mutating func power(_ action: PowerAction, _ names: [NodeName]) {
     let spec = rehearsal.spec
     let keys = self.keys
@@ -273,10 +262,9 @@ struct SimulationDriver {
     }
   }
 
-  /// Runs `wipe` on the nodes, and interrupts it if the scenario says so.
-  ///
-  /// Without faults or an interruption, the wipe must succeed unless it would remove the only
-  /// master. The wipe and the following `up` must not change any other node.
+  /// Runs `wipe` on the nodes, and interrupts it if the scenario says so. Without faults or an
+  /// interruption, the wipe must succeed unless it would remove the only master. The wipe and the
+  /// following `up` must not change any other node.
   private mutating func wipe(_ names: [NodeName], rejoins: Bool) {
     let scenario = simulationRun.scenario
     wipe(names, rejoins ? .cluster(until: .health) : .machines(of: names), scenario.interruption)
@@ -362,9 +350,8 @@ struct SimulationDriver {
     simulationRun.violation = "convergence: \(last.command) \(last.outcome)"
   }
 
-  /// Runs one command and records its result.
-  ///
-  /// Does nothing if an invariant has already been violated.
+  /// Runs one command and records its result. Does nothing if an invariant has already been
+  /// violated.
   mutating func run(
     _ command: String, _ act: Invariants.Act, _ interruption: Scenario.Interruption?,
     _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?

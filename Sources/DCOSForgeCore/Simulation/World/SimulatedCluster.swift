@@ -4,16 +4,12 @@ package import ForgePorts
 import ForgeSupport
 
 /// This simulates a whole cluster, including its hypervisors, VMs, ZooKeeper, time and faults,
-/// deterministically from a seed.
-///
-/// The cluster outlives each run of dcosforge, so a test can call
+/// deterministically from a seed. The cluster outlives each run of dcosforge, so a test can call
 /// ``Simulation/run(on:limits:killAtChanges:killAtJob:_:)`` repeatedly to kill, resume or repeat a
 /// run.
 package final class SimulatedCluster: Sendable {
   /// An observer inspects the world after each event, and returns a violation to end the run or nil
-  /// to continue.
-  ///
-  /// It must use only the world that it receives, and must not call the cluster.
+  /// to continue. It must use only the world that it receives, and must not call the cluster.
   package typealias Observer = @Sendable (WorldEvent, SimulatedWorld) -> String?
 
   /// This host has enough CPUs and memory for the standard test cluster.
@@ -125,9 +121,8 @@ package final class SimulatedCluster: Sendable {
   }
 
   /// Boots the machines that the cluster file lists as already existing, and authorizes the Ed25519
-  /// `keys` on them.
-  ///
-  /// If `areAdopted` is true, the machines already record that they belong to the cluster.
+  /// `keys` on them. If `areAdopted` is true, the machines already record that they belong to the
+  /// cluster.
   package func startExistingMachines(
     of spec: ClusterSpec, lettingIn keys: [[UInt8]] = [], areAdopted: Bool = false
   ) {
@@ -165,9 +160,8 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Kills the current run as `kill -9` would, so that its calls have no further effect.
-  ///
-  /// An event sink or a test may call this method, but an ``Observer`` must not.
+  /// Kills the current run as `kill -9` would, so that its calls have no further effect. An event
+  /// sink or a test may call this method, but an ``Observer`` must not.
   package func killRun() {
     change { $0.killRun() }
   }

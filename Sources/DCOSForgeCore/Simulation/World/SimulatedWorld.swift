@@ -4,7 +4,6 @@ package import ForgePorts
 import ForgeSupport
 
 /// This value is the complete state of a simulated world, which only ``SimulatedCluster`` changes.
-///
 /// Observers and tests can read it. Every delayed event is stored as an alarm in its agenda.
 package struct SimulatedWorld: Sendable {
   struct Network: Sendable {
@@ -35,16 +34,13 @@ package struct SimulatedWorld: Sendable {
     var hypervisor = ""
     var isActive: Bool
     var volumes: [String: Volume] = [:]
-    /// This is true if all pools with this name share one NFS directory.
-    ///
-    /// `volumes` is then this hypervisor's possibly stale view of that directory.
+    /// This is true if all pools with this name share one NFS directory. `volumes` is then this
+    /// hypervisor's possibly stale view of that directory.
     var isShared = false
     var isFull = false
   }
 
-  /// This is a libvirt domain.
-  ///
-  /// `definition` is nil for a domain that dcosforge did not define.
+  /// This is a libvirt domain. `definition` is nil for a domain that dcosforge did not define.
   struct Domain: Hashable, Sendable {
     var record: DomainRecord
     var definition: DomainDefinition?
@@ -109,9 +105,8 @@ package struct SimulatedWorld: Sendable {
 
     var moment: Moment
     var kind: Kind
-    /// `disk` and `boot` identify the node and the boot that scheduled this delayed event.
-    ///
-    /// A later boot cancels the event.
+    /// `disk` and `boot` identify the node and the boot that scheduled this delayed event. A later
+    /// boot cancels the event.
     var disk: String?
     var boot = 0
     /// This sequence number orders simulated events that are due at the same moment by when they
@@ -127,7 +122,6 @@ package struct SimulatedWorld: Sendable {
   /// The trace lists every event of the simulation so far.
   package internal(set) var trace: [WorldEvent] = []
   /// This counts the changes that dcosforge has made on the hypervisors and inside the nodes.
-  ///
   /// Reads, connections, leases, and tasks that found nothing to do are not counted.
   package internal(set) var changes = 0
   /// This is the state of ZooKeeper, Exhibitor and Mesos.
@@ -149,9 +143,8 @@ package struct SimulatedWorld: Sendable {
   /// These network bridges exist on every hypervisor.
   var bridges: Set<String> = ["br0"]
   var pools: [String: Pool] = [:]
-  /// These pools are no longer defined, but their directories remain.
-  ///
-  /// The key is the directory's path.
+  /// These pools are no longer defined, but their directories remain. The key is the directory's
+  /// path.
   var undefinedPools: [String: Pool] = [:]
   var domains = Domains()
   /// Migrations have left these domain definitions on their source hosts.
@@ -162,9 +155,8 @@ package struct SimulatedWorld: Sendable {
   var snapshots: [String: [Snapshot]] = [:]
   /// This is the libvirt domain that was undefined most recently.
   var undefined: Domain?
-  /// This maps UUIDs to leases.
-  ///
-  /// In libvirt a lease is a domain, but the simulation stores leases separately.
+  /// This maps UUIDs to leases. In libvirt a lease is a domain, but the simulation stores leases
+  /// separately.
   var leases: [String: HeldLease] = [:]
   /// This maps the key of each system disk, in the form `pool/volume`, to the state of the guest on
   /// it.
@@ -178,15 +170,11 @@ package struct SimulatedWorld: Sendable {
   private var alarmCount = 0
   var draw: SeededGenerator
   var digest = TraceDigest()
-  /// This is the number of the current run of dcosforge.
-  ///
-  /// Calls from earlier runs are refused.
+  /// This is the number of the current run of dcosforge. Calls from earlier runs are refused.
   var run = 0
   package var isRunAlive = false
   /// The simulated dcosforge run is killed as soon as `changes`, the total number of changes to the
-  /// hypervisors and nodes, reaches this number.
-  ///
-  /// That total includes the changes of earlier runs.
+  /// hypervisors and nodes, reaches this number. That total includes the changes of earlier runs.
   var killAtChanges: Int?
   package var hypervisorCalls = 0
   /// This counts the hypervisor calls for each operation name.

@@ -9,14 +9,11 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
   package var kind: Kind
 
   package enum Kind: Hashable, Sendable {
-    /// A run of dcosforge started.
-    ///
-    /// Runs are numbered from 1.
+    /// A run of dcosforge started. Runs are numbered from 1.
     case runStarted(Int)
     case runKilled(Int)
-    /// An operation changed an object on a hypervisor.
-    ///
-    /// `verb` names the operation, such as `create-volume`.
+    /// An operation changed an object on a hypervisor. `verb` names the operation, such as
+    /// `create-volume`.
     case hypervisor(verb: String, object: String)
     /// A hypervisor call failed because of an injected fault.
     case hypervisorFailed(verb: String, object: String)
@@ -36,9 +33,7 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case uploaded(NodeName, path: String)
     case taskStarted(NodeName, NodeTask)
     case taskFinished(NodeName, TaskKind, CommandResult.Status)
-    /// A script of dcosforge changed something on the node.
-    ///
-    /// The string says what it changed.
+    /// A script of dcosforge changed something on the node. The string says what it changed.
     case changed(NodeName, String)
     /// DC/OS was stopped on the node for an upgrade.
     case upgrade(NodeName)
@@ -46,9 +41,8 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case dcos(NodeName, DCOSState)
     /// The ZooKeeper ensemble's leader or its serving members changed.
     case ensemble(leader: NodeName?, serving: [NodeName])
-    /// The node's Exhibitor polled the ensemble and saw a change.
-    ///
-    /// `serving` counts the members that it sees serving.
+    /// The node's Exhibitor polled the ensemble and saw a change. `serving` counts the members that
+    /// it sees serving.
     case exhibitor(NodeName, serving: Int)
     /// The leading Mesos master changed.
     case mesosLeader(NodeName?)

@@ -21,9 +21,8 @@ import Testing
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
   }
 
-  /// Runs `body` against a simulated cluster that the closure `after` has modified first.
-  ///
-  /// If `up` is false, the VMs exist but DC/OS is not installed.
+  /// Runs `body` against a simulated cluster that the closure `after` has modified first. If `up`
+  /// is false, the VMs exist but DC/OS is not installed.
   private func ask<Answer: Sendable>(
     up: Bool = true, _ after: (SimulatedCluster) -> Void = { _ in },
     _ body: @escaping @Sendable (MasterQueries) async throws -> Answer

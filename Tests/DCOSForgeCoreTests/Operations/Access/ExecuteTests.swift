@@ -37,9 +37,7 @@ import Testing
   }
 
   /// Runs `command` on three simulated agents, and returns the output lines, each node's result and
-  /// the elapsed virtual time.
-  ///
-  /// The node named by `off` is powered off first.
+  /// the elapsed virtual time. The node named by `off` is powered off first.
   private func run(
     _ command: String, atOnce: Int = .max, off: String? = nil
   ) throws -> (lines: [String], results: [Outcome], took: Duration) {

@@ -12,9 +12,8 @@ import Testing
   private static let balanced =
     "master_discovery: master_http_loadbalancer\nmaster_list: '[\"10.9.9.9\"]'\n"
 
-  /// Returns a host that is listed with `role` and reports `own` as its address.
-  ///
-  /// If `own` is nil, the host is unreachable.
+  /// Returns a host that is listed with `role` and reports `own` as its address. If `own` is nil,
+  /// the host is unreachable.
   private func host(_ host: String, _ role: NodeRole, own: String?, as actual: NodeRole? = nil)
     throws -> Candidate
   {

@@ -203,9 +203,8 @@ import Testing
     }
   }
 
-  /// This is the control for the test that a diagnostic bundle contains no secrets.
-  ///
-  /// It shows that the nodes' output contains the secret before redaction.
+  /// This is the control for the test that a diagnostic bundle contains no secrets. It shows that
+  /// the nodes' output contains the secret before redaction.
   @Test func unredactedNodeOutputContainsTheInjectedSecret() throws {
     let cluster = try Self.up(56)
     cluster.log(Samples.name("lxzk01"), unit: "dcos-marathon.service", "password=hunter2")

@@ -26,9 +26,8 @@ import Testing
   private static let flood = String(repeating: "\n", count: ReportText.lineLimit + 1)
   private static let tooMany = "sent more than \(ReportText.lineLimit) lines"
 
-  /// This shell makes the first agent print `text` for the tasks that `answers` selects.
-  ///
-  /// If `text` is nil, those tasks hang.
+  /// This shell makes the first agent print `text` for the tasks that `answers` selects. If `text`
+  /// is nil, those tasks hang.
   private struct Shell: RemoteShell {
     let cluster: SimulatedCluster
     let text: String?

@@ -105,9 +105,7 @@ struct AdoptionBench {
     #expect(report.status == .success)
   }
 
-  /// Runs `adopt` once.
-  ///
-  /// If `identity` is nil, it logs in with the state directory's key.
+  /// Runs `adopt` once. If `identity` is nil, it logs in with the state directory's key.
   @discardableResult
   func adopt(
     _ stateDirectory: StateDirectory, as identity: KeyPair? = nil, killAtChanges: Int? = nil,

@@ -37,9 +37,8 @@ import Testing
     try bench.up().status == .success && !bench.plan().hasChanges
   }
 
-  /// Removes every node's record of the Mesos attributes that dcosforge last applied.
-  ///
-  /// Nodes created by dcosforge 0.1.0 have no such record.
+  /// Removes every node's record of the Mesos attributes that dcosforge last applied. Nodes created
+  /// by dcosforge 0.1.0 have no such record.
   private func removeRecords(_ bench: Bench) {
     bench.cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.attributes.files.applied = nil }
@@ -166,9 +165,8 @@ import Testing
     #expect(try bench.node("lxb001").attributes.running.zone == here)
   }
 
-  /// The test uses a version before DC/OS 2.0, which cannot drain agents.
-  ///
-  /// In later versions, the drain would already detect that the leader does not list the agent.
+  /// The test uses a version before DC/OS 2.0, which cannot drain agents. In later versions, the
+  /// drain would already detect that the leader does not list the agent.
   @Test(arguments: [nil, "rack"]) func upFailsInsteadOfAssigningANewIDToAnAgentThatMesosMarkedGone(
     pending: String?
   ) throws {

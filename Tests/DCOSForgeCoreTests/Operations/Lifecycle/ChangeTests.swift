@@ -210,9 +210,8 @@ import Testing
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success)
   }
 
-  /// A changed SSH user can be applied only by recreating every node.
-  ///
-  /// The plan advises wiping the masters one at a time.
+  /// A changed SSH user can be applied only by recreating every node. The plan advises wiping the
+  /// masters one at a time.
   @Test func changedSSHUserIsAppliedByWipingNodesOneAtATime() throws {
     var bench = try Bench.installed()
     bench.spec.ssh.user = "centos"

@@ -32,9 +32,8 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == ["lxzk02"])
   }
 
-  /// A wipe normally refuses to take down a majority of the masters.
-  ///
-  /// It is allowed here because they never formed a verified ZooKeeper quorum.
+  /// A wipe normally refuses to take down a majority of the masters. It is allowed here because
+  /// they never formed a verified ZooKeeper quorum.
   @Test func twoMastersThatFailedTheFirstInstallCanBeWipedTogether() throws {
     let bench = Bench(
       seed: 82,
@@ -47,9 +46,8 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == [])
   }
 
-  /// The first `up` is killed at each of its last changes in turn.
-  ///
-  /// In a cluster without agents, those changes record that the ZooKeeper quorum was verified.
+  /// The first `up` is killed at each of its last changes in turn. In a cluster without agents,
+  /// those changes record that the ZooKeeper quorum was verified.
   @Test(arguments: [false, true]) func upVerifiesTheQuorumAgainIfKilledBeforeRecordingTheResult(
     powerCut: Bool
   ) throws {

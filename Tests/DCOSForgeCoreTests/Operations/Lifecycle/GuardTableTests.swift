@@ -17,9 +17,8 @@ import Testing
 /// These tests check which safety checks (guards) refuse which commands, by planning every kind of
 /// request in the dangerous situation that each guard protects against.
 @Suite(.limited(.cpu)) struct GuardTableTests {
-  /// Returns the safety checks (guards) that must be able to refuse `action`.
-  ///
-  /// The switch is exhaustive, so a new kind of request does not compile until it is listed here.
+  /// Returns the safety checks (guards) that must be able to refuse `action`. The switch is
+  /// exhaustive, so a new kind of request does not compile until it is listed here.
   private func guards(of action: Request.Action) -> Set<Guard> {
     switch action {
     case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum]
@@ -61,10 +60,9 @@ import Testing
       + phases.map { .snapshot($0, name: "a") }
   }
 
-  /// Creates the dangerous situation that the safety check `kind` protects against.
-  ///
-  /// Returns the nodes that the request should name, and a list of phrases. A refusal by this check
-  /// must contain one of those phrases.
+  /// Creates the dangerous situation that the safety check `kind` protects against. Returns the
+  /// nodes that the request should name, and a list of phrases. A refusal by this check must
+  /// contain one of those phrases.
   private func setUpHazard(
     _ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster
   )

@@ -94,7 +94,6 @@ import Testing
   }
 
   /// A second workstation's state directory may not know that a node was wiped and then removed.
-  ///
   /// Without the refusal, the node would start with empty disks although the disks of its removed
   /// VM still exist.
   @Test func upRefusesToRecreateANodeFromAStateDirectoryThatMissedTheNodesLastWipe() throws {
@@ -177,9 +176,8 @@ import Testing
 
   // MARK: consent
 
-  /// This delegate acts as an operator who confirms every plan.
-  ///
-  /// It calls `meanwhile` to change the cluster while the prompt is open.
+  /// This delegate acts as an operator who confirms every plan. It calls `meanwhile` to change the
+  /// cluster while the prompt is open.
   private struct Operator: RunDelegate {
     let meanwhile: @Sendable () -> Void
     let questions = Locked(0)

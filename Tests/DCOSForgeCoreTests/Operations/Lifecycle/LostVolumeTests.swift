@@ -12,9 +12,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Tests that an app runs again after the disk with its persistent volume is erased.
-///
-/// The app `db` has its volume on lxb001, and `other` on lxb002.
+/// Tests that an app runs again after the disk with its persistent volume is erased. The app `db`
+/// has its volume on lxb001, and `other` on lxb002.
 @Suite(.limited(.cpu)) struct LostVolumeTests {
   private static let versions = [
     DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6),

@@ -19,7 +19,6 @@ import Testing
   private static let volumes = identity.volumes(of: agent, generation: 1)
 
   /// Returns a running simulated cluster with all VMs on hypervisor hv1 and no storage pool on hv2.
-  ///
   /// `nodes[2]` is the agent.
   private func running() throws -> Bench {
     var spec = Samples.cluster(masters: 1, agents: 1, publicAgents: 0)
@@ -121,10 +120,8 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  /// The migrated VM's disk has modification time 1.
-  ///
-  /// A copy with the same time may be the same file in a shared pool, and a later copy may contain
-  /// the node's current data.
+  /// The migrated VM's disk has modification time 1. A copy with the same time may be the same file
+  /// in a shared pool, and a later copy may contain the node's current data.
   @Test(arguments: [1, 2] as [Int64])
   func diskCopyLeftByAMigrationIsNotDeletedUnlessItIsOlderThanTheVMsDisk(
     written: Int64

@@ -11,10 +11,8 @@ import Testing
 @testable import ForgeTestSimulated
 
 /// These tests cover prepared disk images (prepared layers), which already contain DC/OS's
-/// prerequisites.
-///
-/// Such an image is built by `wipe`, or by an `up` that can set up only a few nodes at a time.
-/// Every VM created later uses it as a backing volume.
+/// prerequisites. Such an image is built by `wipe`, or by an `up` that can set up only a few nodes
+/// at a time. Every VM created later uses it as a backing volume.
 @Suite(.limited(.cpu)) struct PreparedLayerTests {
   private static let agent = Samples.name("lxb001")
 

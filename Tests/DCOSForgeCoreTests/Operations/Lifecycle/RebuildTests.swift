@@ -12,9 +12,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover recovery after a majority of the masters lose their disks.
-///
-/// The simulation aborts any run in which masters without data could outvote a surviving master.
+/// These tests cover recovery after a majority of the masters lose their disks. The simulation
+/// aborts any run in which masters without data could outvote a surviving master.
 @Suite(.limited(.cpu)) struct RebuildTests {
   private let survivor = Samples.name("m3")
 

@@ -15,9 +15,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests cover `wipe --keep-data-disks`.
-///
-/// Agents lxb001 and lxb002 have a data disk, and lxb003 has none.
+/// These tests cover `wipe --keep-data-disks`. Agents lxb001 and lxb002 have a data disk, and
+/// lxb003 has none.
 @Suite(.limited(.cpu)) struct ReimageTests {
   private let bench: Bench
   private let delegate = UnattendedDelegate()

@@ -145,9 +145,8 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// Returns a cluster whose only master VM is the first.
-  ///
-  /// The other masters are existing machines, which have no VM metadata.
+  /// Returns a cluster whose only master VM is the first. The other masters are existing machines,
+  /// which have no VM metadata.
   private func amongExistingMachines(_ faults: FaultPlan = .none) -> Bench {
     var spec = Samples.spec
     spec.network.mode = .bridge

@@ -68,9 +68,8 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
-  /// Only one master is a VM, and machines that dcosforge did not create have no VM metadata.
-  ///
-  /// That VM's metadata alone therefore looks like that of a first installation.
+  /// Only one master is a VM, and machines that dcosforge did not create have no VM metadata. That
+  /// VM's metadata alone therefore looks like that of a first installation.
   @Test(arguments: [false, true])
   func wipeOfTheOnlyMasterVMIsRefusedIfItEndangersAQuorumWithPreexistingMachines(isCommitted: Bool)
     throws

@@ -109,9 +109,8 @@ import Testing
     #expect(try read([0xFF, 0xFE, 0x61, 0]).script == "the script is saved as UTF-16")
   }
 
-  /// Returns the errors and warnings for a file that contains `bytes`.
-  ///
-  /// The file is read as a certificate unless `isScript` is true.
+  /// Returns the errors and warnings for a file that contains `bytes`. The file is read as a
+  /// certificate unless `isScript` is true.
   private func findings(_ bytes: [UInt8], isScript: Bool = false, at now: Int64 = 0) throws
     -> String
   {

@@ -18,13 +18,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// When a wipe takes hold, and what it leaves when it is stopped.
-///
-/// `RandomOperatorTests` tries the commands that may follow.
+/// When a wipe takes hold, and what it leaves when it is stopped. `RandomOperatorTests` tries the
+/// commands that may follow.
 @Suite(.limited(.cpu)) struct UnfinishedWipeTests {
-  /// This cluster runs DC/OS 2.2, which drains agents.
-  ///
-  /// Agent lxb001 has a data disk.
+  /// This cluster runs DC/OS 2.2, which drains agents. Agent lxb001 has a data disk.
   private static let draining: ClusterSpec = {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 2, 1)

@@ -16,10 +16,8 @@ import Testing
 /// nodes, and on no other agent.
 @Suite(.limited(.cpu)) struct UpOfNodesTests {
   private static let new = Samples.name("a10")
-  /// This cluster lists the agent that the tests add last.
-  ///
-  /// The sample SSH keys are assigned in node order, so the other nodes have the same keys with and
-  /// without it.
+  /// This cluster lists the agent that the tests add last. The sample SSH keys are assigned in node
+  /// order, so the other nodes have the same keys with and without it.
   private static let spec: ClusterSpec = {
     var spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 1)
     spec.nodes = spec.nodes.filter { $0.name != new } + spec.nodes.filter { $0.name == new }

@@ -42,9 +42,7 @@ import Testing
     #expect(cluster.state.changes == before)
   }
 
-  /// `DCOSFORGE_SEEDS` sets the number of seeds to try.
-  ///
-  /// `make test-simulation` tries 1,000.
+  /// `DCOSFORGE_SEEDS` sets the number of seeds to try. `make test-simulation` tries 1,000.
   @Test func noAgentIsInstalledBeforeTheQuorumIsVerifiedDespiteTransientFaults() throws {
     let nodes = Samples.spec.nodes.map(\.name)
     for seed in 0..<UInt64(Simulated.seeds) {
@@ -240,9 +238,8 @@ import Testing
     }
   }
 
-  /// A VM whose first boot was interrupted is recreated.
-  ///
-  /// VMs that have already responded are only started.
+  /// A VM whose first boot was interrupted is recreated. VMs that have already responded are only
+  /// started.
   @Test func upRecoversFromAPowerCutAtAnyPoint() throws {
     let reference = SimulatedCluster(seed: 11)
     _ = try Simulated.up(on: reference)
@@ -315,9 +312,8 @@ final class AgentInvariant: Sendable {
 }
 
 extension FaultPlan {
-  /// Returns zero to four random faults.
-  ///
-  /// Each one ends by itself, so a run that retries survives them all.
+  /// Returns zero to four random faults. Each one ends by itself, so a run that retries survives
+  /// them all.
   fileprivate static func transient(seed: UInt64, nodes: [NodeName]) -> FaultPlan {
     var draw = SeededGenerator(seed: seed, stream: "faults")
     guard !nodes.isEmpty else { return .none }

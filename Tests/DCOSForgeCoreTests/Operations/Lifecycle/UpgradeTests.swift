@@ -138,7 +138,6 @@ import Testing
   }
 
   /// The test kills an upgrade after each change that it makes, and then requests the old version.
-  ///
   /// With two or more upgraded masters, the new version may have led the cluster, so `up` refuses
   /// and advises restoring a snapshot.
   @Test func rollbackIsAllowedOnlyWhileAtMostOneMasterIsUpgraded() throws {
@@ -241,9 +240,8 @@ import Testing
     #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
   }
 
-  /// A first `up` fails while upgrading its first master.
-  ///
-  /// The second `up` finishes that master, and must then stop because Marathon is deploying an app.
+  /// A first `up` fails while upgrading its first master. The second `up` finishes that master, and
+  /// must then stop because Marathon is deploying an app.
   @Test func resumedUpgradeDetectsADeploymentEvenIfOneMarathonIsDown() throws {
     let (bench, wanted, upgraded) = try prepareUpgrade()
     for node in Samples.spec.nodes(.master) { bench.cluster.plant(.upgradeFails(node.name)) }
@@ -269,9 +267,8 @@ import Testing
     #expect(upgraded.withLock(\.count) == 4)
   }
 
-  /// A first `up` fails while upgrading its first master.
-  ///
-  /// Before the second `up`, both other masters get a failed Mesos master or a full disk.
+  /// A first `up` fails while upgrading its first master. Before the second `up`, both other
+  /// masters get a failed Mesos master or a full disk.
   @Test(arguments: [(HealthComponent.mesosMaster, 1), (.disk, 2)])
   func upgradeDoesNotStopAMasterThatIsNeededForQuorumOrHasAFullDisk(
     _ ill: HealthComponent, _ count: Int

@@ -83,9 +83,8 @@ import Testing
   }
 
   /// A virsh command that runs after planning clones the VM or leaves its disk outdated, so the
-  /// start must be refused when the step runs.
-  ///
-  /// The test also checks that the simulation would flag such a start if it were allowed.
+  /// start must be refused when the step runs. The test also checks that the simulation would flag
+  /// such a start if it were allowed.
   @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
   func vmStartIsRefusedIfVirshClonedTheVMOrPutAnOverlayOnItsDiskAfterPlanning(
     _ action: VirshAction, _ violation: String
@@ -240,9 +239,8 @@ import Testing
     #expect(try bench.up().status == .success && bench.node("a1").boots == 3)
   }
 
-  /// dcosforge 0.1.0 stored no metadata volume next to a VM's disks.
-  ///
-  /// Without that volume, the old settings are read from the seed image and the other volumes.
+  /// dcosforge 0.1.0 stored no metadata volume next to a VM's disks. Without that volume, the old
+  /// settings are read from the seed image and the other volumes.
   @Test(arguments: [true, false]) func upRefusesAnUndefinedNodeWhoseAddressOrDataDisksChanged(
     hasMetadata: Bool
   ) throws {

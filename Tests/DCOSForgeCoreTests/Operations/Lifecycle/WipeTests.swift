@@ -102,9 +102,8 @@ import Testing
     #expect(try bench.metadata("lxb001").generation == 3)
   }
 
-  /// This delegate acts as an operator who confirms the plan.
-  ///
-  /// It powers off a VM while the prompt is open.
+  /// This delegate acts as an operator who confirms the plan. It powers off a VM while the prompt
+  /// is open.
   private struct PowerCuttingOperator: RunDelegate {
     let cluster: SimulatedCluster
     let uuid: String
@@ -348,9 +347,7 @@ import Testing
   }
 
   /// A master's wipe is recorded as started while the cluster is healthy, and the process is then
-  /// killed.
-  ///
-  /// Another master goes down before the next `up` resumes the wipe.
+  /// killed. Another master goes down before the next `up` resumes the wipe.
   @Test func resumedMasterWipeWaitsUntilTheOtherMastersHaveAQuorum() throws {
     let bench = try Bench.installed()
     bench.commitWipe(Samples.name("lxzk01"))

@@ -13,9 +13,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// These tests run commands that create nothing while a hypervisor is unreachable.
-///
-/// Each of the three hypervisors has one master and one agent.
+/// These tests run commands that create nothing while a hypervisor is unreachable. Each of the
+/// three hypervisors has one master and one agent.
 @Suite(.limited(.cpu)) struct UnreachableHostTests {
   private static let spec: ClusterSpec = {
     var spec = Samples.spec(on: 3)

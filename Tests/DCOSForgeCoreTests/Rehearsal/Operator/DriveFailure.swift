@@ -43,7 +43,6 @@ struct DriveFailure: Sendable, CustomStringConvertible {
   }
 
   /// Powers off the affected nodes, and removes the volumes and domains that this failure loses.
-  ///
   /// Returns the simulation's state after the power-off and before the removal.
   func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> SimulatedWorld {
     nodes.forEach(cluster.powerOff)
@@ -68,10 +67,8 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return before
   }
 
-  /// Restores the volumes and domains that were temporarily missing.
-  ///
-  /// If a file of the same name exists, the restored file gets a `~` suffix and the existing file
-  /// keeps its name.
+  /// Restores the volumes and domains that were temporarily missing. If a file of the same name
+  /// exists, the restored file gets a `~` suffix and the existing file keeps its name.
   func end(_ cluster: SimulatedCluster, _ spec: ClusterSpec, from before: SimulatedWorld) {
     cluster.change { world in
       for (key, pool) in before.pools where pool.definition.name != "foreign-pool" {

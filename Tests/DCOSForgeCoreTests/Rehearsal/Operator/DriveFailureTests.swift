@@ -7,9 +7,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests recover from combinations of lost domains, disks and metadata.
-///
-/// They run a sample, or every combination if `DCOSFORGE_EXHAUSTIVE` is set.
+/// These tests recover from combinations of lost domains, disks and metadata. They run a sample, or
+/// every combination if `DCOSFORGE_EXHAUSTIVE` is set.
 @Suite(.limited(.cpu)) struct DriveFailureTests {
   enum Layout: CaseIterable { case noDataDisks, samePool, secondPool }
 
@@ -64,9 +63,8 @@ import Testing
     }
   }
 
-  /// In the first case, all system disks are lost and the data disk of only one master survives.
-  ///
-  /// In the second, the data disks of all masters survive. In the third, one agent loses its data
+  /// In the first case, all system disks are lost and the data disk of only one master survives. In
+  /// the second, the data disks of all masters survive. In the third, one agent loses its data
   /// disk.
   @Test(
     arguments: [
@@ -140,10 +138,8 @@ import Testing
   }
 
   /// Runs an unattended `repair`, as cron would, while domains, disks or metadata are temporarily
-  /// missing.
-  ///
-  /// Then restores them and follows dcosforge's advice. Returns a description of what went wrong,
-  /// or nil.
+  /// missing. Then restores them and follows dcosforge's advice. Returns a description of what went
+  /// wrong, or nil.
   private func recover(
     _ user: inout RandomOperator, from failure: DriveFailure, _ spec: ClusterSpec
   ) throws -> String? {

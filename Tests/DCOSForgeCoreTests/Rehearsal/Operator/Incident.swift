@@ -61,9 +61,8 @@ struct Incident: Sendable, CustomStringConvertible {
   let node: NodeSpec
   var description: String { "\(kind) \(node.name)" }
 
-  /// Returns whether the incident is possible and survivable beside those that are still open.
-  ///
-  /// At least one master keeps all its replicated data.
+  /// Returns whether the incident is possible and survivable beside those that are still open. At
+  /// least one master keeps all its replicated data.
   func canHappen(in world: SimulatedWorld, beside open: [Incident], _ spec: ClusterSpec) -> Bool {
     let kinds = open.map(\.kind) + [kind]
     let masters = spec.nodes(.master)
@@ -135,9 +134,7 @@ struct Incident: Sendable, CustomStringConvertible {
   }
 
   /// Applies the incident's effects on the simulated cluster, as opposed to those on the operator's
-  /// files.
-  ///
-  /// Returns a closure that undoes them as an operator would.
+  /// files. Returns a closure that undoes them as an operator would.
   func inject(_ driver: SimulationDriver) -> @Sendable () -> Void {
     let cluster = driver.cluster
     let spec = driver.rehearsal.spec

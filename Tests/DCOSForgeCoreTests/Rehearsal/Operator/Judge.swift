@@ -5,9 +5,7 @@
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
 
-/// A broken rule.
-///
-/// A sequence is shrunk only to one that breaks the same rule.
+/// A broken rule. A sequence is shrunk only to one that breaks the same rule.
 struct Violation: Error, CustomStringConvertible {
   let rule: String
   let detail: String

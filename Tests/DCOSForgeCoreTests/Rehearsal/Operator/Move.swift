@@ -47,11 +47,10 @@ enum Move: Sendable, CustomStringConvertible {
   }
 }
 
-/// Draws the moves of one seed.
-///
-/// Each seed first draws its own weights, and leaves some kinds of move out, because a fault that
-/// needs three similar moves in a row is rare in an even mixture (Groce et al., "Swarm Testing",
-/// 2012). No move depends on the cluster's state, so any of them can be dropped from a sequence.
+/// Draws the moves of one seed. Each seed first draws its own weights, and leaves some kinds of
+/// move out, because a fault that needs three similar moves in a row is rare in an even mixture
+/// (Groce et al., "Swarm Testing", 2012). No move depends on the cluster's state, so any of them
+/// can be dropped from a sequence.
 struct MoveGenerator {
   private enum Kind: CaseIterable {
     case converge, wipe, undo, power, snapshot, erase, restore, advice, incident, edit, app

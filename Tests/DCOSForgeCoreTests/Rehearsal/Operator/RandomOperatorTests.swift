@@ -8,9 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 
 /// Long random sequences of commands, interruptions, edits and accidents, with every command
-/// judged.
-///
-/// Each ends by following dcosforge's advice until the cluster is healthy.
+/// judged. Each ends by following dcosforge's advice until the cluster is healthy.
 @Suite(.limited(.cpu)) struct RandomOperatorTests {
   private static let topologies = [
     (masters: 3, hosts: 1, version: DCOSVersion(2, 2, 1)), (3, 3, DCOSVersion(1, 11, 2)),

@@ -4,9 +4,8 @@ import Testing
 
 /// This trait limits how many tests run at once, because Swift Testing would start them all.
 struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
-  /// Tests are grouped by whether they mostly compute or mostly wait.
-  ///
-  /// Each group has its own queue, so that the processors stay busy while other tests wait.
+  /// Tests are grouped by whether they mostly compute or mostly wait. Each group has its own queue,
+  /// so that the processors stay busy while other tests wait.
   enum Workload {
     /// The test computes or simulates, and has no real-time timeout.
     case cpu
@@ -16,9 +15,8 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
 
   private static let processors = ProcessInfo.processInfo.activeProcessorCount
   private static let cpuSlots = AsyncSemaphore(processors)
-  /// This limits how many I/O tests run at once.
-  ///
-  /// The upper bound keeps the tests within 1,024 file descriptors.
+  /// This limits how many I/O tests run at once. The upper bound keeps the tests within 1,024 file
+  /// descriptors.
   private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
   /// The trait can print test durations itself, because those that Swift Testing reports include
   /// the time spent waiting for a turn to run.
@@ -30,11 +28,10 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
 
   var isRecursive: Bool { true }
 
-  /// Gives each test case its own concurrency slot, with two exceptions.
-  ///
-  /// A serialized suite or test keeps one slot for all of its cases; otherwise each case would wait
-  /// for the whole queue. A test function with a time limit also keeps one slot, because the time
-  /// limit starts before the scope of a case is entered.
+  /// Gives each test case its own concurrency slot, with two exceptions. A serialized suite or test
+  /// keeps one slot for all of its cases; otherwise each case would wait for the whole queue. A
+  /// test function with a time limit also keeps one slot, because the time limit starts before the
+  /// scope of a case is entered.
   func scopeProvider(for test: Test, testCase: Test.Case?) -> Self? {
     let isSerialized = test.traits.contains { $0 is ParallelizationTrait }
     let hasTimeLimit = !test.isSuite && test.timeLimit != nil

@@ -1,10 +1,8 @@
 import Foundation
 import Testing
 
-/// These helpers compare generated text with a file in the repository.
-///
-/// With `DCOSFORGE_RECORD=1`, they write the file instead. Paths are relative to
-/// ``ProjectTree/root``.
+/// These helpers compare generated text with a file in the repository. With `DCOSFORGE_RECORD=1`,
+/// they write the file instead. Paths are relative to ``ProjectTree/root``.
 enum GeneratedPage {
   private static let isRecording = ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1"
 
@@ -27,11 +25,10 @@ enum GeneratedPage {
       sourceLocation: sourceLocation)
   }
 
-  /// Expects one generated section of a Markdown page to equal `text`.
-  ///
-  /// The section ends at `<!-- end of SECTION -->` and starts at the preceding HTML comment. That
-  /// comment must mention `DCOSFORGE_RECORD`, so that recording cannot overwrite hand-written text
-  /// when a marker is missing.
+  /// Expects one generated section of a Markdown page to equal `text`. The section ends at `<!--
+  /// end of SECTION -->` and starts at the preceding HTML comment. That comment must mention
+  /// `DCOSFORGE_RECORD`, so that recording cannot overwrite hand-written text when a marker is
+  /// missing.
   static func expect(
     _ text: String, is section: String, of path: String,
     sourceLocation: SourceLocation = #_sourceLocation

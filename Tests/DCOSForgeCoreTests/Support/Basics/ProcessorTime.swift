@@ -1,8 +1,7 @@
 import Foundation
 
-/// Returns the CPU time, in seconds, that the current thread spends on `work`.
-///
-/// Unlike wall-clock time, CPU time does not grow when other programs are running.
+/// Returns the CPU time, in seconds, that the current thread spends on `work`. Unlike wall-clock
+/// time, CPU time does not grow when other programs are running.
 func processorSeconds(_ work: () -> Void) -> Double {
   let start = threadTime()
   work()

@@ -1,8 +1,7 @@
 import Foundation
 
-/// These settings control how many cases the tests try.
-///
-/// The long-running make targets raise them through environment variables.
+/// These settings control how many cases the tests try. The long-running make targets raise them
+/// through environment variables.
 enum TestSize {
   private static let environment = ProcessInfo.processInfo.environment
 
@@ -17,9 +16,8 @@ enum TestSize {
     environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
   }
 
-  /// Returns an evenly spaced sample of `points`.
-  ///
-  /// The sample has one element unless `DCOSFORGE_SEEDS` asks for more.
+  /// Returns an evenly spaced sample of `points`. The sample has one element unless
+  /// `DCOSFORGE_SEEDS` asks for more.
   static func sample<Point>(_ points: some Sequence<Point>) -> [Point] {
     let all = Array(points)
     let count = min(all.count, seeds(default: 1))

@@ -43,9 +43,8 @@ struct Executable {
       directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs a bash script with `dcosforge` on its `PATH`.
-  ///
-  /// Standard error is merged into standard output.
+  /// Runs a bash script with `dcosforge` on its `PATH`. Standard error is merged into standard
+  /// output.
   func runScriptWithToolOnPath(in script: String) async throws -> CommandResult {
     let programs = URL(filePath: Self.path).deletingLastPathComponent().path(percentEncoded: false)
     return try await LocalProgram.run(

@@ -9,10 +9,8 @@ struct Listener {
   let descriptor: Int32
   let port: Int
 
-  /// Binds a socket to a free port.
-  ///
-  /// With `onlyReserves`, the socket reserves the port on all addresses without listening, so that
-  /// only a server that requests this exact port can bind it.
+  /// Binds a socket to a free port. With `onlyReserves`, the socket reserves the port on all
+  /// addresses without listening, so that only a server that requests this exact port can bind it.
   init(onlyReserves: Bool = false) throws {
     descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     var address = sockaddr_in()

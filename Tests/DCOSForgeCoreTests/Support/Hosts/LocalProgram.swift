@@ -4,10 +4,9 @@ import SystemPackage
 
 @testable import ForgeModel
 
-/// These helpers run programs on the machine that runs the tests.
-///
-/// They avoid Foundation's `Process`, which serves all children from one thread. That thread blocks
-/// forever once a daemon such as sshd closes its inherited descriptors.
+/// These helpers run programs on the machine that runs the tests. They avoid Foundation's
+/// `Process`, which serves all children from one thread. That thread blocks forever once a daemon
+/// such as sshd closes its inherited descriptors.
 enum LocalProgram {
   /// Runs a program and waits for it to exit.
   static func run(
@@ -30,10 +29,9 @@ enum LocalProgram {
       standardError: String(decoding: result.standardError, as: UTF8.self))
   }
 
-  /// Writes a file so that it can safely be executed later.
-  ///
-  /// Foundation opens files without `O_CLOEXEC`, so the process of an exit test can inherit the
-  /// descriptor. Until that process ends, executing the file fails with `ETXTBSY`.
+  /// Writes a file so that it can safely be executed later. Foundation opens files without
+  /// `O_CLOEXEC`, so the process of an exit test can inherit the descriptor. Until that process
+  /// ends, executing the file fails with `ETXTBSY`.
   static func write(_ text: String, to path: String) throws {
     let file = try unsafe FileDescriptor.open(
       path, .writeOnly, options: [.create, .truncate, .closeOnExec],
@@ -41,10 +39,8 @@ enum LocalProgram {
     _ = try file.closeAfter { try file.writeAll(text.utf8) }
   }
 
-  /// Returns an unlinked temporary file that contains the text.
-  ///
-  /// A pipe would kill the test process with `SIGPIPE` if the program exited before reading all of
-  /// its input.
+  /// Returns an unlinked temporary file that contains the text. A pipe would kill the test process
+  /// with `SIGPIPE` if the program exited before reading all of its input.
   private static func file(holding text: String) throws -> FileDescriptor {
     let path = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
     let file = try unsafe FileDescriptor.open(

@@ -31,9 +31,8 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   let inWorld: @Sendable (@escaping Body) async throws -> Void
 }
 
-/// Every implementation of ``RemoteShell`` must pass these checks.
-///
-/// Each check runs in one test against the simulation and in another against a real sshd.
+/// Every implementation of ``RemoteShell`` must pass these checks. Each check runs in one test
+/// against the simulation and in another against a real sshd.
 enum RemoteShellContract {
   private static func expectLost(
     _ error: ForgeError?, sourceLocation: SourceLocation = #_sourceLocation

@@ -35,9 +35,8 @@ extension HypervisorBackEnd {
     }
   }
 
-  /// Returns a back end for a real libvirtd.
-  ///
-  /// Each test touches only objects whose names start with its own tag.
+  /// Returns a back end for a real libvirtd. Each test touches only objects whose names start with
+  /// its own tag.
   static func real(_ uri: String) -> HypervisorBackEnd {
     HypervisorBackEnd(testDescription: uri) { body in
       let number = next.withLock { number in

@@ -42,9 +42,8 @@ struct HypervisorWorld: Sendable {
   var octet: Int
   /// Pools are created in this directory.
   var directory = "/var/lib/libvirt/images"
-  /// This closure creates a network, a pool and a domain that have no dcosforge metadata.
-  ///
-  /// Each is named with the test's `tag` followed by `-foreign`.
+  /// This closure creates a network, a pool and a domain that have no dcosforge metadata. Each is
+  /// named with the test's `tag` followed by `-foreign`.
   var addForeign: @Sendable () async throws -> Void
 
   // MARK: definitions
@@ -108,9 +107,8 @@ struct HypervisorWorld: Sendable {
   }
 
   /// Describes the test's network, pool and domain that dcosforge does not manage (`TAG-foreign`),
-  /// so that the test can detect changes to them.
-  ///
-  /// The domain is listed only if it has no dcosforge metadata.
+  /// so that the test can detect changes to them. The domain is listed only if it has no dcosforge
+  /// metadata.
   func foreign() async throws -> [String] {
     let name = "\(tag)-foreign"
     let domains = try await hypervisor.domains().filter { $0.name == name && $0.metadata == nil }

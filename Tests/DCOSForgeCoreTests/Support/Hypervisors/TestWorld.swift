@@ -17,9 +17,8 @@ enum TestWorld {
     return LibvirtHypervisor(uri: "test://\(path)", connections: 1)
   }
 
-  /// This initializes libxml2's schema types once, before any test needs them.
-  ///
-  /// libxml2 2.9 creates them on first use, and loses some if two threads do so at once.
+  /// This initializes libxml2's schema types once, before any test needs them. libxml2 2.9 creates
+  /// them on first use, and loses some if two threads do so at once.
   private static let types: Void = {
     let library = unsafe dlopen("libxml2.so.2", RTLD_NOW)
     for name in ["xmlRelaxNGInitTypes", "xmlSchemaInitTypes"] {

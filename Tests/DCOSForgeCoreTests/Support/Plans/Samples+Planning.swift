@@ -41,9 +41,8 @@ extension Samples {
     "": ObservedHypervisor(host: host, networks: [], pools: [], poolContents: nil, domains: [])
   ])
 
-  /// Returns the observed state of a fully installed, running cluster on one hypervisor.
-  ///
-  /// A node for which `facts` returns nil reports that it is up to date.
+  /// Returns the observed state of a fully installed, running cluster on one hypervisor. A node for
+  /// which `facts` returns nil reports that it is up to date.
   static func complete(
     _ wanted: WantedCluster = wanted(), facts: (NodeSpec) -> ObservedCluster.Node? = { _ in nil }
   ) -> ObservedCluster {

@@ -11,9 +11,7 @@ enum Genconf {
     ("oauth_enabled", "'false'"), ("telemetry_enabled", "'false'"),
   ]
 
-  /// Returns a valid `config.yaml` with the given values changed.
-  ///
-  /// A nil value removes the key.
+  /// Returns a valid `config.yaml` with the given values changed. A nil value removes the key.
   static func file(_ changes: [(String, String?)]) -> String {
     var lines = good.filter { pair in !changes.contains { $0.0 == pair.name } }
     lines += changes.compactMap { name, value in value.map { (name, $0) } }

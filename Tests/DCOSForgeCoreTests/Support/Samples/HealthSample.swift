@@ -110,9 +110,8 @@ struct HealthSample {
       """
   }
 
-  /// Makes the port probes from `source` to `targets` fail.
-  ///
-  /// If `error` is empty, the probes time out.
+  /// Makes the port probes from `source` to `targets` fail. If `error` is empty, the probes time
+  /// out.
   mutating func block(_ source: String, _ targets: [String], _ ports: [Int], error: String = "") {
     for target in nodes where targets.contains("\(target.name)") && source != "\(target.name)" {
       change(source) { report in
@@ -131,10 +130,8 @@ struct HealthSample {
     }
   }
 
-  /// Sets every node's clock back by `seconds`, as if the VMs had been suspended.
-  ///
-  /// With `isNoticed`, chronyd has detected the offset, and the kernel reports the clock as
-  /// unsynchronized.
+  /// Sets every node's clock back by `seconds`, as if the VMs had been suspended. With `isNoticed`,
+  /// chronyd has detected the offset, and the kernel reports the clock as unsynchronized.
   mutating func sleep(seconds: Int64, isNoticed: Bool) {
     for node in nodes {
       let shift = seconds * 1000
@@ -147,9 +144,8 @@ struct HealthSample {
     }
   }
 
-  /// Sets the tasks that the leading Mesos master reports for lxb001, oldest first.
-  ///
-  /// Each history is an app name followed by the task's states, separated by spaces.
+  /// Sets the tasks that the leading Mesos master reports for lxb001, oldest first. Each history is
+  /// an app name followed by the task's states, separated by spaces.
   mutating func tasks(_ histories: [String], secondsAgo: Int = 0) {
     let tasks = histories.enumerated().map { index, history -> String in
       let words = history.split(separator: " ")

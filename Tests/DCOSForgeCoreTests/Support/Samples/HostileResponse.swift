@@ -12,9 +12,8 @@ enum HostileResponse: String, CaseIterable, Sendable {
     [.endless, .oneLine, .manyLines, .manyRecords, .errorFlood].contains(self)
   }
 
-  /// This POSIX `sh` script prints the response.
-  ///
-  /// In it, `mark STATUS` prints the end marker that the SSH client waits for.
+  /// This POSIX `sh` script prints the response. In it, `mark STATUS` prints the end marker that
+  /// the SSH client waits for.
   var script: String {
     switch self {
     case .endless: "yes 0123456789abcdef"
@@ -34,9 +33,8 @@ enum HostileResponse: String, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the bytes of this response that could reach a parser.
-  ///
-  /// `sample` is the output of a healthy node. Oversized responses are truncated to `limit` bytes.
+  /// Returns the bytes of this response that could reach a parser. `sample` is the output of a
+  /// healthy node. Oversized responses are truncated to `limit` bytes.
   func output(like sample: String, limit: Int) -> (output: [UInt8], errors: [UInt8]) {
     let text = Array(sample.utf8)
     switch self {
@@ -62,9 +60,8 @@ enum HostileResponse: String, CaseIterable, Sendable {
     Array(String(repeating: text, count: limit / text.utf8.count).utf8)
   }
 
-  /// Replaces the first four numeric JSON values in `text` with `other`.
-  ///
-  /// Replacing more would make the text too long.
+  /// Replaces the first four numeric JSON values in `text` with `other`. Replacing more would make
+  /// the text too long.
   private static func replacing(_ text: [UInt8], by other: [UInt8]) -> [UInt8] {
     var changed: [UInt8] = []
     var index = 0

@@ -36,10 +36,8 @@ extension SampleFiles {
     """
 
   /// These cluster files test the JSON Schema, and `isGood` says whether the schema must accept the
-  /// file.
-  ///
-  /// They are written as JSON so that every validator can read them. In a bad file, only one key is
-  /// wrong.
+  /// file. They are written as JSON so that every validator can read them. In a bad file, only one
+  /// key is wrong.
   static let schemaCases: [(text: String, isGood: Bool)] = [
     (#"{"version": 1}"#, true), (#"{}"#, false), (#"{"version": "1"}"#, false),
     (#"{"version": "${env:V:-1}"}"#, true), (#"{"version": 1, "x": 1}"#, false),

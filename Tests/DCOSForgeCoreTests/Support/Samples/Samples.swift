@@ -58,9 +58,8 @@ enum Samples {
     return spec
   }
 
-  /// Returns a cluster of `count` nodes, of which one is the bootstrap node.
-  ///
-  /// There are three masters, or five from 50 nodes up, and the remaining nodes are agents.
+  /// Returns a cluster of `count` nodes, of which one is the bootstrap node. There are three
+  /// masters, or five from 50 nodes up, and the remaining nodes are agents.
   static func cluster(of count: Int) -> ClusterSpec {
     var spec = spec
     let masters = count < 50 ? 3 : 5
@@ -104,9 +103,8 @@ enum Samples {
 }
 
 extension ClusterSpec {
-  /// Replaces the hypervisors with `hv1`, `hv2` and so on, which share one bridged network.
-  ///
-  /// Nothing changes if `count` is 1.
+  /// Replaces the hypervisors with `hv1`, `hv2` and so on, which share one bridged network. Nothing
+  /// changes if `count` is 1.
   mutating func spread(over count: Int) {
     guard count > 1 else { return }
     hypervisors = (1...count).map { number in

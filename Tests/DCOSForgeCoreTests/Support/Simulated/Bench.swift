@@ -61,9 +61,7 @@ struct Bench {
     ).report
   }
 
-  /// Returns the plan for the request without running it.
-  ///
-  /// The default request is `up`.
+  /// Returns the plan for the request without running it. The default request is `up`.
   func plan(_ request: Request = Request()) throws -> Plan {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in
@@ -71,9 +69,7 @@ struct Bench {
     }.value
   }
 
-  /// Plans and runs a wipe as `dcosforge wipe` does.
-  ///
-  /// An empty `names` selects all nodes.
+  /// Plans and runs a wipe as `dcosforge wipe` does. An empty `names` selects all nodes.
   func wipe(
     _ names: [String], rejoins: Bool = false, force: Bool = false, killAtChanges: Int? = nil
   ) throws -> RunReport {
@@ -125,9 +121,8 @@ struct Bench {
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
   }
 
-  /// Returns the objects on which the hypervisor has performed the operation `verb` so far.
-  ///
-  /// The cluster's name is removed from the start of each object's name.
+  /// Returns the objects on which the hypervisor has performed the operation `verb` so far. The
+  /// cluster's name is removed from the start of each object's name.
   func objects(of verb: String) -> [String] {
     cluster.state.trace.compactMap {
       guard case .hypervisor(verb, let object) = $0.kind else { return nil }

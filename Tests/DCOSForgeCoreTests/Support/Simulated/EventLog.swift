@@ -21,9 +21,8 @@ final class EventLog: Sendable {
 }
 
 extension SimulatedCluster {
-  /// Returns the context for a run on this simulated cluster.
-  ///
-  /// The run's events are appended to `events`.
+  /// Returns the context for a run on this simulated cluster. The run's events are appended to
+  /// `events`.
   func context(
     _ events: EventLog = EventLog(), of spec: ClusterSpec = Samples.spec
   ) -> ForgeContext {

@@ -9,9 +9,8 @@
 /// This cache installs each simulated cluster only once, because installing takes longer than most
 /// tests.
 enum InstalledWorlds {
-  /// A modification of the simulation that is applied before the first `up`.
-  ///
-  /// Its name is part of the cache key, so different setups need different names.
+  /// A modification of the simulation that is applied before the first `up`. Its name is part of
+  /// the cache key, so different setups need different names.
   struct Setup: Sendable {
     let name: String
     let apply: @Sendable (SimulatedCluster) -> Void
@@ -49,9 +48,7 @@ enum InstalledWorlds {
 
 extension SimulatedCluster {
   /// Returns a copy of the cluster in the state that `up --until STAGE` leaves, with an empty trace
-  /// and call counters at zero.
-  ///
-  /// `seed` determines everything that happens afterward.
+  /// and call counters at zero. `seed` determines everything that happens afterward.
   static func installed(
     _ spec: ClusterSpec = Samples.spec, until stage: Stage = .health, seed: UInt64 = 1,
     after setup: InstalledWorlds.Setup? = nil

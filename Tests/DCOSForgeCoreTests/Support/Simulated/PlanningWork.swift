@@ -9,9 +9,8 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Returns a closure for benchmarks that plans and renders `up` for `count` nodes.
-///
-/// With `isInstalled`, the cluster is already running; otherwise the hypervisors are empty. The closure
+/// Returns a closure for benchmarks that plans and renders `up` for `count` nodes. With
+/// `isInstalled`, the cluster is already running; otherwise the hypervisors are empty. The closure
 /// returns the number of steps.
 func makePlanningBenchmark(_ count: Int, isInstalled: Bool, on hosts: Int) -> () -> Int {
   var spec = Samples.cluster(of: count)

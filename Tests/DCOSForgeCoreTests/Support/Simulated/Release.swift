@@ -18,15 +18,13 @@ struct Release: CustomStringConvertible, Sendable {
   static let sinceFormat3 = Array(all.dropFirst(2))
   /// The backups of these releases include the overlay network's log.
   static let withOverlayLog = Array(all.dropFirst(5))
-  /// Tests read the files that `import` wrote in these dcosforge releases.
-  ///
-  /// Only the first release that has `import` is listed, because the end-to-end scenario
-  /// `previous-release` covers the newest.
+  /// Tests read the files that `import` wrote in these dcosforge releases. Only the first release
+  /// that has `import` is listed, because the end-to-end scenario `previous-release` covers the
+  /// newest.
   static let importing = [all[2]]
 
-  /// This file lists every element of every release's public interface, one per line.
-  ///
-  /// Lines are never removed.
+  /// This file lists every element of every release's public interface, one per line. Lines are
+  /// never removed.
   static let interfaceFile = recorded.appending(path: "interface.txt")
   private static let recorded = URL(filePath: ProjectTree.tests + "/Released/Recorded")
 
@@ -50,9 +48,7 @@ struct Release: CustomStringConvertible, Sendable {
     /// These are the recorded libvirt domains, with the agent's domain first.
     var domains: [Domain]
     /// This maps the name of each volume in which dcosforge stores text about a VM or the pool to
-    /// the lines of that text.
-    ///
-    /// It is nil for releases up to 0.1.0.
+    /// the lines of that text. It is nil for releases up to 0.1.0.
     var metadata: [String: [String]]?
     /// These are the lines of `/var/lib/dcosforge/installed`, in which a node records what its
     /// DC/OS was installed from.
@@ -90,9 +86,8 @@ struct Release: CustomStringConvertible, Sendable {
   }
 
   /// Writes the SSH keys and the event journal that were recorded from this dcosforge release into
-  /// a state directory.
-  ///
-  /// `keys` maps each key file's relative path to the lines between its BEGIN and END markers.
+  /// a state directory. `keys` maps each key file's relative path to the lines between its BEGIN
+  /// and END markers.
   func fill(_ directory: StateDirectory, keys: [String: [String]], journal: String) throws {
     try directory.make()
     for (name, lines) in keys {

@@ -33,9 +33,8 @@ enum ReleasedOutput {
     ]
   }
 
-  /// Returns the path of every field in a JSON value.
-  ///
-  /// For a field named `id`, the result also includes the value.
+  /// Returns the path of every field in a JSON value. For a field named `id`, the result also
+  /// includes the value.
   static func fields(of json: Any, _ path: String = "") -> Set<String> {
     if let items = json as? [Any] { return Set(items.flatMap { fields(of: $0, path + "[]") }) }
     let members = json as? [String: Any] ?? [:]

@@ -13,9 +13,7 @@ extension SimulatedCluster {
     change { world in world.node(node).map { world.setOutage(kind, of: unit, on: $0.disk) } }
   }
 
-  /// Removes the error of a broken unit, as its operator would.
-  ///
-  /// Only systemd starts it again.
+  /// Removes the error of a broken unit, as its operator would. Only systemd starts it again.
   func mend(_ unit: String, on node: NodeName) {
     change { world in world.node(node).map { world.mend(unit, on: $0.disk) } }
   }

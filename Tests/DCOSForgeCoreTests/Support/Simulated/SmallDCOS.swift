@@ -6,9 +6,7 @@ import Testing
 @testable import ForgeSimulation
 
 /// These helpers install DC/OS on a small simulated cluster by running the node scripts directly,
-/// without a plan.
-///
-/// The cluster has a bootstrap node, three masters and one agent.
+/// without a plan. The cluster has a bootstrap node, three masters and one agent.
 enum SmallDCOS {
   static let version = DCOSVersion(1, 11, 2)
   static let url = "http://10.1.1.1:8080"
@@ -71,9 +69,8 @@ enum SmallDCOS {
     _ = try await run(.serve(serving), 1, cluster)
   }
 
-  /// Creates all five VMs, sets up the bootstrap node and installs DC/OS on the given masters.
-  ///
-  /// The agent is not installed.
+  /// Creates all five VMs, sets up the bootstrap node and installs DC/OS on the given masters. The
+  /// agent is not installed.
   static func up(_ cluster: SimulatedCluster, masters: ClosedRange<Int> = 2...4)
     async throws
   {

@@ -7,9 +7,8 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeSupport
 
-/// This delegate acts as a user without a terminal, such as a script.
-///
-/// It records the destructive effects that a run announces.
+/// This delegate acts as a user without a terminal, such as a script. It records the destructive
+/// effects that a run announces.
 final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
@@ -18,10 +17,9 @@ final class UnattendedDelegate: RunDelegate {
   private let ring: (any KeyStore)?
   private let invariants: Invariants?
 
-  /// Creates a delegate that acts as if `--yes` were given when `yes` is true.
-  ///
-  /// `ring` contains the SSH host keys that a wipe replaces, and is needed only if a node gets a
-  /// new VM. `beforeRun` is called after the plan is confirmed and before its first step.
+  /// Creates a delegate that acts as if `--yes` were given when `yes` is true. `ring` contains the
+  /// SSH host keys that a wipe replaces, and is needed only if a node gets a new VM. `beforeRun` is
+  /// called after the plan is confirmed and before its first step.
   init(
     yes: Bool = true, ring: (any KeyStore)? = nil, telling invariants: Invariants? = nil,
     beforeRun: @escaping @Sendable () async throws -> Void = {},

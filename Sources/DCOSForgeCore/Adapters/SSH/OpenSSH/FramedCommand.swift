@@ -23,9 +23,8 @@ struct FramedCommand {
   var processID: Int32? { frames.output.processID }
   var hasStarted: Bool { frames.output.hasBegun }
 
-  /// Returns the end of the command's output for use in error messages.
-  ///
-  /// Standard output is included only if the request allows it.
+  /// Returns the end of the command's output for use in error messages. Standard output is included
+  /// only if the request allows it.
   var tail: String { SSHErrors.oneLine(String(decoding: recent, as: UTF8.self)) }
 
   /// Returns the error output of `ssh` itself, or nil once the remote command has started.

@@ -1,31 +1,26 @@
 package import ForgeModel
 
-/// Guesses how to log in to the other nodes of a cluster, based on the login to one of them.
-///
-/// Mesos identifies nodes by address, so the ssh_config settings for the first node's host alias do
-/// not apply to the others. Those settings, and the user and port from the command line, are only a
+/// Guesses how to log in to the other nodes of a cluster, based on the login to one of them. Mesos
+/// identifies nodes by address, so the ssh_config settings for the first node's host alias do not
+/// apply to the others. Those settings, and the user and port from the command line, are only a
 /// guess. Settings that the operator's ssh_config has for a node take precedence.
 package struct LoginGuess: Sendable {
-  /// This is the SSH login with all settings that were guessed from the first node's login.
-  ///
-  /// Its host is empty.
+  /// This is the SSH login with all settings that were guessed from the first node's login. Its
+  /// host is empty.
   package private(set) var common: OperatorLogin
   /// This is the SSH login without the settings that were guessed from the first node's login.
   private var plain: OperatorLogin
   /// Contains the settings that the ssh_config applies to every host.
   private let general: [String: [String]]
   /// Lists the identity files after the first one that ssh_config gives for the first node's host
-  /// alias.
-  ///
-  /// They are kept separately because a login in a cluster file can name only one.
+  /// alias. They are kept separately because a login in a cluster file can name only one.
   private var otherKeys: [String] = []
 
   /// At most this many `ssh -G` processes run concurrently.
   private static let maxConcurrentQueries = 8
 
-  /// Derives the guess from the login to the first node.
-  ///
-  /// Throws a `configuration` error if `ssh` rejects its configuration.
+  /// Derives the guess from the login to the first node. Throws a `configuration` error if `ssh`
+  /// rejects its configuration.
   package init(from login: OperatorLogin) async throws(ForgeError) {
     var common = login
     var plain = login
@@ -57,9 +52,8 @@ package struct LoginGuess: Sendable {
     self.general = general
   }
 
-  /// Expands the `%` tokens of ssh_config(5) in a path.
-  ///
-  /// `ssh -G` prints them unexpanded, and `ssh -i` would look for a file with that literal name.
+  /// Expands the `%` tokens of ssh_config(5) in a path. `ssh -G` prints them unexpanded, and `ssh
+  /// -i` would look for a file with that literal name.
   private static func expand(
     _ path: String, for login: OperatorLogin, _ settings: [String: [String]]
   ) -> String {
@@ -70,17 +64,15 @@ package struct LoginGuess: Sendable {
     return path.replacing(/%./) { tokens[$0.0].flatMap(\.self) ?? String($0.0) }
   }
 
-  /// Sets the jump host that the operator has specified for all nodes.
-  ///
-  /// The first node may itself be that jump host.
+  /// Sets the jump host that the operator has specified for all nodes. The first node may itself be
+  /// that jump host.
   package mutating func route(through jumpHost: String) {
     common.jumpHost = jumpHost
     plain.jumpHost = jumpHost
   }
 
-  /// Returns the logins to try for each host, in order.
-  ///
-  /// A user or port that a host already specifies is preserved.
+  /// Returns the logins to try for each host, in order. A user or port that a host already
+  /// specifies is preserved.
   package func logins(to hosts: [OperatorLogin]) async -> [[OperatorLogin]] {
     var all: [[OperatorLogin]] = []
     await withTaskGroup(of: (Int, [OperatorLogin]).self) { group in

@@ -1,7 +1,6 @@
-/// Limits the number of concurrent OpenSSH logins.
-///
-/// Each login costs about 30 ms of CPU time on the workstation, and a jump host's sshd starts
-/// dropping connections when ten are unauthenticated (`MaxStartups`).
+/// Limits the number of concurrent OpenSSH logins. Each login costs about 30 ms of CPU time on the
+/// workstation, and a jump host's sshd starts dropping connections when ten are unauthenticated
+/// (`MaxStartups`).
 actor LoginQueue {
   private static let fewest = 6
   private static let usual = 16
@@ -15,9 +14,8 @@ actor LoginQueue {
   private var average = Duration.zero
 
   /// Waits until another concurrent login is allowed, and returns the longest time for which the
-  /// caller should keep its slot.
-  ///
-  /// That time limit prevents a node that is down from blocking other logins.
+  /// caller should keep its slot. That time limit prevents a node that is down from blocking other
+  /// logins.
   func enter() async -> Duration {
     if running < limit {
       running += 1
@@ -35,9 +33,8 @@ actor LoginQueue {
     }
   }
 
-  /// Records a successful login.
-  ///
-  /// While direct logins are fast, the concurrency limit grows to hide network latency.
+  /// Records a successful login. While direct logins are fast, the concurrency limit grows to hide
+  /// network latency.
   func noteLogin(taking time: Duration, throughJumpHost: Bool) {
     average = average == .zero ? time : (average * 7 + time) / 8
     guard mayGrow, !throughJumpHost else { return }

@@ -17,10 +17,8 @@ package enum OpenSSH {
     return (more + always).flatMap { ["-o", $0] }
   }
 
-  /// Resolves `ssh` in `PATH`.
-  ///
-  /// If it were given only the name, Subprocess would spawn a process for each `PATH` directory
-  /// before the right one.
+  /// Resolves `ssh` in `PATH`. If it were given only the name, Subprocess would spawn a process for
+  /// each `PATH` directory before the right one.
   static func program() async -> Executable {
     let name = Executable.name("ssh")
     return (try? await name.resolveExecutablePath(in: .inherit)).map(Executable.path) ?? name
@@ -63,9 +61,8 @@ package enum OpenSSH {
     fileprivate let file: String
   }
 
-  /// Fetches the key that a host offers, without attempting to log in.
-  ///
-  /// Returns nil if the host offers none.
+  /// Fetches the key that a host offers, without attempting to log in. Returns nil if the host
+  /// offers none.
   package static func offeredKey(of login: OperatorLogin) async throws(ForgeError) -> OfferedKey? {
     let path = FileManager.default.temporaryDirectory.path + "/dcosforge-host-key-\(UUID())"
     guard
@@ -132,18 +129,15 @@ package enum OpenSSH {
   }
 
   /// Returns true if the error output of `ssh` shows that the connection ended before the node
-  /// responded.
-  ///
-  /// This happens when sshd drops the connection, or when the jump host or ProxyCommand fails.
+  /// responded. This happens when sshd drops the connection, or when the jump host or ProxyCommand
+  /// fails.
   static func isConnectionDrop(_ said: some StringProtocol) -> Bool {
     said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
   }
 
   /// Returns an error if the sshd of the node or of its jump host is deliberately dropping
-  /// connections, and nil otherwise.
-  ///
-  /// This runs `ssh -v`, because only that option shows sshd's notice and is passed on to the jump
-  /// host's `ssh`.
+  /// connections, and nil otherwise. This runs `ssh -v`, because only that option shows sshd's
+  /// notice and is passed on to the jump host's `ssh`.
   static func throttling(of endpoint: NodeEndpoint, login: [String]) async -> ForgeError? {
     guard let said = try? await run(["-v", "-S", "none"] + login + ["true"]).error,
       said.contains(SSHPenalty.notice)
@@ -161,9 +155,8 @@ package enum OpenSSH {
     }
   }
 
-  /// Converts the error output of a failed `ssh` to a ``ForgeError``.
-  ///
-  /// `said` is nil if the remote command had already started.
+  /// Converts the error output of a failed `ssh` to a ``ForgeError``. `said` is nil if the remote
+  /// command had already started.
   static func error(_ said: String?, _ endpoint: NodeEndpoint) -> ForgeError {
     guard let said else {
       return SSHErrors.lost(endpoint, SSHLibraryError(code: 0, text: "ssh exited"))

@@ -3,9 +3,8 @@ import ForgePorts
 import ForgeSupport
 import Subprocess
 
-/// Connects to one node through OpenSSH.
-///
-/// Each command runs in its own `ssh` process, and all of them share one multiplexed login.
+/// Connects to one node through OpenSSH. Each command runs in its own `ssh` process, and all of
+/// them share one multiplexed login.
 final class OpenSSHConnection: CommandChannel {
   let endpoint: NodeEndpoint
   private let login: [String]
@@ -38,14 +37,11 @@ final class OpenSSHConnection: CommandChannel {
       ]) + target
   }
 
-  /// Makes further commands fail.
-  ///
-  /// The shared `ssh` login exits by itself once it has been idle.
+  /// Makes further commands fail. The shared `ssh` login exits by itself once it has been idle.
   func close() async { state.withLock { $0.failure = $0.failure ?? SSHErrors.closed(endpoint) } }
 
-  /// Runs a command, and logs in first if necessary.
-  ///
-  /// The request's timeout begins only when the command starts.
+  /// Runs a command, and logs in first if necessary. The request's timeout begins only when the
+  /// command starts.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
@@ -57,9 +53,8 @@ final class OpenSSHConnection: CommandChannel {
     }
   }
 
-  /// Runs a command, and repeats the login if sshd drops it.
-  ///
-  /// Repeating is safe because the input is not read until the command has started.
+  /// Runs a command, and repeats the login if sshd drops it. Repeating is safe because the input is
+  /// not read until the command has started.
   private func logInAndRun(
     _ request: CommandRequest, _ input: InputReader?, _ output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
@@ -97,9 +92,8 @@ final class OpenSSHConnection: CommandChannel {
     }
   }
 
-  /// Converts the error output of `ssh` to an error.
-  ///
-  /// A refused login is recorded, so that it is not repeated immediately.
+  /// Converts the error output of `ssh` to an error. A refused login is recorded, so that it is not
+  /// repeated immediately.
   private func failure(_ said: String?) -> ForgeError {
     let error = OpenSSH.error(said, endpoint)
     let isRefusal = [.loginRefused, .hostKeyUnknown, .hostKeyChanged].contains(error.code)
@@ -111,9 +105,7 @@ final class OpenSSHConnection: CommandChannel {
     return error
   }
 
-  /// Runs `ssh` once.
-  ///
-  /// If `ssh` itself failed, the returned command's `result` is nil.
+  /// Runs `ssh` once. If `ssh` itself failed, the returned command's `result` is nil.
   private func run(
     _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
     starting: () -> Void = {}
@@ -153,9 +145,7 @@ final class OpenSSHConnection: CommandChannel {
   private struct Slot {
     private let queue: LoginQueue
     /// This is the longest time for which the login may occupy its place among the limited number
-    /// of concurrent logins.
-    ///
-    /// It is nil once that place has been released.
+    /// of concurrent logins. It is nil once that place has been released.
     private(set) var slotTimeout: Duration?
     let taken = ContinuousClock.now
 
@@ -170,9 +160,8 @@ final class OpenSSHConnection: CommandChannel {
   }
 
   private enum Event: Sendable {
-    /// `ssh` has printed a chunk of output.
-    ///
-    /// Reading pauses until `resume` is signaled, which keeps memory use bounded.
+    /// `ssh` has printed a chunk of output. Reading pauses until `resume` is signaled, which keeps
+    /// memory use bounded.
     case printed(OutputChunk, resume: AsyncStream<Void>.Continuation)
     case streamEnded, needsInput, loginIsSlow, loginTimedOut, timedOut
   }
@@ -269,10 +258,8 @@ final class OpenSSHConnection: CommandChannel {
     sink.yield(.streamEnded)
   }
 
-  /// Writes a chunk to the command's standard input.
-  ///
-  /// Write errors are ignored, because a command that does not read all of its input still has a
-  /// result.
+  /// Writes a chunk to the command's standard input. Write errors are ignored, because a command
+  /// that does not read all of its input still has a result.
   private static func write(
     _ chunk: InputChunk, to writer: StandardInputWriter, _ sink: AsyncStream<Event>.Continuation
   ) async {
@@ -280,10 +267,8 @@ final class OpenSSHConnection: CommandChannel {
     if isWritten, !chunk.isLast { sink.yield(.needsInput) } else { try? await writer.finish() }
   }
 
-  /// Sends SIGHUP to the remote command.
-  ///
-  /// This is necessary because, without a terminal, sshd sends no signal when its client
-  /// disconnects.
+  /// Sends SIGHUP to the remote command. This is necessary because, without a terminal, sshd sends
+  /// no signal when its client disconnects.
   private func hangUp(_ command: FramedCommand) async {
     guard !command.request.isControl, let group = command.processID,
       let line = try? RemoteCommand.hangUp(

@@ -1,8 +1,7 @@
 package import ForgeHealth
 
-/// Defines the IDs that commands print, so that `dcosforge explain` can describe them.
-///
-/// One ID may have several meanings, each of a different kind.
+/// Defines the IDs that commands print, so that `dcosforge explain` can describe them. One ID may
+/// have several meanings, each of a different kind.
 package enum Glossary {
   package struct Term: Encodable, Sendable {
     package var id: String

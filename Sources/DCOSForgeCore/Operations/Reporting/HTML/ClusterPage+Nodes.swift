@@ -7,9 +7,8 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension ClusterPage {
-  /// The page shows at most this many nodes.
-  ///
-  /// In a larger cluster, the least healthy nodes are chosen.
+  /// The page shows at most this many nodes. In a larger cluster, the least healthy nodes are
+  /// chosen.
   static let nodeLimit = 200
 
   private var shownNodes: [NodeHealth] {
@@ -88,9 +87,8 @@ extension ClusterPage {
   }
 
   /// Returns the worst state among the node's components, disregarding those that are ignored or
-  /// blocked by another failure.
-  ///
-  /// A node whose only unhealthy components are blocked ones is shown as unknown, not as failed.
+  /// blocked by another failure. A node whose only unhealthy components are blocked ones is shown
+  /// as unknown, not as failed.
   private static func state(of node: NodeHealth) -> HealthState {
     let own =
       node.components.filter { $0.waitsOn == nil && $0.state != .ignored }

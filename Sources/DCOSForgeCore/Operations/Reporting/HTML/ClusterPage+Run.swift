@@ -13,9 +13,7 @@ extension ClusterPage {
   private static let differenceLimit = 10
 
   /// Returns the most recent run that changed something or failed, because a run without changes is
-  /// of little interest.
-  ///
-  /// If there is no such run, returns the most recent run of all.
+  /// of little interest. If there is no such run, returns the most recent run of all.
   private var lastRun: PastRun? {
     history.runs.last { $0.changes > 0 || $0.status != .success } ?? history.runs.last
   }
@@ -81,9 +79,8 @@ extension ClusterPage {
     ]
   }
 
-  /// Renders the radio buttons that zoom the timeline.
-  ///
-  /// The style sheet sets the timeline's width according to the checked button.
+  /// Renders the radio buttons that zoom the timeline. The style sheet sets the timeline's width
+  /// according to the checked button.
   private var widths: HTML {
     let widths: [(HTML, HTML)] = [
       ("once", "1×"), ("twice", "2×"), ("fourfold", "4×"), ("tenfold", "10×"),

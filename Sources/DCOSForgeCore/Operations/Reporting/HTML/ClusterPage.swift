@@ -8,9 +8,8 @@ package import ForgeRedaction
 package import ForgeState
 import ForgeSupport
 
-/// Renders a single HTML page with a cluster's nodes, health and last run.
-///
-/// The page loads no resources, runs no scripts and contains no secrets.
+/// Renders a single HTML page with a cluster's nodes, health and last run. The page loads no
+/// resources, runs no scripts and contains no secrets.
 package struct ClusterPage: Sendable {
   let spec: ClusterSpec
   let diagnosis: Diagnosis
@@ -51,7 +50,6 @@ package struct ClusterPage: Sendable {
   }
 
   /// Writes the page with mode 0600, atomically replacing any existing file, and returns `path`.
-  ///
   /// Throws an error of category `configuration` if the file cannot be written.
   package func write(to path: String) throws(ForgeError) -> String {
     let file = try AtomicFile(at: path)
@@ -69,9 +67,7 @@ package struct ClusterPage: Sendable {
     HTML.tag("section", [:], [HTML.tag("h2", [:], [title])] + content)
   }
 
-  /// Renders a table that scrolls horizontally.
-  ///
-  /// The columns in `numbers` are right-aligned.
+  /// Renders a table that scrolls horizontally. The columns in `numbers` are right-aligned.
   func table(_ header: [HTML], numbers: Range<Int> = 0..<0, _ rows: [[HTML]]) -> HTML {
     func row(_ name: StaticString, _ cells: [HTML]) -> HTML {
       HTML.tag(
@@ -145,9 +141,8 @@ package struct ClusterPage: Sendable {
       ])
   }
 
-  /// Renders the "Root cause" section, with the evidence and the remedy.
-  ///
-  /// The result is empty if nothing has failed.
+  /// Renders the "Root cause" section, with the evidence and the remedy. The result is empty if
+  /// nothing has failed.
   private var cause: [HTML] {
     guard let cause = diagnosis.health.firstCause else { return [] }
     var facts: [(HTML, HTML)] = []

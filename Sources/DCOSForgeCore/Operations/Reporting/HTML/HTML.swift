@@ -2,10 +2,9 @@ import ForgeEvents
 import ForgeRedaction
 import ForgeSupport
 
-/// Represents a fragment of safely escaped HTML.
-///
-/// Untrusted text can enter only through ``init(_:without:)``, which escapes it and redacts
-/// secrets. Element and attribute names must be string literals.
+/// Represents a fragment of safely escaped HTML. Untrusted text can enter only through
+/// ``init(_:without:)``, which escapes it and redacts secrets. Element and attribute names must be
+/// string literals.
 struct HTML: Sendable, ExpressibleByStringLiteral {
   let markup: String
 
@@ -32,17 +31,14 @@ struct HTML: Sendable, ExpressibleByStringLiteral {
     markup = "\((number * 1000).rounded() / 1000)\(unit)"
   }
 
-  /// Creates the content of a `style` element.
-  ///
-  /// The text is not escaped, so it must be a literal without markup.
+  /// Creates the content of a `style` element. The text is not escaped, so it must be a literal
+  /// without markup.
   init(style: StaticString) { markup = "\(style)" }
 
   init(_ pieces: [HTML]) { markup = pieces.map(\.markup).joined() }
 
-  /// Escapes HTML's special characters.
-  ///
-  /// Characters that could mislead the reader, such as bidirectional overrides, are replaced in the
-  /// same way as in terminal output.
+  /// Escapes HTML's special characters. Characters that could mislead the reader, such as
+  /// bidirectional overrides, are replaced in the same way as in terminal output.
   private static func escaped(_ text: String) -> String {
     var escaped = ""
     for character in TerminalText(text).content.unicodeScalars {

@@ -4,7 +4,6 @@ import ForgePlanning
 import ForgeSupport
 
 /// Draws the timeline of a run as SVG, with a lane for each node and a bar for each step.
-///
 /// Horizontal positions are percentages of the width, so that the page can zoom the drawing.
 struct TimelineDrawing {
   /// Arranges the bars of one node in tracks, so that the bars within a track do not overlap.
@@ -65,10 +64,8 @@ struct TimelineDrawing {
     }
   }
 
-  /// Returns a lane's sort key.
-  ///
-  /// The lane for cluster-wide steps comes first, then the nodes in the order of the cluster file,
-  /// then nodes that the file does not list.
+  /// Returns a lane's sort key. The lane for cluster-wide steps comes first, then the nodes in the
+  /// order of the cluster file, then nodes that the file does not list.
   private static func place(_ node: NodeName?, _ order: [NodeName: Int]) -> (Int, String) {
     guard let node else { return (0, "") }
     return (order[node] ?? .max, node.description)

@@ -11,9 +11,8 @@ package struct DiagnosisRecord: Codable, Sendable {
     package var title: String
     package var cause: String
     package var fix: String
-    /// This command fixes the fault or shows more about it.
-    ///
-    /// The field is absent if there is no such command.
+    /// This command fixes the fault or shows more about it. The field is absent if there is no such
+    /// command.
     package var command: String?
   }
 
@@ -27,17 +26,14 @@ package struct DiagnosisRecord: Codable, Sendable {
   package var schema = 1
   /// This is the same record that `status -o json` prints.
   package var status: StatusRecord
-  /// This is the known fault that matches the root cause.
-  ///
-  /// The field is absent if none matches.
+  /// This is the known fault that matches the root cause. The field is absent if none matches.
   package var fault: Fault?
   /// These lines from the node's systemd journal are the evidence for the diagnosis.
   package var journal: [String]
   /// These are the last lines of the VM's console output.
   package var console: [String]
-  /// These are the results of launching test tasks on the cluster.
-  ///
-  /// The field is absent unless `--trial` was given.
+  /// These are the results of launching test tasks on the cluster. The field is absent unless
+  /// `--trial` was given.
   package var trial: [TrialEntry]?
   package var nextRemedies: [RemedyRecord]
 
@@ -77,9 +73,8 @@ package struct KnownFaultsRecord: Encodable, Sendable {
     package var signs: [String]
     package var cause: String
     package var fix: String
-    /// This command fixes the fault or shows more about it.
-    ///
-    /// The field is absent if there is no such command.
+    /// This command fixes the fault or shows more about it. The field is absent if there is no such
+    /// command.
     package var command: String?
     package var source: String
     package var nextRemedies: [RemedyRecord]

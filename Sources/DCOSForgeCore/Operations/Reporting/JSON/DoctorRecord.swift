@@ -15,9 +15,7 @@ package struct DoctorRecord: Codable, Sendable {
     package var fix: String
     /// These shell commands fix the problem that the check found.
     package var commands: [String]
-    /// This ID can be passed to `dcosforge explain`.
-    ///
-    /// The field is absent if no known fault matches.
+    /// This ID can be passed to `dcosforge explain`. The field is absent if no known fault matches.
     package var knownFault: String?
 
     enum CodingKeys: String, CodingKey {

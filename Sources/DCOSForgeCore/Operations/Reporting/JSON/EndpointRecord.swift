@@ -6,17 +6,12 @@ package struct EndpointRecord: Encodable, Sendable {
     /// This is the name of the master that serves the web UI.
     package var node: String
     package var url: String
-    /// This is true if the web UI responded.
-    ///
-    /// The field is absent if it was not probed.
+    /// This is true if the web UI responded. The field is absent if it was not probed.
     package var answers: Bool?
-    /// This is the HTTP status code.
-    ///
-    /// The field is absent if there was no response.
+    /// This is the HTTP status code. The field is absent if there was no response.
     package var http: Int?
-    /// This describes what happened when the web page was requested.
-    ///
-    /// The field is absent if the page was not probed.
+    /// This describes what happened when the web page was requested. The field is absent if the
+    /// page was not probed.
     package var seen: String?
   }
 

@@ -6,31 +6,22 @@ package import ForgeModel
 package struct ExecRecord: Encodable, Sendable {
   package struct Node: Encodable, Sendable {
     package var node: String
-    /// The value is `exited` or `signalled` if the command finished.
-    ///
-    /// Otherwise it gives the reason, such as `unreachable`, `timeout` or `interrupted`.
+    /// The value is `exited` or `signalled` if the command finished. Otherwise it gives the reason,
+    /// such as `unreachable`, `timeout` or `interrupted`.
     package var outcome: String
-    /// This is the command's exit status.
-    ///
-    /// The field is absent unless the command exited.
+    /// This is the command's exit status. The field is absent unless the command exited.
     package var status: Int32?
-    /// This names the signal that terminated the command.
-    ///
-    /// The field is absent if no signal did.
+    /// This names the signal that terminated the command. The field is absent if no signal did.
     package var signal: String?
     package var output: String?
     package var errorOutput: String?
     /// This counts the bytes of standard output and standard error that were dropped after the
-    /// first MiB.
-    ///
-    /// The field is absent if none were dropped.
+    /// first MiB. The field is absent if none were dropped.
     package var omittedBytes: Int?
     /// This is the error message if the command produced no result.
     package var fault: String?
     /// This is the ID of the known fault that matches the node's error, which `dcosforge explain`
-    /// accepts.
-    ///
-    /// The field is absent if no known fault matches.
+    /// accepts. The field is absent if no known fault matches.
     package var knownFault: String?
   }
 
@@ -39,9 +30,8 @@ package struct ExecRecord: Encodable, Sendable {
   /// There is one result per node, in the order of the cluster file.
   package var nodes: [Node]
 
-  /// Pairs each node with its result of running `command`.
-  ///
-  /// `results` must be in the same order as `nodes`.
+  /// Pairs each node with its result of running `command`. `results` must be in the same order as
+  /// `nodes`.
   package init(
     _ command: String, _ nodes: [NodeSpec], _ results: [Result<CommandResult, ForgeError>]
   ) {
@@ -74,20 +64,14 @@ package struct ExecRecord: Encodable, Sendable {
 package struct CopyRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
     package var node: String
-    /// This is the destination path.
-    ///
-    /// The field is absent if the copy failed.
+    /// This is the destination path. The field is absent if the copy failed.
     package var path: String?
-    /// This is the number of bytes that were copied.
-    ///
-    /// The field is absent if the copy failed.
+    /// This is the number of bytes that were copied. The field is absent if the copy failed.
     package var bytes: Int64?
     /// This is the error message if the copy failed.
     package var fault: String?
     /// This is the ID of the known fault that matches the copy's error, which `dcosforge explain`
-    /// accepts.
-    ///
-    /// The field is absent if no known fault matches.
+    /// accepts. The field is absent if no known fault matches.
     package var knownFault: String?
   }
 
@@ -95,9 +79,8 @@ package struct CopyRecord: Encodable, Sendable {
   /// There is one copy result per node, in the order in which the nodes were given.
   package var files: [File]
 
-  /// Pairs each node with its result of the file copy.
-  ///
-  /// `results` must be in the same order as `nodes`.
+  /// Pairs each node with its result of the file copy. `results` must be in the same order as
+  /// `nodes`.
   package init(_ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]) {
     files = zip(nodes, results).map { node, result in
       switch result {

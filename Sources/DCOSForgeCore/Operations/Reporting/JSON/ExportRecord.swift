@@ -10,9 +10,8 @@ package struct ExportRecord: Encodable, Sendable {
     package var id: String
     /// The path is relative to the export directory.
     package var path: String
-    /// This is the package's name and version.
-    ///
-    /// The field is absent unless Cosmos, the DC/OS package manager, installed the workload.
+    /// This is the package's name and version. The field is absent unless Cosmos, the DC/OS package
+    /// manager, installed the workload.
     package var packageName: String?
     /// The workload refers to these servers of DC/OS's former vendor, which are known to have been
     /// shut down.

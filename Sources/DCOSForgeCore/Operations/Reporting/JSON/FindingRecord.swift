@@ -9,20 +9,14 @@ package struct FindingRecord: Encodable, Sendable {
   /// This is the stable name of the rule that produced the finding.
   package var id: String
   package var severity: Finding.Severity
-  /// This names the DC/OS parameter concerned.
-  ///
-  /// It is empty if the finding is not about a parameter.
+  /// This names the DC/OS parameter concerned. It is empty if the finding is not about a parameter.
   package var parameter: String
   /// This is the path of the file that has the error or warning, and is empty if it is not about a
   /// file.
   package var file: String
-  /// Lines are numbered from 1.
-  ///
-  /// The value is 0 if the finding has no position.
+  /// Lines are numbered from 1. The value is 0 if the finding has no position.
   package var line: Int
-  /// Columns are counted in characters from 1.
-  ///
-  /// The value is 0 if the finding has no position.
+  /// Columns are counted in characters from 1. The value is 0 if the finding has no position.
   package var column: Int
   package var message: String
   /// This advice says how to fix the error or warning, and is empty if the message already says
@@ -31,9 +25,8 @@ package struct FindingRecord: Encodable, Sendable {
   /// This tells whether DC/OS's installer also reports the finding, or only dcosforge does.
   package var source: GenconfFinding.Source
 
-  /// Creates a record for a finding in the DC/OS configuration file `file`.
-  ///
-  /// A finding about a missing setting has no line number.
+  /// Creates a record for a finding in the DC/OS configuration file `file`. A finding about a
+  /// missing setting has no line number.
   package init(_ finding: GenconfFinding, in file: String) {
     self.init(
       finding.id, finding.severity, finding.position, finding.message, fix: finding.fix,
@@ -67,9 +60,8 @@ package struct FindingRecord: Encodable, Sendable {
 /// Formats all findings of `validate` as JSON, SARIF or GitHub Actions annotations.
 package struct FindingReport: Encodable, Sendable {
   package let schema = 1
-  /// This is the verdict of DC/OS's own validation rules, without dcosforge's additional checks.
-  ///
-  /// It is nil if the DC/OS configuration could not be evaluated.
+  /// This is the verdict of DC/OS's own validation rules, without dcosforge's additional checks. It
+  /// is nil if the DC/OS configuration could not be evaluated.
   package var verdict: GenconfEvaluation.Verdict?
   package var findings: [FindingRecord]
 
@@ -80,10 +72,8 @@ package struct FindingReport: Encodable, Sendable {
 
   private enum Name: CodingKey { case schema, verdict, findings }
 
-  /// Encodes the findings.
-  ///
-  /// If the DC/OS configuration was not evaluated, `verdict` is written as null rather than
-  /// omitted.
+  /// Encodes the findings. If the DC/OS configuration was not evaluated, `verdict` is written as
+  /// null rather than omitted.
   package func encode(to encoder: any Encoder) throws {
     var container = encoder.container(keyedBy: Name.self)
     try container.encode(schema, forKey: .schema)
@@ -103,9 +93,8 @@ package struct FindingReport: Encodable, Sendable {
     return report
   }
 
-  /// Returns one GitHub Actions annotation per finding.
-  ///
-  /// The format is described in "Workflow commands for GitHub Actions" on docs.github.com.
+  /// Returns one GitHub Actions annotation per finding. The format is described in "Workflow
+  /// commands for GitHub Actions" on docs.github.com.
   package var gitHubLines: [String] {
     findings.map { finding in
       let file = finding.file.isEmpty ? "" : "file=\(Self.property(finding.file)),"
@@ -145,9 +134,8 @@ package struct FindingReport: Encodable, Sendable {
     ])
   }
 
-  /// Returns a path as a URI reference (RFC 3986).
-  ///
-  /// Everything except unreserved characters and slashes is percent-encoded.
+  /// Returns a path as a URI reference (RFC 3986). Everything except unreserved characters and
+  /// slashes is percent-encoded.
   private static func uri(of path: String) -> String {
     let text = path.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))

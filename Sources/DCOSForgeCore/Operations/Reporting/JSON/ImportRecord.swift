@@ -8,9 +8,8 @@ package struct ImportRecord: Encodable, Sendable {
     var role: String
     var address: String
     var attributes: [String]
-    /// This is the reason why the node could not be inspected.
-    ///
-    /// The field is absent if the node was reachable.
+    /// This is the reason why the node could not be inspected. The field is absent if the node was
+    /// reachable.
     var unreachable: String?
   }
 

@@ -15,9 +15,8 @@ package struct InstallerRecord: Encodable, Sendable {
   var comparedWith: String?
   var packages: [String]
   /// These package files differ between the node that supplied the installer's packages and a
-  /// second node that was used for comparison, or were modified on both.
-  ///
-  /// Each entry has the form `PACKAGE/PATH`.
+  /// second node that was used for comparison, or were modified on both. Each entry has the form
+  /// `PACKAGE/PATH`.
   var changed: [String]
   /// These package files were left out of the rebuilt installer, because the node that supplied the
   /// packages had generated them for itself.

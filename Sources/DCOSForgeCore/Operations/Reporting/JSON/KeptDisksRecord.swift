@@ -8,9 +8,8 @@ package struct KeptDisksRecord: Encodable, Sendable {
   package struct Disk: Codable, Sendable {
     package var name: String
     package var pool: String
-    /// This names the hypervisor that stores the disk.
-    ///
-    /// The field is absent if the cluster has only one hypervisor.
+    /// This names the hypervisor that stores the disk. The field is absent if the cluster has only
+    /// one hypervisor.
     package var hypervisor: String?
     package var node: String
     package var generation: Int
@@ -18,14 +17,11 @@ package struct KeptDisksRecord: Encodable, Sendable {
     /// if that is known.
     package var origin: String
     /// `size` is the disk's virtual size, and `used` is the space that the disk occupies on the
-    /// hypervisor.
-    ///
-    /// Both are in bytes.
+    /// hypervisor. Both are in bytes.
     package var size: Int64
     package var used: Int64
-    /// This is the time of the last write, in ISO 8601 format in UTC.
-    ///
-    /// The field is absent if libvirt does not report the time.
+    /// This is the time of the last write, in ISO 8601 format in UTC. The field is absent if
+    /// libvirt does not report the time.
     package var modified: String?
     /// If a migration left this disk behind, this names the hypervisor to which the VM moved.
     package var supersededOn: String?
@@ -54,9 +50,8 @@ package struct KeptDisksRecord: Encodable, Sendable {
   package struct Layer: Codable, Sendable {
     package var name: String
     package var pool: String
-    /// This names the hypervisor that stores the image.
-    ///
-    /// The field is absent if the cluster has only one hypervisor.
+    /// This names the hypervisor that stores the image. The field is absent if the cluster has only
+    /// one hypervisor.
     package var hypervisor: String?
     package var used: Int64
 

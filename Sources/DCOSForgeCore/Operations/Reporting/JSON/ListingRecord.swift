@@ -8,21 +8,16 @@ package struct NodeListingRecord: Encodable, Sendable {
     /// This is the host name that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// This is the node's Mesos ID.
-    ///
-    /// The field is absent if Mesos reports none.
+    /// This is the node's Mesos ID. The field is absent if Mesos reports none.
     package var id: String?
     /// The value is `agent`, `agent (public)`, `master` or `master (leader)`.
     package var type: String
-    /// This is true if Mesos considers the agent active.
-    ///
-    /// The field is absent for masters.
+    /// This is true if Mesos considers the agent active. The field is absent for masters.
     package var active: Bool?
     package var region: String?
     package var zone: String?
-    /// This names the node in the cluster file that has this address.
-    ///
-    /// The field is absent if there is no such node.
+    /// This names the node in the cluster file that has this address. The field is absent if there
+    /// is no such node.
     package var node: String?
   }
 
@@ -57,9 +52,8 @@ package struct ServiceListingRecord: Encodable, Sendable {
     package var host: String
     /// This is true if the service receives Mesos resource offers.
     package var active: Bool
-    /// This counts the service's tasks that have not terminated.
-    ///
-    /// This field and the resource fields are absent if Mesos does not report them.
+    /// This counts the service's tasks that have not terminated. This field and the resource fields
+    /// are absent if Mesos does not report them.
     package var tasks: Int?
     /// This is the number of CPUs that the service's tasks use.
     package var cpus: Double?

@@ -4,9 +4,8 @@ package struct ParameterRecord: Encodable, Sendable {
   package var parameter: String
   package var meaning: String
   package var type: String
-  /// This is the constraint that a value must satisfy.
-  ///
-  /// The field is absent if any value of the parameter's type is valid.
+  /// This is the constraint that a value must satisfy. The field is absent if any value of the
+  /// parameter's type is valid.
   package var rule: String?
   /// This lists the parameter's default value, separately for each DC/OS release series if the
   /// default differs between them.

@@ -40,9 +40,8 @@ package struct PlanRecord: Codable, Sendable {
     package var object: String
     package var node: String?
     package var detail: String
-    /// For a persistent volume, `app` is its Marathon app and `size` is its size in bytes.
-    ///
-    /// Each is absent if unknown.
+    /// For a persistent volume, `app` is its Marathon app and `size` is its size in bytes. Each is
+    /// absent if unknown.
     package var app: String?
     package var size: Int64?
 
@@ -80,9 +79,7 @@ package struct PlanRecord: Codable, Sendable {
   /// Any of these errors prevents the plan from running.
   package var refusals: [EventRecord.Failure]
   package var warnings: [String]
-  /// Maps each node to its hypervisor.
-  ///
-  /// The field is absent if the cluster has only one hypervisor.
+  /// Maps each node to its hypervisor. The field is absent if the cluster has only one hypervisor.
   package var placement: [String: String]?
   /// This is the run's estimated duration, and is absent if it cannot be estimated.
   package var estimate: Estimate?

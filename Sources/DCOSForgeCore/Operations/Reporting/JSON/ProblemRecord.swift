@@ -7,9 +7,8 @@ package struct ProblemsRecord: Codable, Sendable {
   package struct Problem: Codable, Sendable {
     /// This is the kind of problem, such as `machine-stopped`.
     package var problem: String
-    /// This names the node that has the problem.
-    ///
-    /// The field is absent for a problem that affects the whole cluster.
+    /// This names the node that has the problem. The field is absent for a problem that affects the
+    /// whole cluster.
     package var node: String?
     /// This describes the problem's observed symptom.
     package var seen: String

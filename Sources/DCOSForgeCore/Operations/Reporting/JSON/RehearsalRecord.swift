@@ -12,9 +12,7 @@ package struct RehearsalRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
     /// This is the kind of step, such as `install-master`.
     package var step: String
-    /// This is the name of the step's node.
-    ///
-    /// The field is absent for a cluster-wide step.
+    /// This is the name of the step's node. The field is absent for a cluster-wide step.
     package var node: String?
     /// This is how the step ended: `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
     package var outcome: String
@@ -35,9 +33,8 @@ package struct RehearsalRecord: Codable, Sendable {
     package var command: String
     /// This says how the simulated dcosforge run ended: `ended`, `failed` or `killed`.
     package var end: String
-    /// This is the exit code of the simulated dcosforge run.
-    ///
-    /// The field is absent if the run was killed.
+    /// This is the exit code of the simulated dcosforge run. The field is absent if the run was
+    /// killed.
     package var exit: Int32?
     package var error: EventRecord.Failure?
     /// The duration is measured in simulated time.
@@ -64,16 +61,13 @@ package struct RehearsalRecord: Codable, Sendable {
   package var beginning: String
   /// Each entry describes one fault that was injected into the simulated cluster.
   package var faults: [String]
-  /// This describes how the simulation interrupts its first dcosforge run.
-  ///
-  /// The field is absent if that run is not interrupted.
+  /// This describes how the simulation interrupts its first dcosforge run. The field is absent if
+  /// that run is not interrupted.
   package var interruption: String?
   package var runs: [Run]
   /// This is the simulated time that passed until the cluster was healthy.
   package var healthyAfterMilliseconds: Int64?
-  /// This describes the violated invariant.
-  ///
-  /// The field is absent if every invariant held.
+  /// This describes the violated invariant. The field is absent if every invariant held.
   package var broken: String?
   /// This is the number of invariant checks that were performed.
   package var checks: Int
@@ -137,10 +131,8 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package struct Broken: Codable, Sendable {
     package var seed: UInt64
     package var invariant: String
-    /// This describes the violated invariant.
-    ///
-    /// It duplicates `invariant` for programs that still read the older field name (commit
-    /// 96dbb5d).
+    /// This describes the violated invariant. It duplicates `invariant` for programs that still
+    /// read the older field name (commit 96dbb5d).
     package var law: String
     /// This command line reproduces the simulation run.
     package var `repeat`: String
@@ -149,10 +141,8 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var schema = 1
   package var cluster: String
   package var simulationRuns: Int
-  /// This is the number of simulation runs.
-  ///
-  /// It duplicates `simulationRuns` for programs that still read the older field name (commit
-  /// 96dbb5d).
+  /// This is the number of simulation runs. It duplicates `simulationRuns` for programs that still
+  /// read the older field name (commit 96dbb5d).
   package var lives: Int
   /// This is the number of simulation runs in which every invariant held.
   package var well: Int
@@ -160,10 +150,8 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var runs: Int
   /// This is the total number of invariant checks that were performed.
   package var checks: Int
-  /// Gives the simulated time until the cluster was healthy.
-  ///
-  /// The outer key is the initial state (`nothing` or `healthy`), and the inner key is the
-  /// statistic (`p50`, `p95` or `max`).
+  /// Gives the simulated time until the cluster was healthy. The outer key is the initial state
+  /// (`nothing` or `healthy`), and the inner key is the statistic (`p50`, `p95` or `max`).
   package var healthyAfterMilliseconds: [String: [String: Int64]]
   package var broken: [Broken]
 

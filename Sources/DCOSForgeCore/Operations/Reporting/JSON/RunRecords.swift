@@ -17,9 +17,7 @@ package struct HistoryRecord: Codable, Sendable {
     /// This says how the run ended: `ended` if it exited by itself, `killed`, or `running` if it
     /// has not ended yet.
     package var end: String
-    /// This is the exit code.
-    ///
-    /// The field is absent if the run was killed or is still running.
+    /// This is the exit code. The field is absent if the run was killed or is still running.
     package var exit: Int32?
     package var elapsedMilliseconds: Int64
     /// This is the number of steps in the run's plan.
@@ -64,9 +62,7 @@ package struct HistoryRecord: Codable, Sendable {
 
 /// Describes the timeline of a run, for JSON output.
 package struct TimelineRecord: Codable, Sendable {
-  /// Describes a step that took time or failed.
-  ///
-  /// Other steps are omitted from the timeline.
+  /// Describes a step that took time or failed. Other steps are omitted from the timeline.
   package struct Step: Codable, Sendable {
     package var step: String
     /// This names the node that the step applies to, and is absent for a cluster-wide step.
@@ -84,9 +80,8 @@ package struct TimelineRecord: Codable, Sendable {
     /// This is true if the step is on the run's critical path, which is the chain of steps that
     /// determined the run's duration.
     package var critical: Bool
-    /// This is how much longer the step took than in the run chosen for comparison.
-    ///
-    /// The field is absent if there is no such run, or if that run did not have this step.
+    /// This is how much longer the step took than in the run chosen for comparison. The field is
+    /// absent if there is no such run, or if that run did not have this step.
     package var differenceMilliseconds: Int64?
 
     enum CodingKeys: String, CodingKey {

@@ -10,9 +10,8 @@ package struct SnapshotsRecord: Encodable, Sendable {
     package var made: String
     /// The snapshot includes the VMs of these nodes.
     package var nodes: [String]
-    /// The snapshot does not include the VMs of these nodes.
-    ///
-    /// It cannot be restored unless this list is empty.
+    /// The snapshot does not include the VMs of these nodes. It cannot be restored unless this list
+    /// is empty.
     package var missing: [String]
   }
 

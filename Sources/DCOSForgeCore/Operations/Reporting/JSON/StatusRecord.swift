@@ -23,17 +23,14 @@ package struct StatusRecord: Codable, Sendable {
     /// This is the state of the node's VM: `running`, `paused`, `shutoff`, `crashed`, `absent`,
     /// `foreign` or `unknown`.
     package var machine: String
-    /// This is the role of the node's ZooKeeper server: `leader`, `follower` or `standalone`.
-    ///
-    /// The field is absent on agents, and on masters whose ZooKeeper is not serving.
+    /// This is the role of the node's ZooKeeper server: `leader`, `follower` or `standalone`. The
+    /// field is absent on agents, and on masters whose ZooKeeper is not serving.
     package var zookeeper: String?
-    /// This gives the node's DC/OS version and configuration ID.
-    ///
-    /// The field is absent if they are unknown.
+    /// This gives the node's DC/OS version and configuration ID. The field is absent if they are
+    /// unknown.
     package var dcos: String?
-    /// This is how long the node took to respond to the health probe.
-    ///
-    /// The field is absent if the node did not respond.
+    /// This is how long the node took to respond to the health probe. The field is absent if the
+    /// node did not respond.
     package var seconds: Double?
     /// This is the worst state among the node's components.
     package var health: String
@@ -52,9 +49,8 @@ package struct StatusRecord: Codable, Sendable {
   /// Reports whether every quorum would survive the loss of any one master.
   package struct MasterFailure: Codable, Sendable {
     package var tolerated: Bool
-    /// This explains why the loss of a master would not be tolerated.
-    ///
-    /// The field is absent if it would be.
+    /// This explains why the loss of a master would not be tolerated. The field is absent if it
+    /// would be.
     package var reason: String?
   }
 
@@ -64,31 +60,23 @@ package struct StatusRecord: Codable, Sendable {
   package var time: Int64
   /// This is the cluster's overall health: `healthy`, `degraded`, `down` or `unknown`.
   package var verdict: String
-  /// This is the most likely root cause.
-  ///
-  /// The field is absent if nothing has failed.
+  /// This is the most likely root cause. The field is absent if nothing has failed.
   package var cause: Cause?
-  /// This describes the effect of losing one hypervisor.
-  ///
-  /// The field is present only if the cluster has several hypervisors and all of them responded.
+  /// This describes the effect of losing one hypervisor. The field is present only if the cluster
+  /// has several hypervisors and all of them responded.
   package var survival: String?
   package var masterFailure: MasterFailure?
-  /// This describes which network paths between nodes were probed.
-  ///
-  /// The field is absent if all paths were probed.
+  /// This describes which network paths between nodes were probed. The field is absent if all paths
+  /// were probed.
   package var sampling: String?
-  /// This lists the changes that were made on nodes outside dcosforge.
-  ///
-  /// The field is absent if there are none.
+  /// This lists the changes that were made on nodes outside dcosforge. The field is absent if there
+  /// are none.
   package var drift: [Drift]?
   /// These are the addresses of agents that are registered with Mesos but missing from the cluster
-  /// file.
-  ///
-  /// The field is absent if there are none.
+  /// file. The field is absent if there are none.
   package var unlistedAgents: [String]?
-  /// These nodes have a wipe that started but did not finish.
-  ///
-  /// The field is absent if there are none.
+  /// These nodes have a wipe that started but did not finish. The field is absent if there are
+  /// none.
   package var unfinishedWipes: [String]?
   /// The masters come first, then the agents, then the bootstrap node.
   package var nodes: [Node]

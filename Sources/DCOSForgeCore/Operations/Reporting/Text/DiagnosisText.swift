@@ -55,9 +55,8 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// Returns a table with one row per health check.
-  ///
-  /// A row shows how many of `nodes` passed, or what was observed on the nodes that did not.
+  /// Returns a table with one row per health check. A row shows how many of `nodes` passed, or what
+  /// was observed on the nodes that did not.
   private func checkTable(_ title: String, _ nodes: [NodeHealth]) -> [String] {
     var table = Table(header: [title.uppercased(), "", ""])
     for component in HealthComponent.allCases {

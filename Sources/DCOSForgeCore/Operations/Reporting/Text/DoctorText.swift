@@ -52,9 +52,8 @@ package struct DoctorText: Sendable {
         : "\(blocking.of("blocking problem")) found") + rest
   }
 
-  /// Returns the shell commands that fix the problems found.
-  ///
-  /// A fix that needs the operator's decision appears as a comment.
+  /// Returns the shell commands that fix the problems found. A fix that needs the operator's
+  /// decision appears as a comment.
   package var script: [String] {
     checks.filter { !$0.fix.isEmpty }.flatMap { check in
       let text = "\(check.name) on \(check.subject): \(check.evidence)"

@@ -4,9 +4,8 @@ import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Formats the cluster's web UIs as a table.
-///
-/// If the UIs were probed, the table also shows whether each one is reachable.
+/// Formats the cluster's web UIs as a table. If the UIs were probed, the table also shows whether
+/// each one is reachable.
 package struct EndpointText: Sendable {
   private let rows: [(endpoint: Endpoint, reading: HTTPResult?)]
 

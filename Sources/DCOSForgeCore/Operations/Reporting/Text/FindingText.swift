@@ -2,18 +2,15 @@ import ForgeEvents
 package import ForgeModel
 package import ForgeSupport
 
-/// Formats findings for a terminal.
-///
-/// Each finding is shown as `file:line:column: error: message [id]`, followed by the source line, a
-/// caret and a hint.
+/// Formats findings for a terminal. Each finding is shown as `file:line:column: error: message
+/// [id]`, followed by the source line, a caret and a hint.
 package struct FindingText: Sendable {
   private let style: TextStyle
 
   package init(usesColor: Bool) { style = TextStyle(isColoured: usesColor) }
 
-  /// Returns all findings, followed by a line that counts them.
-  ///
-  /// The text is empty if there are no findings.
+  /// Returns all findings, followed by a line that counts them. The text is empty if there are no
+  /// findings.
   package func render(_ findings: [Finding]) -> TerminalText {
     guard !findings.isEmpty else { return "" }
     let errors = findings.count { $0.severity == .error }

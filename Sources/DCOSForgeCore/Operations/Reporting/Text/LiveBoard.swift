@@ -3,11 +3,10 @@ package import ForgeModel
 package import ForgePlanning
 package import ForgeSupport
 
-/// Models the live terminal display of a run, which is redrawn in place.
-///
-/// The board has a row for each node and a column for each stage of `up`, such as `prerequisites`,
-/// followed by the latest progress messages of the running steps. It is a value that events update,
-/// and ``lines(width:height:elapsed:style:)`` renders it without side effects.
+/// Models the live terminal display of a run, which is redrawn in place. The board has a row for
+/// each node and a column for each stage of `up`, such as `prerequisites`, followed by the latest
+/// progress messages of the running steps. It is a value that events update, and
+/// ``lines(width:height:elapsed:style:)`` renders it without side effects.
 package struct LiveBoard: Sendable {
   /// A symbol in the progress display, which shows how far one node is in one phase of `up`, such
   /// as `prerequisites`.
@@ -36,9 +35,7 @@ package struct LiveBoard: Sendable {
     var skipped: Set<Stage> = []
 
     /// Returns the rank that decides which rows of the progress display are shown if not all of
-    /// them fit on the screen.
-    ///
-    /// Rows with a lower value are shown first.
+    /// them fit on the screen. Rows with a lower value are shown first.
     var urgency: Int {
       if failed != nil { return 0 }
       if !running.isEmpty { return 1 }
@@ -64,9 +61,8 @@ package struct LiveBoard: Sendable {
   private var rows: [NodeName?: Row] = [:]
   private let order: [NodeName?]
   private let stages: [Stage]
-  /// Maps each step to its index in the plan.
-  ///
-  /// The plan lists first the step that has the longest chain of work after it.
+  /// Maps each step to its index in the plan. The plan lists first the step that has the longest
+  /// chain of work after it.
   private let places: [StepID: Int]
   private var total = 0
   private var ended = 0
@@ -135,10 +131,9 @@ package struct LiveBoard: Sendable {
   // MARK: drawing
 
   /// Renders the progress display so that it fits the terminal's width and height, because a line
-  /// that has scrolled away cannot be redrawn.
-  ///
-  /// If there is not enough room, nodes with the same progress share a row. If the rows still do
-  /// not fit, failed nodes take priority, followed by nodes with a running step.
+  /// that has scrolled away cannot be redrawn. If there is not enough room, nodes with the same
+  /// progress share a row. If the rows still do not fit, failed nodes take priority, followed by
+  /// nodes with a running step.
   package func lines(
     width columns: Int, height: Int, elapsed: Duration, style: TextStyle
   ) -> [TerminalText] {
@@ -182,9 +177,8 @@ package struct LiveBoard: Sendable {
       }
   }
 
-  /// Merges the rows of nodes that have the same role and the same progress.
-  ///
-  /// A merged row takes the position of its first node.
+  /// Merges the rows of nodes that have the same role and the same progress. A merged row takes the
+  /// position of its first node.
   private func grouped(_ rows: [Row]) -> [Row] {
     var places: [String: Int] = [:]
     var groups: [Row] = []
@@ -206,9 +200,8 @@ package struct LiveBoard: Sendable {
     return groups
   }
 
-  /// Returns the most urgent rows that fit into `room` lines, in their original order.
-  ///
-  /// One line is left free for the count of omitted rows.
+  /// Returns the most urgent rows that fit into `room` lines, in their original order. One line is
+  /// left free for the count of omitted rows.
   private static func rowsThatFit(_ rows: [Row], room: Int) -> [Row] {
     guard rows.count > room else { return rows }
     let places = rows.indices.sorted { one, other in
@@ -278,9 +271,7 @@ package struct TextStyle: Sendable {
   func dim(_ text: String) -> TerminalText { paint(text, "2") }
   func red(_ text: String) -> TerminalText { paint(text, "31") }
   func green(_ text: String) -> TerminalText { paint(text, "32") }
-  /// Colors the text with one of six colors.
-  ///
-  /// The same `number` always selects the same color.
+  /// Colors the text with one of six colors. The same `number` always selects the same color.
   func tinted(_ text: String, _ number: Int) -> TerminalText {
     paint(text, ["36", "32", "33", "35", "34", "96"][number % 6])
   }

@@ -9,14 +9,12 @@ package struct LossText: Sendable {
 
   package init(_ losses: [Loss]) { self.losses = losses }
 
-  /// Returns the lines that list what a run will destroy or interrupt.
-  ///
-  /// The result is empty if there are no such losses.
+  /// Returns the lines that list what a run will destroy or interrupt. The result is empty if there
+  /// are no such losses.
   package var planned: [String] { lines("Losses:", losses) }
 
-  /// Returns the lines that list what a finished run has permanently removed.
-  ///
-  /// The result is empty if there is nothing to list.
+  /// Returns the lines that list what a finished run has permanently removed. The result is empty
+  /// if there is nothing to list.
   package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isPermanent)) }
 
   private func lines(_ title: String, _ losses: [Loss]) -> [String] {

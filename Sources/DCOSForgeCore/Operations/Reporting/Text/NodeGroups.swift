@@ -10,9 +10,8 @@ extension ClusterSpec {
     return (address ?? text).replacingWord(name.description, with: "NODE")
   }
 
-  /// Groups the nodes whose messages differ only in the node's name and address.
-  ///
-  /// A group's text has `NODE` and `ADDRESS` placeholders unless all of its messages are identical.
+  /// Groups the nodes whose messages differ only in the node's name and address. A group's text has
+  /// `NODE` and `ADDRESS` placeholders unless all of its messages are identical.
   func folded(_ texts: [(node: NodeName, text: String)]) -> [(nodes: [NodeName], text: String)] {
     texts.gathered { generalized($0.text, of: $0.node) }.map { group in
       let (node, text) = group[0]

@@ -4,9 +4,8 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats events as plain lines for logs and pipes.
-///
-/// Each line has the elapsed time, the node, the step and what happened.
+/// Formats events as plain lines for logs and pipes. Each line has the elapsed time, the node, the
+/// step and what happened.
 package struct PlainText: Sendable {
   private let nodeWidth: Int
 
@@ -15,9 +14,8 @@ package struct PlainText: Sendable {
     nodeWidth = nodes.map(\.description.count).max().map { max($0, 7) } ?? 7
   }
 
-  /// Returns the lines for an event.
-  ///
-  /// If `sameAs` names a node, the lines refer to that node's error instead of repeating it.
+  /// Returns the lines for an event. If `sameAs` names a node, the lines refer to that node's error
+  /// instead of repeating it.
   package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
     let head = Self.head(event.elapsed)
     switch event.kind {
@@ -77,10 +75,8 @@ package struct PlainText: Sendable {
   }
 }
 
-/// Reduces the output of a run that is not verbose.
-///
-/// It leaves a step's progress to ``WaitReminder``, and reports an error that several nodes share
-/// only for the first node.
+/// Reduces the output of a run that is not verbose. It leaves a step's progress to
+/// ``WaitReminder``, and reports an error that several nodes share only for the first node.
 package struct PlainFilter: Sendable {
   private let spec: ClusterSpec
   /// Maps each distinct error of this run to the first node for which it was printed.
@@ -91,9 +87,7 @@ package struct PlainFilter: Sendable {
 
   package init(_ spec: ClusterSpec) { self.spec = spec }
 
-  /// Returns true if the event should be printed.
-  ///
-  /// Call this with every event, in order.
+  /// Returns true if the event should be printed. Call this with every event, in order.
   package mutating func shows(_ event: Event) -> Bool {
     switch event.kind {
     case .runStarted:
@@ -106,7 +100,6 @@ package struct PlainFilter: Sendable {
   }
 
   /// Returns the node for which the event's error was already printed, or nil if the error is new.
-  ///
   /// Call this with every event, in order.
   package mutating func nodeThatFirstReported(_ event: Event) -> NodeName? {
     switch event.kind {
@@ -163,10 +156,8 @@ extension ForgeError {
 }
 
 extension [String] {
-  /// Returns one line for each alternative, aligned after `label`.
-  ///
-  /// Line breaks within an alternative are left unindented, because they introduce text that is
-  /// meant to be pasted.
+  /// Returns one line for each alternative, aligned after `label`. Line breaks within an
+  /// alternative are left unindented, because they introduce text that is meant to be pasted.
   func alternatives(after label: String, note: String = "") -> [String] {
     let choices = enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
     return (choices + (note.isEmpty ? [] : [note])).enumerated().map { index, line in

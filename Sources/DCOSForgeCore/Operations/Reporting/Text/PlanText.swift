@@ -64,9 +64,8 @@ package struct PlanText: Sendable {
     return lines
   }
 
-  /// Describes the nodes and resources of a new cluster.
-  ///
-  /// The result is empty if the cluster already exists.
+  /// Describes the nodes and resources of a new cluster. The result is empty if the cluster already
+  /// exists.
   private var overview: [String] {
     guard plan.createsCluster else { return [] }
     let nodes = spec.nodes.filter { !plan.uninspected.contains($0.name) }
@@ -104,9 +103,8 @@ package struct PlanText: Sendable {
     }
   }
 
-  /// Returns why each unreachable node could not be reached.
-  ///
-  /// A reason that several nodes share is spelled out only for the first of them.
+  /// Returns why each unreachable node could not be reached. A reason that several nodes share is
+  /// spelled out only for the first of them.
   private var unreachableReasons: [NodeName: String] {
     var reasons = plan.unseen
     let seen = spec.nodes.compactMap { node in plan.unseen[node.name].map { (node.name, $0) } }

@@ -8,9 +8,8 @@ package struct ProblemText: Sendable {
   private let spec: ClusterSpec
   private let problems: [Problem]?
 
-  /// Prepares the table of problems that `repair` found.
-  ///
-  /// Pass nil for `problems` if the cluster does not exist.
+  /// Prepares the table of problems that `repair` found. Pass nil for `problems` if the cluster
+  /// does not exist.
   package init(_ spec: ClusterSpec, _ problems: [Problem]?) {
     self.spec = spec
     self.problems = problems

@@ -194,10 +194,8 @@ package struct SeedSummaryText: Sendable {
 
 extension SeedSummaryText {
   /// Returns a line with the median, 95th percentile and maximum of the time that the simulated
-  /// cluster took to become healthy, including any reruns of dcosforge.
-  ///
-  /// Only simulations with the initial state `beginning` count. Returns nil if none of them has
-  /// such a time.
+  /// cluster took to become healthy, including any reruns of dcosforge. Only simulations with the
+  /// initial state `beginning` count. Returns nil if none of them has such a time.
   private func healthy(_ head: String, from beginning: Scenario.Beginning) -> String? {
     let times = [50, 95, 100].compactMap { percent in
       summary.timeToHealthy(percentile: percent, from: beginning).map { time in

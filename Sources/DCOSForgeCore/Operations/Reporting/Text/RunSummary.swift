@@ -59,10 +59,8 @@ package struct RunSummary: Sendable {
     return table.lines
   }
 
-  /// Returns the text of a node's RESULT column.
-  ///
-  /// It shows the node's first failure, or else why the node was skipped, or else the number of
-  /// changes.
+  /// Returns the text of a node's RESULT column. It shows the node's first failure, or else why the
+  /// node was skipped, or else the number of changes.
   private func result(
     of node: NodeName, _ own: [StepRecord], _ verdict: StepRecord?, isDetailedBelow: Bool
   )

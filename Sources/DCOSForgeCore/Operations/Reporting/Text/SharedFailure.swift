@@ -4,7 +4,6 @@ import ForgePlanning
 import ForgeSupport
 
 /// Groups the occurrences of one failure on one or more nodes, so that it is reported only once.
-///
 /// Errors count as the same failure if their summaries and advice differ only in the node's name
 /// and address.
 package struct SharedFailure: Sendable {
@@ -17,9 +16,8 @@ package struct SharedFailure: Sendable {
   private let spec: ClusterSpec
   private let members: [Member]
 
-  /// Groups errors into shared failures.
-  ///
-  /// An error whose subject is not a node forms a group of its own.
+  /// Groups errors into shared failures. An error whose subject is not a node forms a group of its
+  /// own.
   package static func all(_ errors: [ForgeError], in spec: ClusterSpec) -> [SharedFailure] {
     gather(errors.map { Member(error: $0, node: spec.node(blamedBy: $0)) }, in: spec)
   }
@@ -41,9 +39,7 @@ package struct SharedFailure: Sendable {
 
   var first: ForgeError { members[0].error }
 
-  /// Returns the affected nodes.
-  ///
-  /// The list is empty for a cluster-wide failure.
+  /// Returns the affected nodes. The list is empty for a cluster-wide failure.
   var nodes: [NodeName] { members.compactMap(\.node) }
 
   /// This is the name of the failed step with the affected nodes, such as `time lxb00[1-3]`.
@@ -102,9 +98,8 @@ package struct SharedFailure: Sendable {
 }
 
 extension ForgeError {
-  /// Returns a key for reporting the same error on several nodes only once.
-  ///
-  /// Errors with equal keys are reported together.
+  /// Returns a key for reporting the same error on several nodes only once. Errors with equal keys
+  /// are reported together.
   func groupingKey(on node: NodeName, in spec: ClusterSpec) -> [String] {
     ([subject, summary] + adviceLines).map { spec.generalized($0, of: node) }
   }

@@ -19,9 +19,8 @@ package struct StatusText: Sendable {
     self.health = health
   }
 
-  /// The check matrix has at most this many node columns.
-  ///
-  /// For a larger cluster, it shows only unhealthy nodes.
+  /// The check matrix has at most this many node columns. For a larger cluster, it shows only
+  /// unhealthy nodes.
   static let matrixLimit = 10
 
   /// Describes the progress of the `up` that is creating the cluster, or returns nil if no such run
@@ -118,9 +117,8 @@ package struct StatusText: Sendable {
 
   private var ensemble: String { "zookeeper: \(health.zooKeeperSummary)" }
 
-  /// Returns a line that says whether the cluster would tolerate the failure of a master.
-  ///
-  /// Returns nil if the cluster is down or its state is unknown.
+  /// Returns a line that says whether the cluster would tolerate the failure of a master. Returns
+  /// nil if the cluster is down or its state is unknown.
   var masterFailure: String? {
     guard health.verdict == .healthy || health.verdict == .degraded else { return nil }
     return "master failure: "
@@ -128,9 +126,7 @@ package struct StatusText: Sendable {
   }
 
   /// Lists the DC/OS version on each node if the nodes differ from each other or from the cluster
-  /// file.
-  ///
-  /// That happens before an upgrade, during one, and after one that missed some nodes.
+  /// file. That happens before an upgrade, during one, and after one that missed some nodes.
   private var versionMismatchLines: [String] {
     let nodes = Dictionary(grouping: health.nodes.filter { $0.release != nil }) { $0.release ?? "" }
     let wanted = spec.dcos.version.description
@@ -199,9 +195,8 @@ package struct StatusText: Sendable {
     }
   }
 
-  /// Returns one line per failure that blocks other checks.
-  ///
-  /// Failures of the same check that block only their own nodes share a line.
+  /// Returns one line per failure that blocks other checks. Failures of the same check that block
+  /// only their own nodes share a line.
   private static func waitLines(_ waiting: [(cause: HealthCause, part: HealthCause)]) -> [String] {
     waiting.gathered(by: \.cause).gathered { waits -> String in
       let cause = waits[0].cause

@@ -15,10 +15,8 @@ package struct TimelineText: Sendable {
   private let other: (run: PastRun, timeline: Timeline)?
   private let barWidth: Int
 
-  /// The table has at most this many rows for each kind of step.
-  ///
-  /// If there are more steps, the critical and the longest ones get their own rows, and the rest
-  /// share one row.
+  /// The table has at most this many rows for each kind of step. If there are more steps, the
+  /// critical and the longest ones get their own rows, and the rest share one row.
   static let maximumRowsPerKind = 8
 
   /// Prepares the timeline of `run` for a terminal that is `columns` wide, optionally compared with
@@ -121,9 +119,7 @@ package struct TimelineText: Sendable {
   }
 
   /// Combines steps into one row that shows their longest duration and their smallest slack (the
-  /// delay that would not have lengthened the run).
-  ///
-  /// Returns nil if `bars` is empty.
+  /// delay that would not have lengthened the run). Returns nil if `bars` is empty.
   private static func row(_ kind: StepKind, _ bars: ArraySlice<Timeline.Bar>) -> Row? {
     guard let started = bars.map(\.record.started).min(), let ended = bars.map(\.record.ended).max()
     else { return nil }
@@ -159,9 +155,8 @@ package struct TimelineText: Sendable {
         ? ["\(hidden.of("step")) shorter than \(shortest.brief) not shown; see -o json"] : [])
   }
 
-  /// Formats `now` minus `before` with a sign.
-  ///
-  /// Returns an empty string if the durations differ by less than a second.
+  /// Formats `now` minus `before` with a sign. Returns an empty string if the durations differ by
+  /// less than a second.
   static func difference(_ now: Duration, _ before: Duration) -> String {
     let difference = now - before
     guard difference >= .seconds(1) || difference <= .seconds(-1) else { return "" }

@@ -70,10 +70,9 @@ struct GenerateStep: Step {
   }
 
   /// Returns the running configuration that most of the `referenceNodes` have, so that a manual
-  /// edit on one node does not count.
-  ///
-  /// Returns nil if none of them runs the DC/OS version in the cluster file. In that case the
-  /// cluster is new, or the installer was recovered from another cluster.
+  /// edit on one node does not count. Returns nil if none of them runs the DC/OS version in the
+  /// cluster file. In that case the cluster is new, or the installer was recovered from another
+  /// cluster.
   private func proof(
     _ context: StepContext
   ) async throws(ForgeError) -> (proof: InstallerVerification, witness: NodeSpec)? {

@@ -5,9 +5,8 @@ import ForgePlanning
 /// Runs the nginx container that serves the generated DC/OS install files from the bootstrap node.
 struct ServeStep: Step {
   let node: NodeSpec
-  /// Receives the SHA-256 of the served `dcos_install.sh`, which is read over SSH.
-  ///
-  /// Nodes refuse to run a script with any other checksum.
+  /// Receives the SHA-256 of the served `dcos_install.sh`, which is read over SSH. Nodes refuse to
+  /// run a script with any other checksum.
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

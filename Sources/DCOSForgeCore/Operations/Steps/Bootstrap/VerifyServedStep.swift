@@ -5,9 +5,8 @@ import ForgePlanning
 /// Verifies that the original bootstrap node of an imported cluster still serves the configuration
 /// that the cluster runs.
 struct VerifyServedStep: Step {
-  /// Receives the SHA-256 of the `dcos_install.sh` that a master downloaded.
-  ///
-  /// Nodes refuse to run a script with any other checksum.
+  /// Receives the SHA-256 of the `dcos_install.sh` that a master downloaded. Nodes refuse to run a
+  /// script with any other checksum.
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

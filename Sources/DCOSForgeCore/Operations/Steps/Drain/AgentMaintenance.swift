@@ -8,9 +8,7 @@ struct AgentMaintenance {
   /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
   var recordsDrain = false
 
-  /// Stops the agent's tasks.
-  ///
-  /// The agent receives no new tasks until it is reactivated.
+  /// Stops the agent's tasks. The agent receives no new tasks until it is reactivated.
   func drain(_ context: StepContext) async throws(ForgeError) {
     try await transition(failure: "drain did not complete", context) {
       $0.drain == .drained ? .finish : .send(.drain(agent: $0.id))
@@ -32,9 +30,7 @@ struct AgentMaintenance {
   }
 
   /// Polls the Mesos leader's entry for the agent, and acts on it as `decide` says, for at most
-  /// `limits.join`.
-  ///
-  /// `decide` is called only while the leader lists the agent.
+  /// `limits.join`. `decide` is called only while the leader lists the agent.
   private func transition(
     failure: String, _ context: StepContext,
     decide: (AgentsReport.Agent) async -> AgentTransition.Action

@@ -7,7 +7,6 @@ import ForgePorts
 import ForgeSupport
 
 /// Brings an agent into a target state (drained, gone or active) through Mesos's operator API.
-///
 /// Decisions are based only on the agent list of a leader that has recovered its registry.
 struct AgentTransition {
   let agent: NodeName
@@ -45,10 +44,9 @@ struct AgentTransition {
         advice: "check \(dcosforge: ["logs", name, "--component", "mesos-agent"])")
     }
 
-    /// Describes the wait for an agent that is still draining.
-    ///
-    /// The description names the `disconnected` schedulers, because Mesos completes a drain only
-    /// after the schedulers have acknowledged the termination of their tasks.
+    /// Describes the wait for an agent that is still draining. The description names the
+    /// `disconnected` schedulers, because Mesos completes a drain only after the schedulers have
+    /// acknowledged the termination of their tasks.
     static func draining(disconnected: [String]) -> Blocker {
       let status = "the agent is DRAINING, which Mesos cannot cancel"
       guard !disconnected.isEmpty else {
@@ -67,16 +65,14 @@ struct AgentTransition {
   }
 
   /// Once a drain has taken this long, the frameworks are listed to find disconnected schedulers.
-  ///
   /// They are listed again only while one is disconnected, because that list is O(nodes).
   private static let slowDrainThreshold = Duration.seconds(20)
 
   /// Drives an agent to its target state by polling the masters in turn for the leader's agent
-  /// list, and performing the action that `decide` returns.
-  ///
-  /// `list` must return a list that was requested after the given moment, or nil if there is none
-  /// yet. `decide` receives nil if the leader does not know the agent. It is not called while the
-  /// agent is DRAINING or has yet to re-register.
+  /// list, and performing the action that `decide` returns. `list` must return a list that was
+  /// requested after the given moment, or nil if there is none yet. `decide` receives nil if the
+  /// leader does not know the agent. It is not called while the agent is DRAINING or has yet to
+  /// re-register.
   func run(
     _ context: StepContext, list: (NodeSpec, Moment) async throws(ForgeError) -> AgentsReport?,
     decide: (AgentsReport.Agent?) async -> Action

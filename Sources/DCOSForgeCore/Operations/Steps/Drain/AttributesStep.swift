@@ -7,10 +7,8 @@ import ForgePlanning
 import ForgeSupport
 
 /// Applies the cluster file's Mesos attributes to an agent, and waits until the agent has
-/// registered again.
-///
-/// The agent's old ID is never marked gone, because Marathon would then destroy the agent's
-/// persistent volumes.
+/// registered again. The agent's old ID is never marked gone, because Marathon would then destroy
+/// the agent's persistent volumes.
 struct AttributesStep: Step {
   let agent: NodeSpec
 

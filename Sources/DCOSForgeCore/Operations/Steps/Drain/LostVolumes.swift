@@ -7,11 +7,10 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The persistent volumes of an agent whose disks the run erases.
-///
-/// Marathon waits forever for such a volume, and starts no other instance, unless it is told to
-/// release it (`docs/docs/persistent-volumes.md` of Marathon). It needs no telling only from DC/OS
-/// 1.13 on, and only for a task that was still running when its agent was marked gone.
+/// The persistent volumes of an agent whose disks the run erases. Marathon waits forever for such a
+/// volume, and starts no other instance, unless it is told to release it
+/// (`docs/docs/persistent-volumes.md` of Marathon). It needs no telling only from DC/OS 1.13 on,
+/// and only for a task that was still running when its agent was marked gone.
 struct LostVolumes {
   let node: NodeName
   let address: IPv4Address
@@ -24,10 +23,9 @@ struct LostVolumes {
   private static let adviceTimeout = Duration.seconds(10)
 
   /// Has Marathon release the volumes that the plan lists, and returns the outcome of marking the
-  /// agent gone, which must have succeeded.
-  ///
-  /// `entry` is the agent as Mesos last listed it, if it did. An instance that is not released adds
-  /// to `warnings` the command that releases it. Throws only if the run is interrupted.
+  /// agent gone, which must have succeeded. `entry` is the agent as Mesos last listed it, if it
+  /// did. An instance that is not released adds to `warnings` the command that releases it. Throws
+  /// only if the run is interrupted.
   func release(
     listedAs entry: AgentsReport.Agent?, warnings: [String] = [], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

@@ -6,10 +6,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 /// Identifies an agent by the Mesos ID in its VM's metadata, because Mesos may have stopped listing
-/// the agent's address.
-///
-/// `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone (Apache Mesos
-/// `src/master/http.cpp`, `_markAgentGone`).
+/// the agent's address. `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone
+/// (Apache Mesos `src/master/http.cpp`, `_markAgentGone`).
 struct RecordedAgent {
   let metadata: VMMetadata
 
@@ -30,9 +28,8 @@ struct RecordedAgent {
   }
 
   /// Marks the recorded agent ID gone in Mesos, waiting for at most `limit` if one is given, and
-  /// has Marathon release the agent's persistent volumes.
-  ///
-  /// If that is impossible or unsafe, the outcome contains a warning instead.
+  /// has Marathon release the agent's persistent volumes. If that is impossible or unsafe, the
+  /// outcome contains a warning instead.
   func markGone(within limit: Duration? = nil, _ context: StepContext) async throws(ForgeError)
     -> StepOutcome
   {
@@ -85,9 +82,7 @@ struct RecordedAgent {
   }
 
   /// Marks agents as gone in Mesos, given the metadata stored with the disks that their removed VMs
-  /// left behind.
-  ///
-  /// A failure is reported as a warning, so that the disks can still be erased.
+  /// left behind. A failure is reported as a warning, so that the disks can still be erased.
   static func markGone(
     _ vmMetadata: [VMMetadata], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -122,9 +117,8 @@ struct RecordedAgent {
 }
 
 extension StepContext {
-  /// Stores in each agent's VM metadata the ID that the Mesos leader lists for it.
-  ///
-  /// Returns true if the leader lists all of the agents.
+  /// Stores in each agent's VM metadata the ID that the Mesos leader lists for it. Returns true if
+  /// the leader lists all of the agents.
   @discardableResult
   func recordAgentIDs(of nodes: [NodeSpec]) async throws(ForgeError) -> Bool {
     let agents = nodes.filter { $0.role.isAgent && $0.existing == nil }

@@ -7,9 +7,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Waits until every component is healthy on every node that the run covers.
-///
-/// A run's exit code 0 guarantees that this check passed.
+/// Waits until every component is healthy on every node that the run covers. A run's exit code 0
+/// guarantees that this check passed.
 struct HealthStep: Step {
   /// These nodes are not checked, because they are agents that `--node` did not select or because
   /// they stay powered off.
@@ -99,10 +98,9 @@ struct HealthStep: Step {
     }
   }
 
-  /// Runs again the timers' services that failed, once nothing else is wrong.
-  ///
-  /// They fail while a run has ZooKeeper or a master down, and would keep DC/OS's own checks
-  /// failing until their timer next fires, which may be ten minutes or a day away.
+  /// Runs again the timers' services that failed, once nothing else is wrong. They fail while a run
+  /// has ZooKeeper or a master down, and would keep DC/OS's own checks failing until their timer
+  /// next fires, which may be ten minutes or a day away.
   private func rerunFailedServices(
     _ health: ClusterHealth, _ reruns: inout [NodeName: Int], _ context: StepContext
   ) async {

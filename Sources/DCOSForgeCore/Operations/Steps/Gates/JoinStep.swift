@@ -27,10 +27,8 @@ struct JoinStep: Step {
   }
 
   /// Waits until the Mesos leader lists the agent's ID as active or deactivated, and returns the
-  /// agent's state.
-  ///
-  /// Querying only the agent is not enough, because an agent that was marked gone also serves its
-  /// state between its restarts.
+  /// agent's state. Querying only the agent is not enough, because an agent that was marked gone
+  /// also serves its state between its restarts.
   func registeredState(
     _ context: StepContext, advice: String = ""
   ) async throws(ForgeError) -> AgentStateReport {

@@ -6,9 +6,7 @@ import ForgePlanning
 import ForgePorts
 
 /// Verifies that the other masters keep the quorum, immediately before one master loses its VM or
-/// its disks.
-///
-/// The step waits for masters that are still starting.
+/// its disks. The step waits for masters that are still starting.
 struct QuorumGuardStep: Step {
   let master: NodeSpec
 
@@ -49,9 +47,8 @@ struct QuorumGuardStep: Step {
     }
   }
 
-  /// Returns true if the masters may have formed a ZooKeeper ensemble.
-  ///
-  /// It also returns true if a hypervisor is unreachable.
+  /// Returns true if the masters may have formed a ZooKeeper ensemble. It also returns true if a
+  /// hypervisor is unreachable.
   private func mayHaveFormedEnsemble(_ context: StepContext) async -> Bool {
     let blueprint = context.blueprint
     let hypervisors = context.forge.hypervisors

@@ -8,9 +8,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Verifies the ZooKeeper quorum.
-///
-/// No agent is installed before this step has succeeded.
+/// Verifies the ZooKeeper quorum. No agent is installed before this step has succeeded.
 struct QuorumStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let masters = context.spec.nodes(.master)

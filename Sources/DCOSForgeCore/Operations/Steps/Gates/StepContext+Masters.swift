@@ -20,9 +20,8 @@ struct SharedPoll {
 }
 
 extension StepContext {
-  /// Waits until the other masters would keep the quorum without `master`.
-  ///
-  /// Returns at once if the node is not a master, or is the only one.
+  /// Waits until the other masters would keep the quorum without `master`. Returns at once if the
+  /// node is not a master, or is the only one.
   func guardQuorum(without master: NodeSpec, before action: String) async throws(ForgeError) {
     let masters = spec.nodes(.master)
     guard master.role == .master, masters.count > 1 else { return }
@@ -35,9 +34,7 @@ extension StepContext {
     }
   }
 
-  /// Waits until the masters have a quorum.
-  ///
-  /// Returns at once if the node is not an agent.
+  /// Waits until the masters have a quorum. Returns at once if the node is not an agent.
   func guardAgent(_ agent: NodeSpec, before action: String) async throws(ForgeError) {
     guard agent.role.isAgent else { return }
     let began = now
@@ -55,7 +52,6 @@ extension StepContext {
   }
 
   /// Polls the masters' health until `blocker` returns nil, and times out after `limits.quorum`.
-  ///
   /// The wait ends early for a lasting fault on one of the `awaiting` masters whose `components`
   /// are unhealthy. A master that is about to be repaired or restarted is not among them.
   func waitForMasters(

@@ -5,10 +5,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Runs a test task through Marathon on each new agent.
-///
-/// An agent that fails stays marked as untested (`trial`) in its VM's metadata, so the next `up`
-/// tests it again.
+/// Runs a test task through Marathon on each new agent. An agent that fails stays marked as
+/// untested (`trial`) in its VM's metadata, so the next `up` tests it again.
 struct TrialStep: Step {
   let agents: [NodeSpec]
   let health: HealthStep

@@ -3,10 +3,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 /// Unpacks the DC/OS packages next to `/opt/mesosphere`, so that `dcos_install.sh` only has to
-/// activate them.
-///
-/// This step never fails a run, because `dcos_install.sh` downloads the packages itself if they are
-/// not already unpacked.
+/// activate them. This step never fails a run, because `dcos_install.sh` downloads the packages
+/// itself if they are not already unpacked.
 struct StagePackagesStep: Step {
   let node: NodeSpec
 

@@ -3,9 +3,8 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Uploads the base image to the pool unless it is already there.
-///
-/// The volume is named after the image's SHA-256.
+/// Uploads the base image to the pool unless it is already there. The volume is named after the
+/// image's SHA-256.
 struct BaseImageStep: Step {
   let hypervisor: HypervisorSpec
 

@@ -28,9 +28,7 @@ struct BootWatch {
   }
 
   /// Returns an error if the VM has lost power, or if two consecutive checks find the console
-  /// stopped at a failure of the current boot.
-  ///
-  /// Returns nil otherwise.
+  /// stopped at a failure of the current boot. Returns nil otherwise.
   mutating func failure() async -> ForgeError? {
     guard node.existing == nil, context.now.since(lastCheck) >= Self.interval else { return nil }
     checkCount += 1
@@ -69,24 +67,21 @@ struct BootWatch {
       disposition: .final, code: .bootFailed)
   }
 
-  /// These console messages show that a VM has booted into emergency mode.
-  ///
-  /// They come from systemd 219, later systemd versions and dracut, respectively.
+  /// These console messages show that a VM has booted into emergency mode. They come from systemd
+  /// 219, later systemd versions and dracut, respectively.
   private static let emergencyModeMessages = [
     "Welcome to emergency mode", "You are in emergency mode", "Entering emergency mode",
   ]
 
-  /// These messages show that a boot continued or that a new boot started.
-  ///
-  /// None of them appears in the trace of a kernel panic.
+  /// These messages show that a boot continued or that a new boot started. None of them appears in
+  /// the trace of a kernel panic.
   private static let bootProgressMessages = [
     "SeaBIOS (version", "Linux version", "Rebooting in", "Reached target Basic System",
     "Reached target basic.target", "Switch Root", "Switching root", " login:",
   ]
 
-  /// Returns why the last boot in the console output failed, with the lines that show it.
-  ///
-  /// Returns nil if that boot shows no failure.
+  /// Returns why the last boot in the console output failed, with the lines that show it. Returns
+  /// nil if that boot shows no failure.
   static func failure(in console: String) -> (cause: String, excerpt: String)? {
     let lines = console.split(separator: "\n")
     let last = lines.last ?? ""

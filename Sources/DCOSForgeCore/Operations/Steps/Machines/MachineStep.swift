@@ -10,13 +10,10 @@ import ForgeSupport
 struct MachineStep: Step {
   let node: NodeSpec
   /// This is the stored metadata of a node whose VM is recreated from the disks that its earlier VM
-  /// left behind.
-  ///
-  /// It is nil for any other node.
+  /// left behind. It is nil for any other node.
   var returning: VMMetadata?
-  /// This is the metadata of a node that gets a new system disk but keeps its data disks.
-  ///
-  /// It is nil for any other node.
+  /// This is the metadata of a node that gets a new system disk but keeps its data disks. It is nil
+  /// for any other node.
   var reinstalling: VMMetadata?
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -53,10 +50,8 @@ struct MachineStep: Step {
     }
   }
 
-  /// Undefines a VM that is missing some of its disks, and keeps its remaining disks.
-  ///
-  /// Its snapshots are deleted with the domain, because they cannot be reverted without the missing
-  /// disks.
+  /// Undefines a VM that is missing some of its disks, and keeps its remaining disks. Its snapshots
+  /// are deleted with the domain, because they cannot be reverted without the missing disks.
   private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
@@ -81,9 +76,8 @@ struct MachineStep: Step {
   }
 
   /// This error requests a new plan, because the disks left by the node's earlier VM are not those
-  /// that the current plan expected.
-  ///
-  /// This can happen because planning cannot list an inactive storage pool.
+  /// that the current plan expected. This can happen because planning cannot list an inactive
+  /// storage pool.
   private var keptDisksChangedError: ForgeError {
     var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
     error.disposition = .replan
@@ -122,9 +116,8 @@ struct MachineStep: Step {
   }
 
   /// Erases the cloud-init seed image from before the node's last wipe, if nothing else of that
-  /// earlier VM exists.
-  ///
-  /// A run that is killed before it defines the domain leaves such an image behind.
+  /// earlier VM exists. A run that is killed before it defines the domain leaves such an image
+  /// behind.
   private func eraseOrphanedSeed(
     among names: Set<String>, _ context: StepContext
   ) async throws(ForgeError) {
@@ -137,9 +130,8 @@ struct MachineStep: Step {
       VolumeID(last.seed, in: identity.poolName, on: context.machines.placement[node.name]))
   }
 
-  /// Gives a VM a new system disk.
-  ///
-  /// The domain stays defined throughout, so that its metadata always protects its other disks.
+  /// Gives a VM a new system disk. The domain stays defined throughout, so that its metadata always
+  /// protects its other disks.
   private func redefine(
     _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

@@ -38,9 +38,8 @@ struct PreparedLayerStep: Step {
   }
 
   /// Creates the temporary VM whose disk becomes the layer (a shared backing image), installs the
-  /// prerequisites on it, and returns nil.
-  ///
-  /// If the layer must not be built, returns the step's outcome instead.
+  /// prerequisites on it, and returns nil. If the layer must not be built, returns the step's
+  /// outcome instead.
   private func prepareBuilder(
     of layer: PreparedLayer, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome? {
@@ -93,10 +92,8 @@ struct PreparedLayerStep: Step {
     return .changed(layer.disk.name, warnings: warnings)
   }
 
-  /// Unpacks the DC/OS packages on the temporary VM, and returns any warnings.
-  ///
-  /// A failure is retried once, because the backing image made from this VM is never rebuilt just
-  /// to add the packages.
+  /// Unpacks the DC/OS packages on the temporary VM, and returns any warnings. A failure is retried
+  /// once, because the backing image made from this VM is never rebuilt just to add the packages.
   private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
     var report = try await context.stagePackages(on: node)
     if report.state == .failed { report = try await context.stagePackages(on: node) }
@@ -104,10 +101,9 @@ struct PreparedLayerStep: Step {
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
   }
 
-  /// Deletes the volumes of a prepared layer (a shared backing image).
-  ///
-  /// The `.sealed` marker, which declares the layer complete, is deleted first, so that no disk is
-  /// created on top of a partially deleted layer.
+  /// Deletes the volumes of a prepared layer (a shared backing image). The `.sealed` marker, which
+  /// declares the layer complete, is deleted first, so that no disk is created on top of a
+  /// partially deleted layer.
   private func delete(_ disk: String, _ context: StepContext) async throws(ForgeError) {
     for name in PreparedLayer.volumes(of: disk).reversed() {
       try await context.gate.erase(volume(name, context))

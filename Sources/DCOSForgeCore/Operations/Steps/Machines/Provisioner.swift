@@ -22,9 +22,8 @@ final class Provisioner: Sendable {
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
   private let consoles = Locked<[NodeName: String]>([:])
-  /// A step is currently updating the metadata of each of these nodes.
-  ///
-  /// The set acts as a per-node lock.
+  /// A step is currently updating the metadata of each of these nodes. The set acts as a per-node
+  /// lock.
   private let nodesBeingUpdated = Locked<Set<NodeName>>([])
 
   init(
@@ -47,9 +46,8 @@ final class Provisioner: Sendable {
     try context.hypervisors.named(placement[node.name])
   }
 
-  /// Lists the volumes in the cluster's pool without using a cache.
-  ///
-  /// The list is empty while the pool is inactive.
+  /// Lists the volumes in the cluster's pool without using a cache. The list is empty while the
+  /// pool is inactive.
   func volumes(on hypervisor: any Hypervisor) async throws(ForgeError) -> [String] {
     try await hypervisor.poolContents(uuid: identity.poolUUID)?.volumes ?? []
   }
@@ -58,18 +56,15 @@ final class Provisioner: Sendable {
     identity.domain(of: node, among: try await inventory.domains(of: node))
   }
 
-  /// Returns the VM of a node that had one during planning.
-  ///
-  /// Throws a stale-plan error if the VM is gone.
+  /// Returns the VM of a node that had one during planning. Throws a stale-plan error if the VM is
+  /// gone.
   func vm(of node: NodeSpec) async throws(ForgeError) -> VM {
     guard let own = try await findVM(of: node.name) else { throw .stalePlan(on: node.name) }
     return own
   }
 
   /// Records the end of the VM's console log, so that output from earlier boots is not attributed
-  /// to the next one.
-  ///
-  /// Call this before starting a VM that is off and may have run before.
+  /// to the next one. Call this before starting a VM that is off and may have run before.
   func recordConsoleBeforeStart(of node: NodeSpec, uuid: String, on hypervisor: any Hypervisor)
     async
   {
@@ -100,11 +95,9 @@ final class Provisioner: Sendable {
     return domain
   }
 
-  /// Creates a VM on a new disk and starts it.
-  ///
-  /// The domain is defined before the disk is created, and its metadata records that the disk is
-  /// new. A killed run therefore never leaves a new disk without a domain, where it would have to
-  /// be treated as the leftover of an earlier VM.
+  /// Creates a VM on a new disk and starts it. The domain is defined before the disk is created,
+  /// and its metadata records that the disk is new. A killed run therefore never leaves a new disk
+  /// without a domain, where it would have to be treated as the leftover of an earlier VM.
   func create(
     _ domain: DomainDefinition, disk: VolumeDefinition, for node: NodeSpec,
     progress: (String) -> Void
@@ -142,9 +135,8 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Grows the disks of a VM that is off, and creates newly added data disks.
-  ///
-  /// A data disk that the VM already had is never recreated.
+  /// Grows the disks of a VM that is off, and creates newly added data disks. A data disk that the
+  /// VM already had is never recreated.
   func growDisks(
     of domain: DomainDefinition, for node: NodeSpec, from old: VMMetadata?
   ) async throws(ForgeError) {
@@ -278,9 +270,8 @@ final class Provisioner: Sendable {
   }
 
   /// Erases the given disks, together with the seed image and console logs of each system disk
-  /// among them.
-  ///
-  /// `vm` is the VM to which the disks are attached, or nil if they are not attached to any.
+  /// among them. `vm` is the VM to which the disks are attached, or nil if they are not attached to
+  /// any.
   func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
     // The pool is redefined here, because a plan that erases unattached disks may have no `pool`
     // step.
@@ -343,9 +334,8 @@ final class Provisioner: Sendable {
 
 extension VMMetadata {
   /// Returns true if this VM metadata differs enough from `old` that its backup copy in the storage
-  /// pool must be rewritten.
-  ///
-  /// Clearing the pending state `disks` counts, because that completes a resize.
+  /// pool must be rewritten. Clearing the pending state `disks` counts, because that completes a
+  /// resize.
   fileprivate func requiresNewStoredCopy(_ old: VMMetadata) -> Bool {
     let toggledStates = pending.symmetricDifference(old.pending)
     let clearedStates = old.pending.subtracting(pending)

@@ -11,24 +11,19 @@ import ForgeSupport
 struct ReachableStep: Step {
   let node: NodeSpec
   /// This is true if the plan has no steps that run on the node, because the VM's metadata says
-  /// that the node is installed.
-  ///
-  /// This step then verifies that assumption.
+  /// that the node is installed. This step then verifies that assumption.
   var isAssumedInstalled = false
 
   private static let loginInterval = PollInterval.backoff(
     from: .milliseconds(250), upTo: .seconds(2))
   /// This is the timeout for reaching an existing machine (a node that is not one of dcosforge's
-  /// VMs).
-  ///
-  /// It is shorter than a VM's, because such a machine does not need to boot.
+  /// VMs). It is shorter than a VM's, because such a machine does not need to boot.
   private static let existingMachineTimeout = Duration.seconds(60)
   /// The wait for an SSH login ends this long before the step's deadline, which leaves time to read
   /// the VM's console.
   private static let consoleReadReserve = Duration.seconds(2)
-  /// This is how long to wait for Docker, which may start later than sshd and cloud-init.
-  ///
-  /// On an emulated node, the delay is about a minute.
+  /// This is how long to wait for Docker, which may start later than sshd and cloud-init. On an
+  /// emulated node, the delay is about a minute.
   private static let dockerTimeout = Duration.seconds(120)
   /// This is how long to wait for nginx to listen after Docker reports its container as running.
   private static let nginxTimeout = Duration.seconds(10)
@@ -83,10 +78,8 @@ struct ReachableStep: Step {
       ?? context.blueprint.unplannedSetting(facts, metadata: vm.metadata)
   }
 
-  /// Reads a node's state after it has booted.
-  ///
-  /// On the bootstrap node it waits for Docker and nginx, because only then does the report show
-  /// whether the install files are served.
+  /// Reads a node's state after it has booted. On the bootstrap node it waits for Docker and nginx,
+  /// because only then does the report show whether the install files are served.
   private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
     let request = context.blueprint.factsRequest(node)
     let limit = context.now.advanced(
@@ -117,9 +110,8 @@ struct ReachableStep: Step {
     }
   }
 
-  /// Logs in, waits for cloud-init and calls `then`.
-  ///
-  /// The whole sequence is repeated after a transient error.
+  /// Logs in, waits for cloud-init and calls `then`. The whole sequence is repeated after a
+  /// transient error.
   func waitForBoot(
     _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
   ) async throws(ForgeError) -> CloudInitReport {

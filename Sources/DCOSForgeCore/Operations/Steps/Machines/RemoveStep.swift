@@ -6,10 +6,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Removes a node's VM, and keeps its disks unless the plan lists them in `disks`.
-///
-/// A wipe takes hold of the node here, once the VM is off. The domain is undefined last, because
-/// its metadata tells a later run that the removal is unfinished.
+/// Removes a node's VM, and keeps its disks unless the plan lists them in `disks`. A wipe takes
+/// hold of the node here, once the VM is off. The domain is undefined last, because its metadata
+/// tells a later run that the removal is unfinished.
 struct RemoveStep: Step {
   let node: NodeSpec
   let disks: [VolumeID]
@@ -50,7 +49,6 @@ struct RemoveStep: Step {
   }
 
   /// Runs `sync` in the guest if it is reachable, because the node may later return to these disks.
-  ///
   /// A clean shutdown is avoided, because the Mesos agent could then report the end of the tasks
   /// that ``DrainStep`` deliberately left running.
   private func flushDisks(of vm: Provisioner.VM, _ context: StepContext) async {

@@ -8,9 +8,8 @@ import ForgePorts
 /// Starts or resumes an existing VM, with its network link up.
 struct StartStep: Step {
   let node: NodeSpec
-  /// If this is true, the VM is resized to match the cluster file.
-  ///
-  /// A running VM is shut down first if it needs resizing.
+  /// If this is true, the VM is resized to match the cluster file. A running VM is shut down first
+  /// if it needs resizing.
   let appliesChanges: Bool
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -64,10 +63,9 @@ struct StartStep: Step {
     }
   }
 
-  /// Rewrites a failure to resume a saved VM so that it advises discarding the saved state.
-  ///
-  /// Any unrecognized hypervisor error qualifies, because QEMU has many messages for a state that
-  /// it cannot load.
+  /// Rewrites a failure to resume a saved VM so that it advises discarding the saved state. Any
+  /// unrecognized hypervisor error qualifies, because QEMU has many messages for a state that it
+  /// cannot load.
   private func advisingDiscard(after error: ForgeError) -> ForgeError {
     guard error.category == .hypervisor, error.disposition != .retry, error.next.isEmpty,
       KnownFaults.of(error) == nil
@@ -78,10 +76,8 @@ struct StartStep: Step {
       code: .savedStateUnloadable)
   }
 
-  /// Resizes a VM that is off.
-  ///
-  /// The domain is redefined last, so that a later run finds the same changes if this one is
-  /// interrupted.
+  /// Resizes a VM that is off. The domain is redefined last, so that a later run finds the same
+  /// changes if this one is interrupted.
   private func resize(
     to wanted: DomainDefinition, from vm: Provisioner.VM, _ changes: [MachineChange],
     _ context: StepContext

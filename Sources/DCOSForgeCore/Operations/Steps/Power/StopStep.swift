@@ -5,9 +5,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Shuts a VM down and waits until it is off.
-///
-/// The wait continues after the first Ctrl-C.
+/// Shuts a VM down and waits until it is off. The wait continues after the first Ctrl-C.
 struct StopStep: Step {
   let node: NodeSpec
   let mode: StopMode

@@ -4,17 +4,15 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Keeps a Mesos agent's ID and reservations in a pool volume while the agent has no system disk.
-///
-/// A data disk is not suitable for this, because it may be full and tasks can write to it.
+/// Keeps a Mesos agent's ID and reservations in a pool volume while the agent has no system disk. A
+/// data disk is not suitable for this, because it may be full and tasks can write to it.
 struct AgentCheckpoint {
   private let agent: NodeSpec
   private let context: StepContext
   private let volume: VolumeID
 
-  /// A saved Mesos agent checkpoint may have at most this many bytes.
-  ///
-  /// The limit is generous, because a checkpoint without executors takes only a few KiB.
+  /// A saved Mesos agent checkpoint may have at most this many bytes. The limit is generous,
+  /// because a checkpoint without executors takes only a few KiB.
   private static let sizeLimit = 16 << 20
   /// The volume starts with this zeroed header, because libvirt guesses a volume's format from its
   /// first bytes, which a node must not be able to control.
@@ -28,9 +26,8 @@ struct AgentCheckpoint {
       on: context.machines.placement[agent.name])
   }
 
-  /// Saves the Mesos agent's checkpoint (its ID and reservations) in the storage pool.
-  ///
-  /// The agent cannot start on this system disk again until ``resumeAgent()`` is called.
+  /// Saves the Mesos agent's checkpoint (its ID and reservations) in the storage pool. The agent
+  /// cannot start on this system disk again until ``resumeAgent()`` is called.
   func save() async throws(ForgeError) {
     _ = try await run(.saveAgent(agent.role), "saving the checkpoint")
     let archive = try await context.connections.with(agent) {

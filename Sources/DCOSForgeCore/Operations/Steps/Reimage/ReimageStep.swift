@@ -7,10 +7,9 @@ import ForgePlanning
 import ForgePorts
 
 /// Saves an agent's Mesos checkpoint, shuts its VM down and erases its system disk, for `wipe
-/// --keep-data-disks`.
-///
-/// The step's first metadata update is the commit point. The node's generation (its wipe counter)
-/// does not change, so that no release of dcosforge mistakes this for a wipe of all disks.
+/// --keep-data-disks`. The step's first metadata update is the commit point. The node's generation
+/// (its wipe counter) does not change, so that no release of dcosforge mistakes this for a wipe of
+/// all disks.
 struct ReimageStep: Step {
   let agent: NodeSpec
   let savesCheckpoint: Bool

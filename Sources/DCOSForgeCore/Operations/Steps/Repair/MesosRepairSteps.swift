@@ -7,9 +7,8 @@ import ForgeSupport
 
 /// Copies a surviving replica of Mesos's replicated log to masters that have lost theirs.
 struct CopyReplicatedLogStep: Step {
-  /// This is the largest replicated log that is copied, in bytes.
-  ///
-  /// For comparison, a Mesos registry of 10,000 agents takes about 10 MB.
+  /// This is the largest replicated log that is copied, in bytes. For comparison, a Mesos registry
+  /// of 10,000 agents takes about 10 MB.
   private static let sizeLimit = 512 << 20
 
   /// The first master has the surviving replica, and the other masters receive a copy of it.
@@ -34,9 +33,8 @@ struct CopyReplicatedLogStep: Step {
   }
 }
 
-/// Resets a Mesos agent so that it registers with a new ID.
-///
-/// The node refuses the reset if it is running a task.
+/// Resets a Mesos agent so that it registers with a new ID. The node refuses the reset if it is
+/// running a task.
 struct ResetAgentStep: Step {
   let agent: NodeSpec
 

@@ -14,10 +14,8 @@ struct RepairEpochStep: Step {
 }
 
 extension StepContext {
-  /// Repairs a master's ZooKeeper, and returns a description of what was done.
-  ///
-  /// It waits until ZooKeeper runs, so that the next round of `repair` does not consider the server
-  /// broken.
+  /// Repairs a master's ZooKeeper, and returns a description of what was done. It waits until
+  /// ZooKeeper runs, so that the next round of `repair` does not consider the server broken.
   func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
     -> String
   {

@@ -9,9 +9,8 @@ import ForgePorts
 /// resynchronizes from them.
 struct ResyncZooKeeperStep: Step {
   let master: NodeSpec
-  /// This is true if the step waits for the other masters' ZooKeeper quorum.
-  ///
-  /// It is false if they cannot form one without this master.
+  /// This is true if the step waits for the other masters' ZooKeeper quorum. It is false if they
+  /// cannot form one without this master.
   let awaitsQuorum: Bool
 
   /// An intact ZooKeeper responds within this time after Exhibitor leaves its initial "latent"

@@ -51,10 +51,8 @@ struct SaveSurvivorStep: Step {
 }
 
 /// Blocks or unblocks a new master's databases while lost masters are recovered from a surviving
-/// master's data.
-///
-/// Depending on `part`, the step either keeps the databases from starting or marks the recovery as
-/// finished on that master.
+/// master's data. Depending on `part`, the step either keeps the databases from starting or marks
+/// the recovery as finished on that master.
 struct RebuildStateStep: Step {
   let master: NodeSpec
   let part: RestoreRequest.Part
@@ -65,10 +63,8 @@ struct RebuildStateStep: Step {
   }
 }
 
-/// Forces the run to be planned again, in place of creating a master.
-///
-/// It is used when the plan could not list the master's pool, whose contents decide whether a
-/// majority of masters is lost.
+/// Forces the run to be planned again, in place of creating a master. It is used when the plan
+/// could not list the master's pool, whose contents decide whether a majority of masters is lost.
 struct ReplanStep: Step {
   let master: NodeSpec
 

@@ -7,9 +7,8 @@ import ForgePorts
 import ForgeSupport
 
 /// Stops a master's services and replaces their data with the backup that ``StageBackupStep``
-/// unpacked there.
-///
-/// The services stay stopped, even across a reboot, until ``ResumeServicesStep`` runs.
+/// unpacked there. The services stay stopped, even across a reboot, until ``ResumeServicesStep``
+/// runs.
 struct ReplaceDataStep: Step {
   let master: NodeSpec
 
@@ -92,10 +91,8 @@ extension StepContext {
     }
   }
 
-  /// Runs one phase of restoring a backup on a node.
-  ///
-  /// Returns text to append to the step's result message: any note that the node printed, and the
-  /// path to which its previous data was moved.
+  /// Runs one phase of restoring a backup on a node. Returns text to append to the step's result
+  /// message: any note that the node printed, and the path to which its previous data was moved.
   func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
     let report = try await report(of: part, on: node)
     return (report.note.isEmpty ? "" : ": \(report.note)")

@@ -24,9 +24,7 @@ struct StageBackupStep: Step {
   }
 
   /// Verifies that dcosforge can query the ZooKeeper quorum's state on this master, because
-  /// restoring the backup cannot finish without that.
-  ///
-  /// ZooKeeper itself may be down.
+  /// restoring the backup cannot finish without that. ZooKeeper itself may be down.
   private func checkQuorumScript(_ context: StepContext) async throws(ForgeError) {
     let round = await context.connections.readQuorum(context.spec.nodes(.master), on: [master])
     if let failure = round.failures.first {

@@ -6,9 +6,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Upgrades the masters one at a time, each only while all the other masters are serving.
-///
-/// The leaders are upgraded last, which avoids one election for each master that is upgraded before
+/// Upgrades the masters one at a time, each only while all the other masters are serving. The
+/// leaders are upgraded last, which avoids one election for each master that is upgraded before
 /// them.
 struct UpgradeMastersStep: Step {
   let masters: [NodeSpec]
@@ -17,7 +16,6 @@ struct UpgradeMastersStep: Step {
   let upgrade: NodeUpgrade
 
   /// Returns the components that must be healthy on a master before another master is stopped.
-  ///
   /// Components that need a leader (Marathon, the UI, DNS) are excluded, because they may flap
   /// until the last master is upgraded. From DC/OS 1.13 on, masters also replicate CockroachDB, and
   /// in later versions etcd, so more checks are required.
@@ -63,10 +61,8 @@ struct UpgradeMastersStep: Step {
     return next
   }
 
-  /// Chooses the next master to upgrade.
-  ///
-  /// An unhealthy master comes first, because its upgrade was interrupted, then a master that leads
-  /// neither ZooKeeper nor Mesos, and finally a leader.
+  /// Chooses the next master to upgrade. An unhealthy master comes first, because its upgrade was
+  /// interrupted, then a master that leads neither ZooKeeper nor Mesos, and finally a leader.
   private func choose(
     among remaining: [NodeSpec], _ health: ClusterHealth, _ context: StepContext
   ) async -> NodeSpec {

@@ -24,7 +24,6 @@ package struct Attach: Sendable {
   }
 
   /// Opens the console of a node's VM, even if the cluster's other hypervisors are unreachable.
-  ///
   /// Throws an error of category `configuration` if the node is an existing machine, and of
   /// category `hypervisor` if the node has no VM or its console cannot be opened.
   package func open(_ node: NodeSpec) async throws(ForgeError) -> any SerialConsole {
@@ -47,9 +46,8 @@ package struct Attach: Sendable {
   }
 
   /// Sends `keys` to the console and prints its output until Ctrl-] is pressed, the VM stops or the
-  /// task is canceled, and then closes the console.
-  ///
-  /// The session continues when `keys` ends, so that the console can be watched without any input.
+  /// task is canceled, and then closes the console. The session continues when `keys` ends, so that
+  /// the console can be watched without any input.
   package func run(
     _ console: any SerialConsole, keys: AsyncStream<[UInt8]>,
     print: @escaping @Sendable ([UInt8]) async -> Void

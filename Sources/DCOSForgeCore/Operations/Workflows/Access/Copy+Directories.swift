@@ -12,9 +12,8 @@ import SystemPackage
 
 extension Copy {
   /// This shell script unpacks a tar archive from standard input into the directory given as its
-  /// first argument.
-  ///
-  /// An existing directory keeps its mode, and any files that are not in the archive.
+  /// first argument. An existing directory keeps its mode, and any files that are not in the
+  /// archive.
   private static let unpack = """
     umask 022
     if [ -d "$1" ]; then keep=--no-overwrite-dir
@@ -28,9 +27,8 @@ extension Copy {
   /// At most this many bytes of the standard error of `tar` on a node are kept.
   private static let errorOutputLimit = 4096
 
-  /// Copies a file, or a directory recursively, to a path on all the given nodes concurrently.
-  ///
-  /// A file is copied as in ``upload(_:to:on:timeout:progress:)``. A directory is not copied
+  /// Copies a file, or a directory recursively, to a path on all the given nodes concurrently. A
+  /// file is copied as in ``upload(_:to:on:timeout:progress:)``. A directory is not copied
   /// atomically: it is merged into an existing directory, and an interrupted copy leaves the files
   /// that have arrived.
   package func uploadAll(
@@ -117,9 +115,8 @@ extension Copy {
     return Copied(path: target, bytes: try archive.content().count, remark: errorOutput)
   }
 
-  /// Runs a shell command on a node, and returns the end of its standard error.
-  ///
-  /// Throws if the exit status is not one of the accepted ones.
+  /// Runs a shell command on a node, and returns the end of its standard error. Throws if the exit
+  /// status is not one of the accepted ones.
   private func run(
     _ line: String, _ input: CommandInput?, on node: NodeSpec, _ timeout: Duration,
     acceptedStatuses: Set<Int32>, about path: String,
@@ -152,9 +149,8 @@ extension Copy {
   }
 
   /// Unpacks a node's archive in a private staging directory, and moves it to `target` only if it
-  /// contains no special files.
-  ///
-  /// The check is needed because `tar` creates device files when it runs as root.
+  /// contains no special files. The check is needed because `tar` creates device files when it runs
+  /// as root.
   private static func unpack(_ archive: Spool, to target: String) async throws(ForgeError) {
     let files = FileManager.default
     let parent = URL(filePath: target).deletingLastPathComponent().path

@@ -11,14 +11,12 @@ internal import FoundationEssentials
 internal import SystemPackage
 
 /// Represents the source or destination of a copy in scp's notation: `NODE:PATH`, or a local path.
-///
 /// A colon before the first slash denotes a path on nodes, so `./a:b` is a local file. If no node
 /// precedes the colon, the path refers to the nodes that the command's options select.
 package enum CopyPlace: Hashable, Sendable {
   case local(String)
-  /// The path is on each node of the given node set.
-  ///
-  /// A relative path starts at the login account's home directory.
+  /// The path is on each node of the given node set. A relative path starts at the login account's
+  /// home directory.
   case nodes(String, path: String)
 
   package init(_ text: String) {
@@ -34,9 +32,8 @@ package enum CopyPlace: Hashable, Sendable {
   }
 }
 
-/// Copies files and directories to and from nodes.
-///
-/// A single file is verified by SHA-256 and moved into place atomically.
+/// Copies files and directories to and from nodes. A single file is verified by SHA-256 and moved
+/// into place atomically.
 package struct Copy: Sendable {
   private let ssh: SSHSpec
   private let keys: ClusterKeys
@@ -45,18 +42,15 @@ package struct Copy: Sendable {
   package struct Copied: Hashable, Sendable {
     /// This is the path that the file or directory was copied to.
     package var path: String
-    /// This is the file's size.
-    ///
-    /// For a directory, it is the size of the transferred archive.
+    /// This is the file's size. For a directory, it is the size of the transferred archive.
     package var bytes: Int64
     /// This is any warning that the node printed although the copy succeeded, such as that a log
     /// grew while it was read.
     package var remark = ""
   }
 
-  /// Receives a node's name, the bytes copied so far and the total bytes.
-  ///
-  /// The total is 0 if it is unknown.
+  /// Receives a node's name, the bytes copied so far and the total bytes. The total is 0 if it is
+  /// unknown.
   package typealias Progress = @Sendable (NodeName, Int64, Int64) -> Void
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
@@ -101,9 +95,8 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Returns the destination on a node for a file or directory called `name`.
-  ///
-  /// That is `path` itself, or `name` inside `path` if `path` is a directory.
+  /// Returns the destination on a node for a file or directory called `name`. That is `path`
+  /// itself, or `name` inside `path` if `path` is a directory.
   func place(
     of name: String, at path: String, on node: NodeSpec, _ timeout: Duration
   ) async throws(ForgeError) -> String {
@@ -122,11 +115,10 @@ package struct Copy: Sendable {
   /// Returns the prefix that runs a command as root on the node.
   func sudo(on node: NodeSpec) -> String { keys.endpoint(node, ssh)?.sudo ?? "" }
 
-  /// Copies a file from a node to a local path.
-  ///
-  /// If `target` ends with a slash or is a directory, the file is placed inside it under its own
-  /// name. The content is first written to a temporary file next to the destination. Throws an
-  /// error of category `configuration` if the local file cannot be written.
+  /// Copies a file from a node to a local path. If `target` ends with a slash or is a directory,
+  /// the file is placed inside it under its own name. The content is first written to a temporary
+  /// file next to the destination. Throws an error of category `configuration` if the local file
+  /// cannot be written.
   package func download(
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
     progress: @escaping Progress
@@ -152,9 +144,8 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Returns the local destination for a node's file or directory.
-  ///
-  /// That is `target` itself, or a path inside `target` if `target` is a directory.
+  /// Returns the local destination for a node's file or directory. That is `target` itself, or a
+  /// path inside `target` if `target` is a directory.
   static func place(of path: String, at target: String) -> String {
     var isDirectory = false
     _ = FileManager.default.fileExists(atPath: target, isDirectory: &isDirectory)
@@ -163,7 +154,6 @@ package struct Copy: Sendable {
   }
 
   /// A file that reports at most this size, which is the largest page size, is read to its end.
-  ///
   /// Such a size cannot be trusted, because files in `/proc` report zero bytes and files in `/sys`
   /// report one page.
   private static let untrustedSizeThreshold = 64 << 10
@@ -191,9 +181,8 @@ package struct Copy: Sendable {
     return (String(name), content, UInt16(mode))
   }
 
-  /// Reads a small local file.
-  ///
-  /// Throws an error of category `configuration` if the file cannot be read, or has 16 MiB or more.
+  /// Reads a small local file. Throws an error of category `configuration` if the file cannot be
+  /// read, or has 16 MiB or more.
   package static func contents(of path: String) throws(ForgeError) -> [UInt8] {
     let bytes: [UInt8]
     do {

@@ -41,15 +41,12 @@ package struct Execute: Sendable {
   }
 
   /// ``run(_:on:timeout:)`` keeps at most this many bytes of each node's standard output and
-  /// standard error combined.
-  ///
-  /// The limit is needed because all results are in memory at once, and one byte can take six when
-  /// it is escaped in JSON.
+  /// standard error combined. The limit is needed because all results are in memory at once, and
+  /// one byte can take six when it is escaped in JSON.
   package static let keptLimit = 1 << 20
 
-  /// Runs the command and collects the first ``keptLimit`` bytes of its output on each node.
-  ///
-  /// The results are in the same order as `nodes`.
+  /// Runs the command and collects the first ``keptLimit`` bytes of its output on each node. The
+  /// results are in the same order as `nodes`.
   package func run(
     _ command: String, on nodes: [NodeSpec], timeout: Duration
   ) async -> [Result<CommandResult, ForgeError>] {
@@ -62,13 +59,10 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Runs the command and passes each line of output to `print` as it arrives.
-  ///
-  /// The results are in the same order as `nodes`.
-  ///
-  /// Each node's lines keep their order, but lines of different nodes are interleaved. `print` is
-  /// called from several tasks concurrently. While it is suspended, the node's output is blocked
-  /// and the timeout keeps running.
+  /// Runs the command and passes each line of output to `print` as it arrives. The results are in
+  /// the same order as `nodes`. Each node's lines keep their order, but lines of different nodes
+  /// are interleaved. `print` is called from several tasks concurrently. While it is suspended, the
+  /// node's output is blocked and the timeout keeps running.
   package func stream(
     _ command: String, on nodes: [NodeSpec], timeout: Duration,
     print: @escaping @Sendable (Line) async -> Void
@@ -91,10 +85,9 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Runs the command on one node and streams its output.
-  ///
-  /// An outer deadline ends the call even if `output` stops consuming. That deadline is well after
-  /// the connection's own timeout for the command and its remaining output.
+  /// Runs the command on one node and streams its output. An outer deadline ends the call even if
+  /// `output` stops consuming. That deadline is well after the connection's own timeout for the
+  /// command and its remaining output.
   private func streamed(
     _ command: String, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async -> Void
@@ -117,12 +110,9 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Returns the exit code for the worst of the results.
-  ///
-  /// An unreachable node is worse than a timeout, and a timeout is worse than a failed command.
-  ///
-  /// The command's own exit status is not passed through, because it would be mistaken for one of
-  /// dcosforge's exit codes.
+  /// Returns the exit code for the worst of the results. An unreachable node is worse than a
+  /// timeout, and a timeout is worse than a failed command. The command's own exit status is not
+  /// passed through, because it would be mistaken for one of dcosforge's exit codes.
   package static func exitStatus(
     of results: [Result<CommandResult.Status, ForgeError>]
   ) -> ExitStatus {

@@ -18,10 +18,8 @@ package struct Backup: Sendable {
   }
 
   /// Creates the backup, and returns the verified archive with the names of any files that it
-  /// lacks.
-  ///
-  /// If the backup fails on one master, the next master is tried. A database is omitted only if no
-  /// master can provide all databases.
+  /// lacks. If the backup fails on one master, the next master is tried. A database is omitted only
+  /// if no master can provide all databases.
   package func run(
     to path: String, progress: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (archive: BackupArchive, missing: String) {

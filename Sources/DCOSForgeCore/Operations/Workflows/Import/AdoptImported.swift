@@ -8,10 +8,8 @@ package import ForgePlanning
 import ForgeSupport
 
 /// Implements `adopt` for an imported cluster: marks each node as managed by dcosforge, and records
-/// on the node the DC/OS configuration that it runs.
-///
-/// That record is made from the node, not from `genconf/`, so that `plan` shows any edit of those
-/// files since the import.
+/// on the node the DC/OS configuration that it runs. That record is made from the node, not from
+/// `genconf/`, so that `plan` shows any edit of those files since the import.
 package struct AdoptImported: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
@@ -24,10 +22,9 @@ package struct AdoptImported: Sendable {
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
-  /// Creates the `adopt` command for an imported cluster.
-  ///
-  /// If `genconf` is nil, the DC/OS configuration recorded on a node is never updated to include a
-  /// change that was made there by hand.
+  /// Creates the `adopt` command for an imported cluster. If `genconf` is nil, the DC/OS
+  /// configuration recorded on a node is never updated to include a change that was made there by
+  /// hand.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
   ) {
@@ -88,10 +85,8 @@ package struct AdoptImported: Sendable {
   }
 
   /// Throws if the DC/OS configuration on most masters has changed since the import, or if the
-  /// files that would show it cannot be read.
-  ///
-  /// If `adopt` recorded the changed configuration, `up` would mistake the difference for an edit
-  /// of `genconf/`, and would undo the change.
+  /// files that would show it cannot be read. If `adopt` recorded the changed configuration, `up`
+  /// would mistake the difference for an edit of `genconf/`, and would undo the change.
   private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
     guard !masters.contains(where: \.about.hasRecord) else { return }
     if let error = unreadableImport {
@@ -169,10 +164,8 @@ package struct AdoptImported: Sendable {
   }
 
   /// Returns the DC/OS configuration that `adopt` must record on the node, or an empty string if
-  /// the recorded one is current.
-  ///
-  /// Throws if the `genconf/` files lack a change that was made on the node by hand, because `up`
-  /// would undo that change once it was recorded.
+  /// the recorded one is current. Throws if the `genconf/` files lack a change that was made on the
+  /// node by hand, because `up` would undo that change once it was recorded.
   private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
   {
     guard own.dcos.isFinished else { return "" }
@@ -194,9 +187,8 @@ package struct AdoptImported: Sendable {
     return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
   }
 
-  /// Marks each node as adopted and records its DC/OS configuration on it.
-  ///
-  /// A failure on a node is returned in the report, not thrown.
+  /// Marks each node as adopted and records its DC/OS configuration on it. A failure on a node is
+  /// returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     try await PlanRunner(context, delegate).runAdoption(prepared.plan, of: spec, over: connections)
     {

@@ -13,9 +13,8 @@ package struct ImportedCluster: Sendable {
   package let genconf: RecoveredGenconf
   /// This is the masters' active configuration, from which ``genconf`` was recovered.
   package let active: ActiveConfiguration
-  /// Maps the address of each node that could not be inspected to the reason.
-  ///
-  /// These nodes are still listed in the cluster file.
+  /// Maps the address of each node that could not be inspected to the reason. These nodes are still
+  /// listed in the cluster file.
   package let unreachable: [IPv4Address: ForgeError]
   package var warnings: [String]
   /// This is true if the original bootstrap node still serves the configuration that the masters
@@ -23,9 +22,8 @@ package struct ImportedCluster: Sendable {
   package var isServed = true
 
   /// Returns the imported DC/OS configuration's parameters and genconf files as text, one per line,
-  /// as a baseline for a later import.
-  ///
-  /// DC/OS's custom check programs (`check_bins/`) are omitted if they could not be downloaded.
+  /// as a baseline for a later import. DC/OS's custom check programs (`check_bins/`) are omitted if
+  /// they could not be downloaded.
   package func base() throws(ForgeError) -> String {
     let missing = active.checkPrograms.keys.map { "check_bins/\($0)" }
       .filter { genconf.scripts[$0] == nil }.map { "genconf/\($0)" }
@@ -43,9 +41,8 @@ package struct Import: Sendable {
   private let survey: NodeSurvey
   /// This login is used for every node that does not need a different one.
   private let common: OperatorLogin
-  /// Returns the logins to try, in order, for each given host.
-  ///
-  /// A host may already specify a user and a port.
+  /// Returns the logins to try, in order, for each given host. A host may already specify a user
+  /// and a port.
   package var logins: @Sendable ([OperatorLogin]) async -> [[OperatorLogin]]
   /// Maps node addresses to the logins that an earlier import used.
   package var known: [IPv4Address: OperatorLogin] = [:]
@@ -56,10 +53,9 @@ package struct Import: Sendable {
     logins = { $0.map { [login.at($0.host, user: $0.user, port: $0.port)] } }
   }
 
-  /// Imports the cluster to which the node `first` belongs.
-  ///
-  /// `listed` contains the hosts of an inventory file, such as Ansible's. They add agents that
-  /// Mesos does not list, and provide logins by host name.
+  /// Imports the cluster to which the node `first` belongs. `listed` contains the hosts of an
+  /// inventory file, such as Ansible's. They add agents that Mesos does not list, and provide
+  /// logins by host name.
   package func run(
     from first: OperatorLogin, listed: [Inventory.Host] = []
   ) async throws(ForgeError) -> ImportedCluster {
@@ -125,9 +121,8 @@ package struct Import: Sendable {
     return try await survey.describe(candidates)
   }
 
-  /// Adds the nodes from the cluster's list of masters or agents.
-  ///
-  /// Nodes that the operator named were queried already, so only the others are queried.
+  /// Adds the nodes from the cluster's list of masters or agents. Nodes that the operator named
+  /// were queried already, so only the others are queried.
   private func add(_ listed: [Candidate], to members: inout Membership) async throws(ForgeError) {
     let hosts = Set(listed.map(\.login.host))
     var uninspected: [Candidate] = []
@@ -248,9 +243,8 @@ package struct Import: Sendable {
     return result.flatMap { try? ServedInstallation($0, url: url, on: master.name()) } != nil
   }
 
-  /// Returns a master that has the configuration that most masters share.
-  ///
-  /// A tie is resolved in favor of the node that the operator named.
+  /// Returns a master that has the configuration that most masters share. A tie is resolved in
+  /// favor of the node that the operator named.
   private static func source(among masters: [Candidate], _ start: Candidate) -> Candidate {
     let installedMasters = masters.filter { (try? installation(of: $0)) != nil }
     func rank(_ master: Candidate) -> (Int, Int) {
@@ -301,10 +295,8 @@ package struct Import: Sendable {
     return warnings
   }
 
-  /// Returns the login to write into the cluster file for all nodes.
-  ///
-  /// Settings that nodes did not need are left out, because the cluster file's settings override
-  /// the operator's ssh_config.
+  /// Returns the login to write into the cluster file for all nodes. Settings that nodes did not
+  /// need are left out, because the cluster file's settings override the operator's ssh_config.
   private func sharedLogin(of nodes: [Candidate], besides start: OperatorLogin) -> OperatorLogin {
     let others = nodes.filter { $0.login.host != start.host }
     var login = common

@@ -4,16 +4,14 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 /// Decides which machines are nodes of an imported cluster, and adds a warning for each machine
-/// that it excludes from the cluster.
-///
-/// The list of masters and Mesos's list of agents take precedence over what a node reports about
-/// itself, which in turn takes precedence over an inventory file.
+/// that it excludes from the cluster. The list of masters and Mesos's list of agents take
+/// precedence over what a node reports about itself, which in turn takes precedence over an
+/// inventory file.
 struct Membership {
   private(set) var nodes: [IPv4Address: Candidate] = [:]
   var warnings: [String] = []
-  /// These are the hosts that the operator named.
-  ///
-  /// An element becomes nil once it is matched to an entry in the list of masters or agents.
+  /// These are the hosts that the operator named. An element becomes nil once it is matched to an
+  /// entry in the list of masters or agents.
   private var named: [Candidate?]
   private var byHost: [String: Int] = [:]
   private var byOwnAddress: [IPv4Address: Int] = [:]
@@ -46,11 +44,9 @@ struct Membership {
     return Set(listed.isEmpty ? resolved : listed).sorted()
   }
 
-  /// Returns true if the node belongs to the cluster.
-  ///
-  /// If cluster IDs are unavailable, it is enough that the node has one master in common with the
-  /// node from which the import started, because the set of masters behind a load balancer can
-  /// change.
+  /// Returns true if the node belongs to the cluster. If cluster IDs are unavailable, it is enough
+  /// that the node has one master in common with the node from which the import started, because
+  /// the set of masters behind a load balancer can change.
   private func belongs(_ own: NodeDescription) -> Bool {
     let ids = [own, origin].map(\.about.clusterID)
     guard ids.contains("") else { return ids[0] == ids[1] }
@@ -60,9 +56,7 @@ struct Membership {
   }
 
   /// Returns the host that the operator named for the node with this address, and marks it as
-  /// matched.
-  ///
-  /// Returns nil if there is none.
+  /// matched. Returns nil if there is none.
   mutating func claim(_ address: IPv4Address, amid listed: Set<String>) -> Candidate? {
     if let index = byHost["\(address)"], let candidate = named[index].take() { return candidate }
     guard let index = byOwnAddress[address], let host = named[index]?.login.host,

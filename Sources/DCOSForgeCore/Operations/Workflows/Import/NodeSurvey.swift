@@ -34,9 +34,8 @@ struct NodeSurvey: Sendable {
   private static let connectTimeout = Duration.seconds(30)
   private static let taskTimeout = Duration.seconds(90)
 
-  /// Queries all candidates concurrently.
-  ///
-  /// The operator is asked once to verify all the unknown host keys.
+  /// Queries all candidates concurrently. The operator is asked once to verify all the unknown host
+  /// keys.
   func describe(_ candidates: [Candidate]) async throws(ForgeError) -> [Candidate] {
     var candidates = await query(candidates[...])
     let unknown = candidates.indices.filter { candidates[$0].error?.code == .hostKeyUnknown }
@@ -48,10 +47,8 @@ struct NodeSurvey: Sendable {
     return candidates
   }
 
-  /// Queries the candidates concurrently by splitting them in half recursively.
-  ///
-  /// A task group is avoided, because in Swift 6.3 it searches a list of all its children whenever
-  /// one finishes.
+  /// Queries the candidates concurrently by splitting them in half recursively. A task group is
+  /// avoided, because in Swift 6.3 it searches a list of all its children whenever one finishes.
   private func query(_ candidates: ArraySlice<Candidate>) async -> [Candidate] {
     guard candidates.count > 1 else {
       guard let only = candidates.first else { return [] }

@@ -6,10 +6,9 @@ package import ForgePlanning
 import ForgeState
 import ForgeSupport
 
-/// Merges a new import into the files that an earlier import wrote.
-///
-/// Configuration changes on the masters are written to the files, and the operator's own edits to
-/// the files are preserved. No node is removed from the cluster file.
+/// Merges a new import into the files that an earlier import wrote. Configuration changes on the
+/// masters are written to the files, and the operator's own edits to the files are preserved. No
+/// node is removed from the cluster file.
 package struct Reimport: Sendable {
   package private(set) var clusterFile: [UInt8]
   package private(set) var config: [UInt8]
@@ -97,10 +96,8 @@ package struct Reimport: Sendable {
   }
 
   /// Returns the cluster's DC/OS configuration, with which the next `import` compares the local
-  /// files.
-  ///
-  /// Changes that could not be written to the local files are left out, because the next import
-  /// would mistake their absence from the files for an edit by the operator.
+  /// files. Changes that could not be written to the local files are left out, because the next
+  /// import would mistake their absence from the files for an edit by the operator.
   package func base(after found: ImportedCluster) throws(ForgeError) -> String {
     try GenerationInputs(found.active, of: "").taking(failed, from: own).text
   }

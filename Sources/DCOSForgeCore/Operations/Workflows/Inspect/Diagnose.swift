@@ -12,28 +12,23 @@ package import ForgeRedaction
 /// Explains why a cluster is unhealthy, with the root cause, the relevant log lines and the remedy.
 package struct Diagnosis: Sendable {
   package var health: ClusterHealth
-  /// This is the known fault that matches the root cause.
-  ///
-  /// It is nil if nothing failed or if no known fault matches.
+  /// This is the known fault that matches the root cause. It is nil if nothing failed or if no
+  /// known fault matches.
   package var fault: KnownFault?
-  /// These journal entries of the failing systemd units show the fault.
-  ///
-  /// If no entry matches a known fault, they are an excerpt around the last error.
+  /// These journal entries of the failing systemd units show the fault. If no entry matches a known
+  /// fault, they are an excerpt around the last error.
   package var journal: [LogEntry]
-  /// These are the last lines of the failing VM's serial console.
-  ///
-  /// They are read only if the failure cannot be investigated over SSH.
+  /// These are the last lines of the failing VM's serial console. They are read only if the failure
+  /// cannot be investigated over SSH.
   package var console: [String]
   /// This is the error that prevented reading the journal, if there was one.
   package var journalError: ForgeError?
-  /// This remedy tells the operator to wait.
-  ///
-  /// It is set only if the failing component is merely starting or stopping.
+  /// This remedy tells the operator to wait. It is set only if the failing component is merely
+  /// starting or stopping.
   var wait: Remedy?
 
-  /// Returns the remedies to suggest to the operator.
-  ///
-  /// The list is empty only if the cluster is healthy.
+  /// Returns the remedies to suggest to the operator. The list is empty only if the cluster is
+  /// healthy.
   package var next: [Remedy] { remedies.possible }
 
   private var remedies: [Remedy] {
@@ -71,9 +66,8 @@ package struct Diagnose: Sendable {
   /// A diagnosis shows at most this many lines of the journal or the console.
   static let shownLines = 8
 
-  /// Prepares a diagnosis of the cluster, in whose results secrets are redacted.
-  ///
-  /// `deadline` is the timeout for each node.
+  /// Prepares a diagnosis of the cluster, in whose results secrets are redacted. `deadline` is the
+  /// timeout for each node.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
     deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
@@ -86,18 +80,15 @@ package struct Diagnose: Sendable {
     reader.isBuiltIn = isBuiltIn
   }
 
-  /// Reads the cluster's health, and waits for slow checks unless a deadline was given.
-  ///
-  /// Without that wait, a hung service would be reported as unknown, and the services that depend
-  /// on it would be mistaken for the root cause.
+  /// Reads the cluster's health, and waits for slow checks unless a deadline was given. Without
+  /// that wait, a hung service would be reported as unknown, and the services that depend on it
+  /// would be mistaken for the root cause.
   private func readHealth() async -> ClusterHealth {
     if hasDeadline { await reader.read() } else { await reader.readWaitingForSlowServices() }
   }
 
-  /// Explains the root cause.
-  ///
-  /// The cluster's health is read first, unless `health` provides a reading that a run has just
-  /// taken.
+  /// Explains the root cause. The cluster's health is read first, unless `health` provides a
+  /// reading that a run has just taken.
   package func run(reusing health: ClusterHealth? = nil) async -> Diagnosis {
     await reader.connections.closing {
       if let health { await diagnosis(of: health) } else { await diagnosis(of: await readHealth()) }
@@ -139,10 +130,9 @@ package struct Diagnose: Sendable {
     return diagnosis
   }
 
-  /// Returns a remedy that advises waiting if the failure is likely to resolve itself.
-  ///
-  /// Restarting a component that is still starting would only repeat its startup, and on a master
-  /// it could break the quorum.
+  /// Returns a remedy that advises waiting if the failure is likely to resolve itself. Restarting a
+  /// component that is still starting would only repeat its startup, and on a master it could break
+  /// the quorum.
   private func wait(for cause: HealthCause, hasOwnError: Bool, _ diagnosis: Diagnosis) -> Remedy? {
     let code = diagnosis.fault?.code
     let isTransient = diagnosis.fault == nil || code.map(Startup.faults.contains) == true
@@ -164,7 +154,6 @@ package struct Diagnose: Sendable {
   }
 
   /// Adds to `diagnosis` the known fault that matches `cause`, and the log lines that show it.
-  ///
   /// Returns whether the failing unit fails by an error of its own, which waiting does not cure.
   private func explain(
     _ cause: HealthCause, on node: NodeSpec, _ diagnosis: inout Diagnosis

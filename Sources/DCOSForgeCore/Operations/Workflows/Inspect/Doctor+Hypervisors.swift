@@ -9,10 +9,9 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Doctor {
-  /// Checks the hypervisors and the cluster's objects on them.
-  ///
-  /// `isComplete` is true if the OS image and the cluster's SSH keys are available, which is
-  /// required to compare existing VMs with the cluster file.
+  /// Checks the hypervisors and the cluster's objects on them. `isComplete` is true if the OS image
+  /// and the cluster's SSH keys are available, which is required to compare existing VMs with the
+  /// cluster file.
   func host(_ wanted: WantedCluster, isComplete: Bool) async -> [DoctorCheck] {
     let identity = ClusterIdentity(spec)
     let answers = await hypervisors.observed(
@@ -74,9 +73,8 @@ extension Doctor {
     return check
   }
 
-  /// Returns a warning if QEMU's user cannot open the KVM device.
-  ///
-  /// The result is empty if the user has access, or if that cannot be determined.
+  /// Returns a warning if QEMU's user cannot open the KVM device. The result is empty if the user
+  /// has access, or if that cannot be determined.
   private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
       let hasACL = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
@@ -94,7 +92,6 @@ extension Doctor {
   // MARK: storage
 
   /// Returns the observation with the free space of a local pool taken from its file system.
-  ///
   /// libvirt reports no free space before the pool exists. Afterward, libvirt's figure includes the
   /// blocks that are reserved for root (`f_bfree`), which QEMU cannot use.
   private func withLocalFreeSpace(

@@ -3,9 +3,8 @@ import ForgeModel
 import ForgePlanning
 
 extension Doctor {
-  /// Checks a hypervisor that runs on the workstation for known faults.
-  ///
-  /// The result is empty for a remote hypervisor.
+  /// Checks a hypervisor that runs on the workstation for known faults. The result is empty for a
+  /// remote hypervisor.
   func localFaults(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
     guard hypervisor.isLocal else { return [] }
     func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }
@@ -57,9 +56,8 @@ extension Doctor {
   }
 
   /// Returns how sure it is that another firewall drops what libvirt's nftables backend forwards.
-  ///
-  /// That backend, new in libvirt 10.4, has a table of its own, and cannot override the policy
-  /// that Docker or ufw sets.
+  /// That backend, new in libvirt 10.4, has a table of its own, and cannot override the policy that
+  /// Docker or ufw sets.
   private func droppedForwarding(_ found: ObservedHypervisor) -> (HealthState, String)? {
     let defects = workstation.hostDefects
     guard spec.network.mode != .bridge, !defects.contains(.usesIptables) else { return nil }

@@ -51,9 +51,8 @@ extension Doctor {
       ?? check(.ok, "accessible to user \(account.user), which runs the VMs")
   }
 
-  /// Checks that QEMU's user can reach the kernel and the initrd.
-  ///
-  /// libvirt gives that user ownership of the files, but not access to their parent directories.
+  /// Checks that QEMU's user can reach the kernel and the initrd. libvirt gives that user ownership
+  /// of the files, but not access to their parent directories.
   func bootFiles(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let account = host.emulator else { return [] }
     let files = [spec.image.kernel, spec.image.initrd].compactMap(\.self)
@@ -88,9 +87,8 @@ extension Doctor {
     "/usr/local/sbin/", "/usr/sbin/", "/usr/share/", "/vmlinuz",
   ]
 
-  /// Checks whether the AppArmor or SELinux policy allows disks in the pool's directory.
-  ///
-  /// The result is empty on a host that uses neither.
+  /// Checks whether the AppArmor or SELinux policy allows disks in the pool's directory. The result
+  /// is empty on a host that uses neither.
   static func confinement(
     of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, uri: String = ""
   ) -> [DoctorCheck] {

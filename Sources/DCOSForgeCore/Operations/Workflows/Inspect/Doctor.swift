@@ -22,9 +22,7 @@ package struct DoctorCheck: Hashable, Sendable {
   package var remedies: [Remedy] = []
   /// An explanation that follows the remedies.
   package var note = ""
-  /// This ID can be passed to `dcosforge explain`.
-  ///
-  /// It is nil if no known fault matches.
+  /// This ID can be passed to `dcosforge explain`. It is nil if no known fault matches.
   package var knownFault: String?
 
   /// The remedies and the note as text, which is empty if nothing is wrong.
@@ -59,9 +57,8 @@ package struct DoctorCheck: Hashable, Sendable {
 }
 
 /// Checks the workstation, the input files and the hypervisors in one pass for anything that could
-/// make `up` fail.
-///
-/// It changes nothing. It does not query the nodes, which is left to `plan` and `repair`.
+/// make `up` fail. It changes nothing. It does not query the nodes, which is left to `plan` and
+/// `repair`.
 package struct Doctor: Sendable {
   let spec: ClusterSpec
   let root: String
@@ -72,9 +69,8 @@ package struct Doctor: Sendable {
   /// This is the subject of every check that concerns the workstation.
   static let here = "this machine"
 
-  /// Prepares the checks of the workstation and the hypervisors.
-  ///
-  /// `root` is the directory that contains the state directories of all clusters.
+  /// Prepares the checks of the workstation and the hypervisors. `root` is the directory that
+  /// contains the state directories of all clusters.
   package init(
     _ spec: ClusterSpec, root: String, hypervisors: Hypervisors, clock: any ForgeClock,
     workstation: Workstation
@@ -136,9 +132,8 @@ package struct Doctor: Sendable {
     }
   }
 
-  /// Checks the state directory, and returns the cluster's SSH keys with the result.
-  ///
-  /// The keys are nil if the check fails.
+  /// Checks the state directory, and returns the cluster's SSH keys with the result. The keys are
+  /// nil if the check fails.
   private func stateDirectory() -> (ClusterKeys?, DoctorCheck) {
     let path = "\(root)/\(spec.name)"
     do throws(ForgeError) {

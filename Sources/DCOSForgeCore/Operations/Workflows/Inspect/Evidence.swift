@@ -44,9 +44,7 @@ package struct Evidence: Sendable {
   }
 
   /// Collects the diagnostic bundle from the nodes, the hypervisors and the workstation, within a
-  /// fixed time limit.
-  ///
-  /// Anything that fails or times out is listed in the bundle's manifest.
+  /// fixed time limit. Anything that fails or times out is listed in the bundle's manifest.
   package func collect(occasion: String, local: [LocalFile]) async -> EvidenceBundle {
     var bundle = EvidenceBundle(
       of: spec.name, at: clock.wallMilliseconds, occasion: occasion, redaction: redaction)
@@ -75,9 +73,8 @@ package struct Evidence: Sendable {
     return spec.nodes.compactMap { try? parts[$0.name]?.get() }
   }
 
-  /// Collects one node's files for the diagnostic bundle.
-  ///
-  /// If the node stops responding, the output received so far is kept.
+  /// Collects one node's files for the diagnostic bundle. If the node stops responding, the output
+  /// received so far is kept.
   private func ask(_ node: NodeSpec, until deadline: Moment) async -> Part {
     let request = EvidenceRequest(
       role: node.role, version: spec.dcos.version, address: node.address)

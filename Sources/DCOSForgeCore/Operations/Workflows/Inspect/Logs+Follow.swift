@@ -38,9 +38,8 @@ extension Logs {
     }
   }
 
-  /// Follows the journal and the container log of one node.
-  ///
-  /// If the node's existing logs have not been read yet, it retries that first.
+  /// Follows the journal and the container log of one node. If the node's existing logs have not
+  /// been read yet, it retries that first.
   private func follow(
     _ node: NodeSpec, _ query: Query, from known: Snapshot?, _ redactor: LogRedactor,
     show: @escaping @Sendable ([LogEntry]) async -> Void, say: @escaping @Sendable (String) -> Void
@@ -146,9 +145,8 @@ private final class Exchange: Sendable {
   var cursor: String? { state.withLock(\.cursor) }
   var reading: LogReport { state.withLock(\.reading) }
 
-  /// Parses more output and returns the new entries.
-  ///
-  /// Docker repeats the last entry of the previous request, so that entry is dropped.
+  /// Parses more output and returns the new entries. Docker repeats the last entry of the previous
+  /// request, so that entry is dropped.
   func feed(_ bytes: [UInt8]) -> [LogEntry] {
     state.withLock { state in
       let known = state.cursor ?? ""

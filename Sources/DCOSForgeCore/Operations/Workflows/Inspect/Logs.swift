@@ -12,13 +12,11 @@ import ForgeSupport
 package struct Logs: Sendable {
   /// Selects the log entries to read.
   package struct Query: Hashable, Sendable {
-    /// These are the components whose logs are read.
-    ///
-    /// If the list is empty, the default components for each node's role are read.
+    /// These are the components whose logs are read. If the list is empty, the default components
+    /// for each node's role are read.
     package var sources: [LogSource] = []
-    /// At most this many of each node's newest lines are read.
-    ///
-    /// If it is nil, as many lines are read as the byte limit allows.
+    /// At most this many of each node's newest lines are read. If it is nil, as many lines are read
+    /// as the byte limit allows.
     package var lines: Int?
     /// Reading starts at this point in the log or, if it is nil, at the oldest entry.
     package var start: LogRequest.Start?
@@ -54,18 +52,16 @@ package struct Logs: Sendable {
     self.redaction = redaction
   }
 
-  /// Returns the systemd units and the container whose logs the query selects on a node.
-  ///
-  /// The result may be empty.
+  /// Returns the systemd units and the container whose logs the query selects on a node. The result
+  /// may be empty.
   package func units(of node: NodeSpec, _ query: Query) -> LogSource.Units {
     query.sources.isEmpty
       ? LogSource.usual(for: node.role, spec.dcos.version)
       : LogSource.units(of: query.sources, for: node.role, spec.dcos.version)
   }
 
-  /// Reads the logs of all nodes concurrently.
-  ///
-  /// Throws an error of category `configuration` if no node has the requested components.
+  /// Reads the logs of all nodes concurrently. Throws an error of category `configuration` if no
+  /// node has the requested components.
   package func read(
     _ query: Query, on nodes: [NodeSpec]
   ) async throws(ForgeError) -> Report {
@@ -133,9 +129,8 @@ package struct Logs: Sendable {
     return (report, byNode, redactor)
   }
 
-  /// Reads the existing log entries of one node.
-  ///
-  /// `room` is the memory that those entries may use, in bytes.
+  /// Reads the existing log entries of one node. `room` is the memory that those entries may use,
+  /// in bytes.
   func snapshot(
     _ query: Query, _ node: NodeSpec, room: Int = keptLimit
   ) async throws(ForgeError) -> Snapshot {
@@ -214,9 +209,8 @@ struct LogRedactor: Sendable {
 
   init(_ redaction: Redaction) { self.redaction = redaction }
 
-  /// Returns the entries with their secrets redacted.
-  ///
-  /// Pass the entries oldest first, continuing from the previous call.
+  /// Returns the entries with their secrets redacted. Pass the entries oldest first, continuing
+  /// from the previous call.
   mutating func redacted(_ entries: [LogEntry]) -> [LogEntry] {
     var entries = entries
     let sources = Dictionary(grouping: entries.indices) { index in

@@ -12,16 +12,12 @@ package struct Status: Sendable {
   private var reader: HealthReader
   /// This is the complete cluster, including any agents that the command did not select.
   package var whole: ClusterSpec
-  /// Reads the local `genconf/` directory.
-  ///
-  /// It is called only if a node reports a configuration that may have been changed outside
-  /// dcosforge.
+  /// Reads the local `genconf/` directory. It is called only if a node reports a configuration that
+  /// may have been changed outside dcosforge.
   package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
-  /// Creates a reader of the cluster's status.
-  ///
-  /// `deadline` is each node's total timeout for connecting and responding, and defaults to
-  /// `limits.answer` in the cluster file.
+  /// Creates a reader of the cluster's status. `deadline` is each node's total timeout for
+  /// connecting and responding, and defaults to `limits.answer` in the cluster file.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil,
     isBuiltIn: Bool = false
@@ -31,9 +27,8 @@ package struct Status: Sendable {
     whole = spec
   }
 
-  /// Queries the hypervisors and all nodes concurrently.
-  ///
-  /// Anything that does not respond is reported as unknown.
+  /// Queries the hypervisors and all nodes concurrently. Anything that does not respond is reported
+  /// as unknown.
   package func read() async -> ClusterHealth {
     await reader.connections.closing { await health() }
   }
@@ -74,10 +69,9 @@ package struct Status: Sendable {
       nodes.map { ($0.node, $0.active.flatMap { changes[$0] }?.map(\.description) ?? []) })
   }
 
-  /// Returns the addresses of agents that Mesos lists but the cluster file does not.
-  ///
-  /// The agent list is long, so it is read only if the leader counts more agents than the cluster
-  /// file accounts for.
+  /// Returns the addresses of agents that Mesos lists but the cluster file does not. The agent list
+  /// is long, so it is read only if the leader counts more agents than the cluster file accounts
+  /// for.
   private func unlistedAgents(_ nodes: [NodeHealth]) async -> [String] {
     guard let leader = nodes.first(where: \.leadsMesos), let master = whole.node(leader.node)
     else { return [] }

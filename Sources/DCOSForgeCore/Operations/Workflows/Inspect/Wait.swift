@@ -23,9 +23,8 @@ package struct Wait: Sendable {
   /// Whether the caller holds the cluster's lock, so that nobody can install a node meanwhile.
   var holdsLock = false
 
-  /// Prepares to poll the cluster's health.
-  ///
-  /// `deadline` is how long each node may take to respond to one poll.
+  /// Prepares to poll the cluster's health. `deadline` is how long each node may take to respond to
+  /// one poll.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
   ) {
@@ -33,10 +32,9 @@ package struct Wait: Sendable {
   }
 
   /// Polls until the goal is reached, or until all of `nodes` are healthy if any are given, and
-  /// returns the last health reading.
-  ///
-  /// `seen` receives the status text whenever it changes, and every minute. Throws an error of
-  /// category `timeout` that contains the last status. A `timeout` of zero allows one reading.
+  /// returns the last health reading. `seen` receives the status text whenever it changes, and
+  /// every minute. Throws an error of category `timeout` that contains the last status. A `timeout`
+  /// of zero allows one reading.
   package func until(
     _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration,
     seen: @escaping @Sendable (String) -> Void

@@ -11,10 +11,8 @@ package struct WebCheck: Sendable {
   package init() {}
 
   /// Probes all URLs concurrently without using any proxy, and returns the readings in the same
-  /// order.
-  ///
-  /// `sockets` maps a URL to the local Unix socket through which it is reached. Throws an error of
-  /// category `configuration` if `curl` cannot be run.
+  /// order. `sockets` maps a URL to the local Unix socket through which it is reached. Throws an
+  /// error of category `configuration` if `curl` cannot be run.
   package func ask(_ urls: [String], through sockets: [String: String] = [:])
     async throws(ForgeError) -> [HTTPResult]
   {
@@ -56,10 +54,8 @@ package struct WebCheck: Sendable {
 }
 
 extension HTTPResult {
-  /// This is true if the page is available.
-  ///
-  /// A redirect or a login prompt counts as available, but a gateway error or any other HTTP error
-  /// does not.
+  /// This is true if the page is available. A redirect or a login prompt counts as available, but a
+  /// gateway error or any other HTTP error does not.
   package var isAvailable: Bool {
     status == 0 && ((200..<400).contains(http) || [401, 403].contains(http))
   }

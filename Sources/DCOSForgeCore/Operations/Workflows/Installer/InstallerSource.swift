@@ -13,10 +13,9 @@ struct InstallerSource: Sendable {
   let build: DCOSBuild
   private(set) var warnings: [String] = []
 
-  /// Selects the nodes, and prefers agents because masters are busier.
-  ///
-  /// If the operator names the source node in `chosen`, a cluster with mixed DC/OS versions is
-  /// accepted too, because its unfinished upgrade may be the reason that the installer is needed.
+  /// Selects the nodes, and prefers agents because masters are busier. If the operator names the
+  /// source node in `chosen`, a cluster with mixed DC/OS versions is accepted too, because its
+  /// unfinished upgrade may be the reason that the installer is needed.
   init(
     _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
   ) async throws(ForgeError) {

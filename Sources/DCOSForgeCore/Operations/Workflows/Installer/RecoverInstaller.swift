@@ -23,16 +23,13 @@ package struct RecoverInstaller: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
   private let clock: any ForgeClock
-  /// The packages are read from this node.
-  ///
-  /// If it is nil, the first agent that responds is used.
+  /// The packages are read from this node. If it is nil, the first agent that responds is used.
   package var node: NodeSpec?
   /// If this is true, the installer is recovered from one node's files even if no second node has
   /// matching copies.
   package var acceptsRisk = false
-  /// Receives a description of the current activity, the bytes done and the total bytes.
-  ///
-  /// Both counts are 0 for an activity that is not measured in bytes.
+  /// Receives a description of the current activity, the bytes done and the total bytes. Both
+  /// counts are 0 for an activity that is not measured in bytes.
   package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
 
@@ -108,9 +105,8 @@ package struct RecoverInstaller: Sendable {
     return packages
   }
 
-  /// Warns about package files that differ between the nodes.
-  ///
-  /// Throws if the source node's files may have been modified, unless `--accept-risk` was given.
+  /// Warns about package files that differ between the nodes. Throws if the source node's files may
+  /// have been modified, unless `--accept-risk` was given.
   private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
     func names(_ files: (ComparedPackage) -> [String]) -> [String] {
       packages.flatMap(files).map { $0.printable.shortened(to: 200) }

@@ -9,11 +9,9 @@ package import ForgeState
 import ForgeSupport
 
 /// Implements `adopt`, which rebuilds a lost state directory from the VMs' metadata and from the
-/// nodes themselves.
-///
-/// For each node, it saves the SSH host key, authorizes the state directory's user key, and finally
-/// records that user key in the VM's metadata. This order lets the next run finish an interrupted
-/// one.
+/// nodes themselves. For each node, it saves the SSH host key, authorizes the state directory's
+/// user key, and finally records that user key in the VM's metadata. This order lets the next run
+/// finish an interrupted one.
 package struct Adopt: Sendable {
   private let spec: ClusterSpec
   private let stateDirectory: StateDirectory
@@ -26,10 +24,8 @@ package struct Adopt: Sendable {
   private static let keySizeLimit = 16 * 1024
 
   /// Prepares to adopt an existing cluster, which makes its nodes accessible from this state
-  /// directory.
-  ///
-  /// Pass true for `hasIdentity` if the context's shell logs in with the SSH key given to
-  /// `--identity`, instead of the state directory's own login key.
+  /// directory. Pass true for `hasIdentity` if the context's shell logs in with the SSH key given
+  /// to `--identity`, instead of the state directory's own login key.
   package init(
     _ spec: ClusterSpec, stateDirectory: StateDirectory, context: ForgeContext, hasIdentity: Bool
   ) {
@@ -41,16 +37,13 @@ package struct Adopt: Sendable {
 
   package struct Prepared: Sendable {
     /// The plan has a step for each node whose SSH keys or generation (the number that each wipe
-    /// increments) are not recorded.
-    ///
-    /// With `--identity`, it also has one for each machine that dcosforge did not create.
+    /// increments) are not recorded. With `--identity`, it also has one for each machine that
+    /// dcosforge did not create.
     package let plan: Plan
     fileprivate let userLine: String
     fileprivate let machines: [Machine]
     /// Maps each node that has disks but no VM to the generation of those disks, if the state
-    /// directory has a different one.
-    ///
-    /// Each wipe of a node increments its generation.
+    /// directory has a different one. Each wipe of a node increments its generation.
     fileprivate let kept: [NodeName: Int]
   }
 
@@ -87,10 +80,9 @@ package struct Adopt: Sendable {
 
   // MARK: Planning
 
-  /// Plans the adoption, and creates missing or corrupt local keys unless this is a dry run.
-  ///
-  /// Throws a `refused` error if no domain has the cluster's metadata, and a `configuration` error
-  /// if no key is available that the nodes accept.
+  /// Plans the adoption, and creates missing or corrupt local keys unless this is a dry run. Throws
+  /// a `refused` error if no domain has the cluster's metadata, and a `configuration` error if no
+  /// key is available that the nodes accept.
   package func prepare(isDryRun: Bool = false) async throws(ForgeError) -> Prepared {
     if !isDryRun { try stateDirectory.removeCorruptFiles(of: spec.nodes) }
     let observed = try await Observer.readHypervisorObjects(of: spec, context)
@@ -144,9 +136,7 @@ package struct Adopt: Sendable {
   }
 
   /// Returns the latest generation (the number that each wipe increments) of each node that has
-  /// disks but no VM.
-  ///
-  /// Nodes for which the state directory already has that generation are omitted.
+  /// disks but no VM. Nodes for which the state directory already has that generation are omitted.
   private func keptGenerations(
     _ observed: ObservedCluster, _ identity: ClusterIdentity, _ keys: ClusterKeys
   ) -> [NodeName: Int] {
@@ -167,9 +157,7 @@ package struct Adopt: Sendable {
   }
 
   /// Returns the node's VM with its metadata, and whether the state directory already has its SSH
-  /// keys.
-  ///
-  /// Returns nil if the node has no VM, or if an unfinished wipe is about to replace it.
+  /// keys. Returns nil if the node has no VM, or if an unfinished wipe is about to replace it.
   private func machine(
     of node: NodeSpec, _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> Machine? {
@@ -221,9 +209,7 @@ package struct Adopt: Sendable {
   // MARK: Adopting
 
   /// Makes the nodes accessible from this state directory, in parallel, by storing their SSH host
-  /// keys and authorizing the login key.
-  ///
-  /// A failure on a node is returned in the report, not thrown.
+  /// keys and authorizing the login key. A failure on a node is returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     let connections = NodeConnections(spec, keys: prepared.plannedKeys, shell: context.shell)
     let machines = Dictionary(prepared.machines.map { ($0.node.name, $0) }) { first, _ in first }
@@ -254,9 +240,7 @@ package struct Adopt: Sendable {
   }
 
   /// Authorizes the user key on a machine that dcosforge did not create, and marks the machine as a
-  /// node of this cluster.
-  ///
-  /// Throws if the machine already belongs to another cluster.
+  /// node of this cluster. Throws if the machine already belongs to another cluster.
   private func claim(
     _ node: NodeSpec, _ userLine: String, _ connections: NodeConnections
   ) async throws(ForgeError) -> StepOutcome {
@@ -382,9 +366,8 @@ package struct Adopt: Sendable {
 }
 
 extension Adopt.Prepared {
-  /// Returns the SSH keys with which the adoption connects to the nodes.
-  ///
-  /// The host keys are those in the VMs' metadata.
+  /// Returns the SSH keys with which the adoption connects to the nodes. The host keys are those in
+  /// the VMs' metadata.
   fileprivate var plannedKeys: ClusterKeys {
     var keys = ClusterKeys(userPublicLine: userLine, hosts: [:])
     for machine in machines {

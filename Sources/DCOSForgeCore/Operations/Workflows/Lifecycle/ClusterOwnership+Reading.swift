@@ -6,9 +6,7 @@ import ForgePorts
 
 extension ClusterOwnership {
   /// Checks whether the VMs with the cluster's name belong to this cluster file and state
-  /// directory.
-  ///
-  /// If there are no VMs, it checks the disks that earlier VMs left in the pools.
+  /// directory. If there are no VMs, it checks the disks that earlier VMs left in the pools.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) async throws(ForgeError) -> ClusterOwnership {

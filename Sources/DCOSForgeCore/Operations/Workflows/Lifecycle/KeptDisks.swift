@@ -16,10 +16,8 @@ package struct KeptDisks: Sendable {
   }
 
   /// Returns the cluster's unattached disks, and the prepared layers (backing images) that no disk
-  /// uses.
-  ///
-  /// With `keys`, the new VMs are asked whether an undo would erase anything. Throws an error of
-  /// category `refused` if a pool that may contain such disks cannot be listed.
+  /// uses. With `keys`, the new VMs are asked whether an undo would erase anything. Throws an error
+  /// of category `refused` if a pool that may contain such disks cannot be listed.
   package func list(
     keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:]),
     warn: (String) -> Void = { _ in }
@@ -53,13 +51,10 @@ package struct KeptDisks: Sendable {
     }
   }
 
-  /// Erases the unattached disks that `names` selects by volume name or node name.
-  ///
-  /// If `names` is nil, all of the cluster's unattached disks are erased, but no prepared layers
-  /// (backing images).
-  ///
-  /// An agent is marked gone in Mesos when its last disk is erased. `keys` are needed to reach the
-  /// masters for that.
+  /// Erases the unattached disks that `names` selects by volume name or node name. If `names` is
+  /// nil, all of the cluster's unattached disks are erased, but no prepared layers (backing
+  /// images). An agent is marked gone in Mesos when its last disk is erased. `keys` are needed to
+  /// reach the masters for that.
   package func delete(_ names: [String]?, keys: ClusterKeys, delegate: some RunDelegate)
     async throws
   {

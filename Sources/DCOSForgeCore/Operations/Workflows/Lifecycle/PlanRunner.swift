@@ -5,10 +5,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSteps
 
-/// Confirms a plan with the operator and runs it.
-///
-/// The operator is asked once per command. After that, the run may destroy or interrupt only what
-/// the operator agreed to.
+/// Confirms a plan with the operator and runs it. The operator is asked once per command. After
+/// that, the run may destroy or interrupt only what the operator agreed to.
 struct PlanRunner: Sendable {
   var context: ForgeContext
   private let delegate: any RunDelegate
@@ -18,19 +16,16 @@ struct PlanRunner: Sendable {
     self.delegate = delegate
   }
 
-  /// Confirms the plan with the operator and runs it.
-  ///
-  /// If the plan is refused, the first reason is thrown. A failed step is returned in the report,
-  /// not thrown.
+  /// Confirms the plan with the operator and runs it. If the plan is refused, the first reason is
+  /// thrown. A failed step is returned in the report, not thrown.
   func run(_ proposed: PreparedRun) async throws -> RunReport {
     let (confirmed, consent) = try await confirm(proposed)
     return try await apply(confirmed, within: consent)
   }
 
-  /// Shows what the plan destroys or interrupts, and asks the operator if necessary.
-  ///
-  /// Returns the plan to run and the losses that the operator agreed to. After a prompt, the
-  /// returned plan is a fresh one.
+  /// Shows what the plan destroys or interrupts, and asks the operator if necessary. Returns the
+  /// plan to run and the losses that the operator agreed to. After a prompt, the returned plan is a
+  /// fresh one.
   func confirm(_ prepared: PreparedRun) async throws(ForgeError) -> (PreparedRun, Consent) {
     let plan = prepared.plan
     let losses = plan.losses
@@ -89,10 +84,9 @@ struct PlanRunner: Sendable {
     return second
   }
 
-  /// Runs a plan of `adopt`, which is not allowed to destroy or interrupt anything.
-  ///
-  /// `adopt` supplies its own plan and steps, because normal planning uses `Observer`, which needs
-  /// the SSH keys that `adopt` recovers.
+  /// Runs a plan of `adopt`, which is not allowed to destroy or interrupt anything. `adopt`
+  /// supplies its own plan and steps, because normal planning uses `Observer`, which needs the SSH
+  /// keys that `adopt` recovers.
   func runAdoption(
     _ plan: Plan, of spec: ClusterSpec, over connections: NodeConnections,
     perform: @escaping Engine.Performer
@@ -133,9 +127,8 @@ struct PlanRunner: Sendable {
     return (report, commit.nodes)
   }
 
-  /// Returns the agents to service that a stopped or failed wipe has drained, but not taken.
-  ///
-  /// After a kill, the next `up`, `start` or `repair` does that.
+  /// Returns the agents to service that a stopped or failed wipe has drained, but not taken. After
+  /// a kill, the next `up`, `start` or `repair` does that.
   private func reactivateUntouchedAgents(
     after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void
   ) async -> [StepRecord] {

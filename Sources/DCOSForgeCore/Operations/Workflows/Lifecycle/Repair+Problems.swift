@@ -12,9 +12,8 @@ extension Repair {
   /// One round of `repair` reads the journals of at most this many nodes.
   private static let diagnosedNodes = 10
 
-  /// Finds the cluster's problems without changing anything.
-  ///
-  /// Returns nil if the cluster does not exist, and an empty list only if the cluster is healthy.
+  /// Finds the cluster's problems without changing anything. Returns nil if the cluster does not
+  /// exist, and an empty list only if the cluster is healthy.
   package func problems() async throws(ForgeError) -> [Problem]? {
     var repair = self
     return try await repair.findProblems(awaitingShutdowns: false)
@@ -73,10 +72,8 @@ extension Repair {
   }
 
   /// Returns `problems` together with those inside running nodes, such as wrong clocks or corrupt
-  /// data.
-  ///
-  /// If there are none of either kind but the cluster is unhealthy, returns the root cause that
-  /// `status` reports.
+  /// data. If there are none of either kind but the cluster is unhealthy, returns the root cause
+  /// that `status` reports.
   private func healthProblems(_ plan: Plan, besides problems: [Problem]) async -> [Problem] {
     let diagnoses = await Diagnose(
       wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
@@ -149,11 +146,10 @@ extension Repair {
       + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
   }
 
-  /// Returns a problem for each node whose clock must be stepped.
-  ///
-  /// If the nodes agree with each other but not with the workstation, that counts only if the
-  /// workstation is synchronized by NTP and the nodes are behind it. A pause can only make a clock
-  /// fall behind, so if the nodes are ahead, the workstation may have been paused.
+  /// Returns a problem for each node whose clock must be stepped. If the nodes agree with each
+  /// other but not with the workstation, that counts only if the workstation is synchronized by NTP
+  /// and the nodes are behind it. A pause can only make a clock fall behind, so if the nodes are
+  /// ahead, the workstation may have been paused.
   private func clockProblems(_ health: ClusterHealth) -> [Problem] {
     let trustsWorkstation =
       wanted.workstation?.isClockSynchronised == true && health.isBehindWorkstation
@@ -180,12 +176,9 @@ extension Repair {
       }
   }
 
-  /// Checks the given masters for partially written ZooKeeper epoch files.
-  ///
-  /// Returns nil if none of them has any.
-  ///
-  /// This least invasive repair is tried first, because it may restore the quorum for the other
-  /// masters.
+  /// Checks the given masters for partially written ZooKeeper epoch files. Returns nil if none of
+  /// them has any. This least invasive repair is tried first, because it may restore the quorum for
+  /// the other masters.
   private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
     var problems: [Problem] = []
     for master in torn.compactMap(wanted.spec.node) {
@@ -207,9 +200,7 @@ extension Repair {
   }
 
   /// Returns a problem, with its repair, for each master in `torn`, whose ZooKeeper cannot load its
-  /// data.
-  ///
-  /// `first` contains any remedies that other masters need before these can be repaired.
+  /// data. `first` contains any remedies that other masters need before these can be repaired.
   private func zooKeeperProblems(on torn: [NodeName], _ health: ClusterHealth, first: [Remedy]?)
     -> [Problem]
   {
@@ -264,13 +255,10 @@ extension Repair {
     return problem
   }
 
-  /// Returns the problem of an agent that cannot use its Mesos ID.
-  ///
-  /// Registering with a new ID is offered only if the agent runs no task, because otherwise the
-  /// tasks would be lost.
-  ///
-  /// Marathon 1.8 and later releases its reservations on an agent that is marked gone, and destroys
-  /// their volumes once they are offered again (`InstanceUpdater.scala`).
+  /// Returns the problem of an agent that cannot use its Mesos ID. Registering with a new ID is
+  /// offered only if the agent runs no task, because otherwise the tasks would be lost. Marathon
+  /// 1.8 and later releases its reservations on an agent that is marked gone, and destroys their
+  /// volumes once they are offered again (`InstanceUpdater.scala`).
   private func agentProblem(
     _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec
   ) async -> Problem {

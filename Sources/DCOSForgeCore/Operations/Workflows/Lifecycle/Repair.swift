@@ -8,9 +8,8 @@ import ForgePorts
 /// Finds where a cluster has drifted from what dcosforge created, and repairs whatever it can
 /// without losing the quorum.
 package struct Repair: Sendable {
-  /// This workflow plans the repairs that act on VMs.
-  ///
-  /// Other kinds of repair use a copy of its request with a different action.
+  /// This workflow plans the repairs that act on VMs. Other kinds of repair use a copy of its
+  /// request with a different action.
   private(set) var workflow: Workflow
   /// This is the observed state of the cluster in which the most recent problems were found.
   var observed: ObservedCluster?
@@ -27,11 +26,8 @@ package struct Repair: Sendable {
   var wanted: WantedCluster { workflow.wanted }
   var context: ForgeContext { workflow.context }
 
-  /// Finds the cluster's problems and repairs them.
-  ///
-  /// Returns nil if there are none.
-  ///
-  /// `list` receives the problems at the start, and again before each round that repairs new ones.
+  /// Finds the cluster's problems and repairs them. Returns nil if there are none. `list` receives
+  /// the problems at the start, and again before each round that repairs new ones.
   package func run(
     delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
   ) async throws -> RunReport? {
@@ -75,9 +71,8 @@ package struct Repair: Sendable {
   }
 
   /// Prepares a round that starts stopped VMs, which is the only repair possible while one of
-  /// several hypervisors is unreachable.
-  ///
-  /// Returns nil for any other error, or if no VM needs starting.
+  /// several hypervisors is unreachable. Returns nil for any other error, or if no VM needs
+  /// starting.
   func startRound(despite error: ForgeError) async throws(ForgeError) -> PreparedRun? {
     guard error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 else { return nil }
     let start = try await prepare(.start)
@@ -85,10 +80,8 @@ package struct Repair: Sendable {
   }
 
   /// Alternates between repairing and observing until the cluster is healthy, and returns the
-  /// report of the last round of repairs.
-  ///
-  /// Each problem is tried once. Throws an error of category `refused` when only manual repairs
-  /// remain.
+  /// report of the last round of repairs. Each problem is tried once. Throws an error of category
+  /// `refused` when only manual repairs remain.
   func run(
     _ first: [Problem], delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
   ) async throws -> RunReport {

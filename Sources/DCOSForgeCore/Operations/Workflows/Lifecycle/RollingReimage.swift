@@ -4,10 +4,8 @@ import ForgePlanning
 
 extension Workflow {
   /// Runs `wipe --keep-data-disks`, which asks for confirmation once and then replaces the system
-  /// disk of one agent at a time.
-  ///
-  /// Returns the last agent's report. After a failure, `stopped` receives the command line that
-  /// resumes the wipe.
+  /// disk of one agent at a time. Returns the last agent's report. After a failure, `stopped`
+  /// receives the command line that resumes the wipe.
   package func runAgentByAgent(
     delegate: some RunDelegate, stopped: (Remedy) -> Void = { _ in }
   ) async throws -> RunReport? {

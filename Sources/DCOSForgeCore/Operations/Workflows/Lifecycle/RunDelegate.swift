@@ -2,9 +2,8 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Tells how the operator approved a plan.
-///
-/// A declined confirmation has no case here, because it is thrown as an error.
+/// Tells how the operator approved a plan. A declined confirmation has no case here, because it is
+/// thrown as an error.
 package enum Approval: Sendable {
   /// The operator passed `--yes`, so no time has passed since planning.
   case preapproved
@@ -12,10 +11,8 @@ package enum Approval: Sendable {
   case confirmedAtPrompt
 }
 
-/// Gives a run access to the terminal and the state directory.
-///
-/// The simulation has its own delegate, so that `rehearse` and the tests run the same code as a
-/// real command.
+/// Gives a run access to the terminal and the state directory. The simulation has its own delegate,
+/// so that `rehearse` and the tests run the same code as a real command.
 package protocol RunDelegate: Sendable {
   typealias Run = @Sendable (_ show: @escaping @Sendable (Plan) -> Void) async throws -> RunReport
 
@@ -39,20 +36,17 @@ package protocol RunDelegate: Sendable {
   /// Returns the SSH keys that the cluster will have once each node has gone past its generation in
   /// `generations`, without changing any generation.
   func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
-  /// Sets each node's generation to one more than its value in `generations`.
-  ///
-  /// The change must be on disk before this returns.
+  /// Sets each node's generation to one more than its value in `generations`. The change must be on
+  /// disk before this returns.
   func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError)
 
   /// Undoes a wipe's increment of each node's wipe counter by setting it to the value in
-  /// `generations`, and returns the cluster's SSH keys for those values.
-  ///
-  /// The change must be on disk before this returns.
+  /// `generations`, and returns the cluster's SSH keys for those values. The change must be on disk
+  /// before this returns.
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  /// Executes `run`, so that the delegate can display its progress.
-  ///
-  /// `run` passes its plan to the closure that it receives before the first step starts.
+  /// Executes `run`, so that the delegate can display its progress. `run` passes its plan to the
+  /// closure that it receives before the first step starts.
   func supervise(_ run: @escaping Run) async throws -> RunReport
 }
 

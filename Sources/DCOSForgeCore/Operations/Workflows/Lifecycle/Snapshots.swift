@@ -23,9 +23,8 @@ package struct Snapshots: Sendable {
     .snapshots
   }
 
-  /// Shuts the cluster down, creates a snapshot of every VM, and starts the VMs again.
-  ///
-  /// After any failure, the partial snapshot is deleted and the VMs are still started again.
+  /// Shuts the cluster down, creates a snapshot of every VM, and starts the VMs again. After any
+  /// failure, the partial snapshot is deleted and the VMs are still started again.
   package func create(_ name: String, delegate: some RunDelegate) async throws {
     let id = SnapshotRecord.name(for: name, at: context.clock.wallMilliseconds)
     let runner = PlanRunner(context, delegate)

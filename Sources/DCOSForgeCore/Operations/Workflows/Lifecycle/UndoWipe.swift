@@ -6,9 +6,8 @@ import ForgePorts
 
 extension Workflow {
   /// Implements `wipe --undo`, which returns the request's nodes to their old disks and starts
-  /// them.
-  ///
-  /// It can be interrupted at any point and repeated, because it does not modify the old disks.
+  /// them. It can be interrupted at any point and repeated, because it does not modify the old
+  /// disks.
   package func undoWipe(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare())

@@ -3,16 +3,14 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Plans, confirms and runs the request of any command that changes a cluster.
-///
-/// ``run(delegate:)`` shows the phases of a run in order, and `ConvergencePlanner.steps()` lists
-/// the steps of `up` and `wipe`.
+/// Plans, confirms and runs the request of any command that changes a cluster. ``run(delegate:)``
+/// shows the phases of a run in order, and `ConvergencePlanner.steps()` lists the steps of `up` and
+/// `wipe`.
 package struct Workflow: Sendable {
   let request: Request
   var replacement: Replacement
-  /// This is the desired state of the cluster.
-  ///
-  /// Its SSH host keys are replaced once a wipe has taken hold.
+  /// This is the desired state of the cluster. Its SSH host keys are replaced once a wipe has taken
+  /// hold.
   var wanted: WantedCluster
   let context: ForgeContext
 
@@ -35,10 +33,8 @@ package struct Workflow: Sendable {
     try await prepare(awaitingShutdowns: false).closeConnections()
   }
 
-  /// Plans the request, confirms it with the operator and runs it.
-  ///
-  /// If the plan is refused, the first reason is thrown. A failed step is returned in the report,
-  /// not thrown.
+  /// Plans the request, confirms it with the operator and runs it. If the plan is refused, the
+  /// first reason is thrown. A failed step is returned in the report, not thrown.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     // 1. Read the hypervisors and the nodes, and plan what differs from the cluster file.
@@ -53,9 +49,8 @@ package struct Workflow: Sendable {
     return try await runner.apply(confirmed, within: consent)
   }
 
-  /// Reads the cluster's current state and plans the request.
-  ///
-  /// The SSH connections to the nodes stay open for running the plan.
+  /// Reads the cluster's current state and plans the request. The SSH connections to the nodes stay
+  /// open for running the plan.
   func prepare(
     reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool = true, canConfirm: Bool = true
   ) async throws(ForgeError) -> PreparedRun {
@@ -145,9 +140,8 @@ struct PreparedRun: Sendable {
   }
 
   /// Plans again with new VMs for the nodes that nothing else can repair, so that `up` and `repair`
-  /// can offer that replacement.
-  ///
-  /// Returns this run unchanged if there are no such nodes, or if the command is `wipe`.
+  /// can offer that replacement. Returns this run unchanged if there are no such nodes, or if the
+  /// command is `wipe`.
   func replacingBrokenVMs(_ delegate: (any RunDelegate)?) async throws(ForgeError) -> PreparedRun {
     guard !plan.nodesNeedingNewVM.isEmpty, workflow.request.command != .wipe else { return self }
     await closeConnections()
@@ -160,7 +154,6 @@ struct PreparedRun: Sendable {
 
 extension WantedCluster {
   /// Downloads the missing input file, and returns a copy of the desired cluster that includes it.
-  ///
   /// Throws an error of category `configuration` if the file cannot be downloaded.
   fileprivate func downloading(
     _ missing: (file: InputFile, reason: MissingFile), _ planner: Planner, _ context: ForgeContext

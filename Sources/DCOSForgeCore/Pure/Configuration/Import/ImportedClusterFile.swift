@@ -12,9 +12,8 @@ package struct ImportedClusterFile: Sendable {
   /// Each message names one attribute that was omitted because it is invalid in a cluster file.
   package private(set) var omissions: [String] = []
 
-  /// Generates the file for an imported cluster.
-  ///
-  /// `title` is DC/OS's `cluster_name`, and `docker` is the version of docker-ce on the masters.
+  /// Generates the file for an imported cluster. `title` is DC/OS's `cluster_name`, and `docker` is
+  /// the version of docker-ce on the masters.
   package init(
     title: String, _ imported: ImportedSpec, version: DCOSVersion, docker: String,
     nodes: [NodeSpec]
@@ -72,9 +71,8 @@ package struct ImportedClusterFile: Sendable {
     ClusterFileText.flow(entry(node, common))
   }
 
-  /// Converts the text to a DNS label, or returns nil if no valid label remains.
-  ///
-  /// `more` lists the characters to keep besides ASCII letters and digits.
+  /// Converts the text to a DNS label, or returns nil if no valid label remains. `more` lists the
+  /// characters to keep besides ASCII letters and digits.
   private static func label(_ text: String, allowing more: String = "") -> String? {
     let words = text.lowercased().prefix(63).split {
       !($0.isASCII && ($0.isLetter || $0.isNumber) || more.contains($0))

@@ -20,16 +20,13 @@ package struct Inventory: Sendable {
     }
   }
 
-  /// The hosts are in file order, without duplicates.
-  ///
-  /// The list is never empty.
+  /// The hosts are in file order, without duplicates. The list is never empty.
   package let hosts: [Host]
   /// Each warning is one line about a part of the file that was skipped or is ambiguous.
   package let warnings: [String]
 
-  /// Parses an inventory, detecting its format from the content.
-  ///
-  /// Throws an error of category `configuration` if the file is invalid.
+  /// Parses an inventory, detecting its format from the content. Throws an error of category
+  /// `configuration` if the file is invalid.
   package init(_ bytes: [UInt8], file: String) throws(ForgeError) {
     if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw ForgeError(
@@ -75,19 +72,16 @@ package struct Inventory: Sendable {
 }
 
 /// Reads every supported format into Ansible's inventory model, in which hosts belong to nested
-/// groups and both have variables.
-///
-/// Only the values that masters and agents use are validated. No message quotes a line of the file,
-/// because inventories contain passwords.
+/// groups and both have variables. Only the values that masters and agents use are validated. No
+/// message quotes a line of the file, because inventories contain passwords.
 struct InventoryReader {
   /// Stores the value of an Ansible variable and the line that sets it.
   struct Setting {
     var text: String
     var line: Int
-    /// If a variable is defined several times, the definition with the highest rank wins.
-    ///
-    /// A host's own variable ranks highest, then that of the deepest group, then that of the group
-    /// whose name sorts last.
+    /// If a variable is defined several times, the definition with the highest rank wins. A host's
+    /// own variable ranks highest, then that of the deepest group, then that of the group whose
+    /// name sorts last.
     var rank = (depth: Int.max, group: "")
   }
 
@@ -116,18 +110,16 @@ struct InventoryReader {
     "ansible_host", "ansible_user", "ansible_port", "ansible_ssh_host", "ansible_ssh_user",
     "ansible_ssh_port",
   ]
-  /// These Ansible variables affect the SSH login but are not read.
-  ///
-  /// Each maps to the command-line option to use instead.
+  /// These Ansible variables affect the SSH login but are not read. Each maps to the command-line
+  /// option to use instead.
   private static let unsupportedVariables = [
     "ansible_ssh_common_args": "--jump or --ssh-config", "ansible_ssh_args": "--ssh-config",
     "ansible_ssh_extra_args": "--jump or --ssh-config", "ansible_private_key_file": "--identity",
     "ansible_ssh_private_key_file": "--identity",
   ]
   /// An inventory may expand to at most this many host entries, which bounds the work spent on
-  /// repeated host ranges.
-  ///
-  /// The limit exceeds the maximum number of nodes because a host may be in several groups.
+  /// repeated host ranges. The limit exceeds the maximum number of nodes because a host may be in
+  /// several groups.
   private static let maximumEntries = 8 * NodeSet.maximumCount
   private static let maximumNesting = 32
   /// RFC 1035 limits a hostname to this many bytes.
@@ -151,9 +143,8 @@ struct InventoryReader {
     self.file = file
   }
 
-  /// Creates an error for a line of the file.
-  ///
-  /// If the line contains an invisible character, the error names it.
+  /// Creates an error for a line of the file. If the line contains an invisible character, the
+  /// error names it.
   func fault(_ summary: String, line: Int, _ advice: String) -> ForgeError {
     let text = source.line(at: SourcePosition(file: file, line: line, column: 1)) ?? ""
     let hidden = text.unicodeScalars.filter { !$0.isASCII }.compactMap { SavedText.name(of: $0) }
@@ -168,9 +159,8 @@ struct InventoryReader {
     if warned.insert(text).inserted { warnings.append("\(file):\(line): \(text)") }
   }
 
-  /// Returns true if the variable is one that dcosforge reads.
-  ///
-  /// Records a warning for an unread variable that affects the SSH login.
+  /// Returns true if the variable is one that dcosforge reads. Records a warning for an unread
+  /// variable that affects the SSH login.
   mutating func shouldRead(_ variable: String, line: Int) -> Bool {
     if let option = Self.unsupportedVariables[variable] {
       warn("\(variable) is not read; use \(option)", line: line)
@@ -232,9 +222,7 @@ struct InventoryReader {
   }
 
   /// Expands a range of the form `FIRST:LAST` or `FIRST:LAST:STEP`, or returns nil if it is
-  /// invalid.
-  ///
-  /// The result is cut off at one item more than the node limit. This follows
+  /// invalid. The result is cut off at one item more than the node limit. This follows
   /// `expand_hostname_range` in Ansible's plugins/inventory/__init__.py.
   private static func items(inRange text: Substring) -> [String]? {
     let bounds = text.split(separator: ":", omittingEmptySubsequences: false).map { String($0) }
@@ -307,9 +295,8 @@ struct InventoryReader {
     return found.map(\.host)
   }
 
-  /// Warns about hosts whose groups imply no role.
-  ///
-  /// Such hosts are never contacted, because an inventory may list a whole site.
+  /// Warns about hosts whose groups imply no role. Such hosts are never contacted, because an
+  /// inventory may list a whole site.
   private mutating func warnOfHostsWithoutRole(besides known: Set<String>) {
     var named: Set<String> = []
     let skipped = entries.filter { entry in
@@ -376,10 +363,8 @@ struct InventoryReader {
     return Inventory.Host(host: address.text, role: role, user: user, port: port)
   }
 
-  /// Returns the variable's setting, or nil if it is unset.
-  ///
-  /// A Jinja2 template or a Vault-encrypted value, which only Ansible can evaluate, yields nil and
-  /// a warning.
+  /// Returns the variable's setting, or nil if it is unset. A Jinja2 template or a Vault-encrypted
+  /// value, which only Ansible can evaluate, yields nil and a warning.
   private mutating func literal(_ name: String, in scope: Scope) -> Setting? {
     guard let setting = scope[name] else { return nil }
     let isTemplate = setting.text.contains("{{") || setting.text.contains("{%")

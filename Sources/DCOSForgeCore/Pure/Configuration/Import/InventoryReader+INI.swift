@@ -17,9 +17,8 @@ extension InventoryReader {
     }
   }
 
-  /// This is true if the first statement looks like YAML or JSON.
-  ///
-  /// A first word that ends in a colon rules out INI, because a host pattern never ends in one.
+  /// This is true if the first statement looks like YAML or JSON. A first word that ends in a colon
+  /// rules out INI, because a host pattern never ends in one.
   var isYAML: Bool {
     guard let text = statements.first?.text else { return false }
     let word = text.prefix { !$0.isWhitespace }
@@ -84,9 +83,8 @@ extension InventoryReader {
     return (String(Self.stripped(text[..<sign])), String(text[sign...].dropFirst()))
   }
 
-  /// Splits the text into words as a shell does, stopping at a comment.
-  ///
-  /// Unlike a shell, it keeps the backslash in a name such as `CORP\jo`.
+  /// Splits the text into words as a shell does, stopping at a comment. Unlike a shell, it keeps
+  /// the backslash in a name such as `CORP\jo`.
   private func words(of text: Substring, line: Int) throws(ForgeError) -> [String] {
     var found = [""]
     var quote: Character?

@@ -2,9 +2,7 @@ import ForgeModel
 import ForgeSupport
 
 /// This extension parses DC/OS's config.yaml, Ansible's YAML inventory format, and the JSON output
-/// of `ansible-inventory --list`.
-///
-/// It follows Ansible's plugins/inventory/yaml.py and script.py.
+/// of `ansible-inventory --list`. It follows Ansible's plugins/inventory/yaml.py and script.py.
 extension InventoryReader {
   private struct Member {
     var name: String

@@ -7,10 +7,8 @@ struct UnsupportedInventory {
   private static let list = "pass the output of `ansible-inventory -i FILE --list`"
   private static let write = "list the hosts under [masters], [agents_private] and [agents_public]"
 
-  /// Identifies the file's format.
-  ///
-  /// Returns nil if it is none of the known unsupported formats, in which case the file may be an
-  /// inventory with a mistake.
+  /// Identifies the file's format. Returns nil if it is none of the known unsupported formats, in
+  /// which case the file may be an inventory with a mistake.
   init?(_ bytes: [UInt8]) {
     let head = Array(bytes.prefix(16 << 10))
     let lines = SourceText(head).lines

@@ -33,9 +33,8 @@ extension GenconfParameters {
     return ""
   }
 
-  /// Checks that a script exists and is readable text.
-  ///
-  /// For these scripts, DC/OS reports a missing file as a validation error instead of crashing.
+  /// Checks that a script exists and is readable text. For these scripts, DC/OS reports a missing
+  /// file as a validation error instead of crashing.
   private static func script(_ path: String, _ files: GenconfContents) throws(GenconfError)
     -> String
   {

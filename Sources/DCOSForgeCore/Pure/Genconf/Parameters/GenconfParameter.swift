@@ -1,10 +1,8 @@
 package import ForgeModel
 
 /// Describes a parameter of DC/OS's config.yaml, including the source of its value and its
-/// validation rule.
-///
-/// The sources are `gen/calc.py`, `gen/dcos-config.yaml`, `gen/build_deploy/bash.py` and
-/// `ssh/validate.py` at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
+/// validation rule. The sources are `gen/calc.py`, `gen/dcos-config.yaml`,
+/// `gen/build_deploy/bash.py` and `ssh/validate.py` at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfParameter: Sendable {
   /// Specifies the type of a parameter's value.
   package enum Kind: String, Sendable {
@@ -60,9 +58,8 @@ package struct GenconfParameter: Sendable {
     self.init(name, kind, origin, .always, in: span, rule: rule, meaning, advice)
   }
 
-  /// Describes in words which values DC/OS accepts for the parameter.
-  ///
-  /// It is empty if every value is accepted.
+  /// Describes in words which values DC/OS accepts for the parameter. It is empty if every value is
+  /// accepted.
   package var ruleText: String { rule.text }
 
   /// Returns true if this DC/OS version sets the parameter itself, and rejects a value in the
@@ -107,13 +104,11 @@ indirect enum GenconfOrigin: Sendable {
   /// an error.
   case fixedBy(GenconfFormula)
   /// If the named parameter has the given value, the formula computes this parameter, and the
-  /// operator must not set it.
-  ///
-  /// Otherwise, the last associated value says where this parameter's value comes from.
+  /// operator must not set it. Otherwise, the last associated value says where this parameter's
+  /// value comes from.
   case fixedIf(String, is: String, GenconfFormula, GenconfOrigin)
-  /// Where the parameter's value comes from depends on the DC/OS version.
-  ///
-  /// The first version range that contains the version applies.
+  /// Where the parameter's value comes from depends on the DC/OS version. The first version range
+  /// that contains the version applies.
   case varying([(GenconfSpan, GenconfOrigin)])
 
   func chosen(for version: DCOSVersion) -> GenconfOrigin {
@@ -133,9 +128,8 @@ indirect enum GenconfUse: Sendable {
   case when([[GenconfSwitch]])
   /// Only DC/OS's SSH installer reads the parameter.
   case ssh
-  /// Whether DC/OS reads the parameter depends on its version.
-  ///
-  /// The first version range that contains the version applies.
+  /// Whether DC/OS reads the parameter depends on its version. The first version range that
+  /// contains the version applies.
   case varying([(GenconfSpan, GenconfUse)])
 
   func chosen(for version: DCOSVersion) -> GenconfUse {
@@ -186,9 +180,8 @@ struct GenconfFormula: Sendable {
     self.compute = compute
   }
 
-  /// Creates a formula that only declares which parameters it depends on.
-  ///
-  /// Its result is an empty string, because no validation rule depends on the real value.
+  /// Creates a formula that only declares which parameters it depends on. Its result is an empty
+  /// string, because no validation rule depends on the real value.
   static func derived(from inputs: String...) -> GenconfFormula {
     GenconfFormula(inputs) { (_: Inputs) throws(GenconfError) in "" }
   }

@@ -1,6 +1,5 @@
-/// These tables list the parameters that DC/OS computes or sets itself.
-///
-/// Setting one in `config.yaml` is an error whenever DC/OS reads that parameter.
+/// These tables list the parameters that DC/OS computes or sets itself. Setting one in
+/// `config.yaml` is an error whenever DC/OS reads that parameter.
 extension GenconfParameters {
   static let computed: [Row] = [
     Row(

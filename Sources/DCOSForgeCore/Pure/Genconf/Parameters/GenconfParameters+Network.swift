@@ -168,9 +168,8 @@ extension GenconfParameters {
       "not 1024, which the overlay uses; DC/OS does not check this"),
   ]
 
-  /// Returns the condition under which DC/OS reads a Calico parameter.
-  ///
-  /// The given switches must hold, and `calico_enabled` must be true in the versions that have it.
+  /// Returns the condition under which DC/OS reads a Calico parameter. The given switches must
+  /// hold, and `calico_enabled` must be true in the versions that have it.
   private static func calicoUse(_ switches: [GenconfSwitch]) -> GenconfUse {
     let enabled = GenconfSwitch(name: "calico_enabled", value: "true")
     return .varying([

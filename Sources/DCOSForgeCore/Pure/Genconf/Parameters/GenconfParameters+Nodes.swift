@@ -244,9 +244,8 @@ extension GenconfParameters {
     }
   }
 
-  /// Requires an integer in DC/OS 2.1 and later.
-  ///
-  /// Earlier versions validate the value in a cross-parameter rule, and only if it is set.
+  /// Requires an integer in DC/OS 2.1 and later. Earlier versions validate the value in a
+  /// cross-parameter rule, and only if it is set.
   private static let integerFrom21 = GenconfRule("a whole number") {
     (value, setting) throws(GenconfError) in
     if GenconfSpan.v2_1.contains(setting.version) {

@@ -2,15 +2,13 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// Emulates the differences between PyYAML, which DC/OS's installer uses, and libyaml.
-///
-/// libyaml accepts some input that PyYAML rejects: tabs between tokens, a colon inside a plain
-/// scalar in a flow collection, a repeated anchor, and the escape `\/`. The sources are the
-/// scanners of PyYAML 3.12 and 5.3.1.
+/// Emulates the differences between PyYAML, which DC/OS's installer uses, and libyaml. libyaml
+/// accepts some input that PyYAML rejects: tabs between tokens, a colon inside a plain scalar in a
+/// flow collection, a repeated anchor, and the escape `\/`. The sources are the scanners of PyYAML
+/// 3.12 and 5.3.1.
 struct PyYAMLDialect {
-  /// This is true if a plain scalar in a flow collection may contain a colon.
-  ///
-  /// PyYAML 5, which DC/OS uses starting with 2.2, allows that.
+  /// This is true if a plain scalar in a flow collection may contain a colon. PyYAML 5, which DC/OS
+  /// uses starting with 2.2, allows that.
   let allowsFlowColon: Bool
 
   init(version: DCOSVersion) { self.allowsFlowColon = GenconfSpan.v2_2.contains(version) }
@@ -19,9 +17,8 @@ struct PyYAMLDialect {
   /// there and parses again, at most this many times.
   static let maximumRepairs = 20
 
-  /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts.
-  ///
-  /// A directive that PyYAML skips becomes a comment, and a colon before a bracket or comma gets a
+  /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts. A
+  /// directive that PyYAML skips becomes a comment, and a colon before a bracket or comma gets a
   /// space after it.
   func read(_ bytes: [UInt8], file: String) -> (reading: YAMLReader.Reading, bytes: [UInt8]) {
     var bytes = Self.withKnownDirectives(bytes)
@@ -181,9 +178,8 @@ struct PyYAMLDialect {
       return nil
     }
 
-    /// Checks the `|` or `>` line of a block scalar.
-    ///
-    /// PyYAML allows no tab there, and requires a space before a comment.
+    /// Checks the `|` or `>` line of a block scalar. PyYAML allows no tab there, and requires a
+    /// space before a comment.
     private func blockHeader(_ text: ArraySlice<UInt8>) -> PythonYAML.Failure? {
       let line = text.prefix { $0 != 0x0A && $0 != 0x0D }
       let header = line.prefix { $0 != UInt8(ascii: "#") }

@@ -2,17 +2,15 @@
 /// and repeated keys.
 package struct PythonJSON {
   enum ParseError: Error {
-    /// The text is not valid JSON.
-    ///
-    /// Python raises `ValueError`, which DC/OS reports as a validation error.
+    /// The text is not valid JSON. Python raises `ValueError`, which DC/OS reports as a validation
+    /// error.
     case malformed
     /// The nesting exceeds Python's recursion limit.
     case tooDeep
   }
 
-  /// This is the deepest JSON nesting that is accepted.
-  ///
-  /// Python's recursion limit is 1000, and DC/OS's calling code has already used a few levels.
+  /// This is the deepest JSON nesting that is accepted. Python's recursion limit is 1000, and
+  /// DC/OS's calling code has already used a few levels.
   static let maximumDepth = 980
 
   private let bytes: [UInt8]

@@ -6,9 +6,8 @@ package enum PythonNetwork: Hashable {
   case v4(UInt32, Int)
   case v6(UInt128, Int)
 
-  /// Emulates `ipaddress.ip_network`, and returns nil where Python raises ValueError.
-  ///
-  /// A network with host bits set is such an error.
+  /// Emulates `ipaddress.ip_network`, and returns nil where Python raises ValueError. A network
+  /// with host bits set is such an error.
   init?(_ value: PythonValue) {
     switch value {
     case .integer(let digits):
@@ -75,9 +74,8 @@ package enum PythonNetwork: Hashable {
     return nil
   }
 
-  /// Parses four decimal octets.
-  ///
-  /// As in Python 3.6, an octet may have leading zeros only if its value is at most 7.
+  /// Parses four decimal octets. As in Python 3.6, an octet may have leading zeros only if its
+  /// value is at most 7.
   private static func v4(_ text: String) -> UInt32? {
     let octets = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard octets.count == 4 else { return nil }

@@ -1,6 +1,5 @@
-/// Emulates the string operations of Python 3.6 that DC/OS's configuration code depends on.
-///
-/// The installer's Docker image contains Python 3.6, and this code follows that version's language
+/// Emulates the string operations of Python 3.6 that DC/OS's configuration code depends on. The
+/// installer's Docker image contains Python 3.6, and this code follows that version's language
 /// reference.
 enum PythonText {
   /// Emulates Python's `str.isspace`.
@@ -41,9 +40,8 @@ enum PythonText {
     text.unicodeScalars.split(whereSeparator: isSpace).count
   }
 
-  /// Emulates `int(text)`, and returns nil where Python raises ValueError.
-  ///
-  /// Numbers that do not fit in 64 bits are clamped.
+  /// Emulates `int(text)`, and returns nil where Python raises ValueError. Numbers that do not fit
+  /// in 64 bits are clamped.
   static func integer(_ text: String) -> Int? {
     var rest = stripped(text)
     var isNegative = false
@@ -90,9 +88,8 @@ enum PythonText {
     return nil
   }
 
-  /// Splits the text at the last separator, like Python's `rpartition`.
-  ///
-  /// The first element is nil if there is no separator.
+  /// Splits the text at the last separator, like Python's `rpartition`. The first element is nil if
+  /// there is no separator.
   static func lastPartition(_ text: String, at separator: Unicode.Scalar) -> (String?, String) {
     let scalars = text.unicodeScalars
     guard let index = scalars.lastIndex(of: separator) else { return (nil, text) }

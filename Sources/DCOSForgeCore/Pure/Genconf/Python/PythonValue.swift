@@ -10,9 +10,8 @@ package indirect enum PythonValue: Hashable, Sendable {
   case list([PythonValue])
   /// A dictionary's pairs are in the order in which their keys were first inserted.
   case dictionary([PythonPair])
-  /// The value has a type that DC/OS cannot serialize, such as a date, bytes or a set.
-  ///
-  /// The associated value is the Python type name.
+  /// The value has a type that DC/OS cannot serialize, such as a date, bytes or a set. The
+  /// associated value is the Python type name.
   case opaque(String)
 
   /// Returns the name of the value's Python type.
@@ -121,10 +120,8 @@ extension PythonValue {
 
 /// Describes how DC/OS's installer fails on a parameter.
 enum GenconfError: Error, Hashable {
-  /// DC/OS's installer rejects the parameter with this validation message.
-  ///
-  /// If `fix` is empty, the operator is shown the description of the parameter's validation rule as
-  /// advice.
+  /// DC/OS's installer rejects the parameter with this validation message. If `fix` is empty, the
+  /// operator is shown the description of the parameter's validation rule as advice.
   case rejected(String, fix: String = "")
   /// DC/OS's installer crashes on the parameter with a Python traceback.
   case crash(String, fix: String = "")

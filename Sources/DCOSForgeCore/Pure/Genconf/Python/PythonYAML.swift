@@ -3,11 +3,9 @@ import ForgeModel
 import ForgeSupport
 
 /// Parses a file as PyYAML does in DC/OS's installer, which means YAML 1.1, the safe loader, a
-/// single document and ASCII only.
-///
-/// The installer's image sets no locale, so Python 3.6 decodes files as ASCII and fails at the
-/// first non-ASCII byte. The sources are PyYAML 3.12 (DC/OS up to 2.1), PyYAML 5.3.1 (DC/OS 2.2)
-/// and `dcos_installer/config.py`.
+/// single document and ASCII only. The installer's image sets no locale, so Python 3.6 decodes
+/// files as ASCII and fails at the first non-ASCII byte. The sources are PyYAML 3.12 (DC/OS up to
+/// 2.1), PyYAML 5.3.1 (DC/OS 2.2) and `dcos_installer/config.py`.
 package struct PythonYAML {
   struct Failure: Error {
     /// This is true if the installer would crash with a traceback, and false if it would report
@@ -24,9 +22,8 @@ package struct PythonYAML {
   /// Contains the file's top-level value and the source positions of its keys.
   struct Document {
     var value: PythonValue
-    /// Maps each top-level key to its position.
-    ///
-    /// For a repeated key, it is the position of the last occurrence.
+    /// Maps each top-level key to its position. For a repeated key, it is the position of the last
+    /// occurrence.
     var keys: [String: SourcePosition]
     /// Maps each top-level key to the position of its value.
     var values: [String: SourcePosition]
@@ -122,9 +119,8 @@ package struct PythonYAML {
     Failure(isCrash: false, message: "expected \(wanted)", position: node.position)
   }
 
-  /// Returns the node's explicit or implicit tag.
-  ///
-  /// A standard YAML tag is shortened to its name, such as `str`.
+  /// Returns the node's explicit or implicit tag. A standard YAML tag is shortened to its name,
+  /// such as `str`.
   private static func tag(of node: YAMLNode) throws(Failure) -> String {
     let prefix = "tag:yaml.org,2002:"
     if let tag = node.tag, tag != "!" {
@@ -197,9 +193,8 @@ package struct PythonYAML {
     return values
   }
 
-  /// Returns the text of a scalar.
-  ///
-  /// For a mapping, it returns the text under YAML 1.1's default value key `=`.
+  /// Returns the text of a scalar. For a mapping, it returns the text under YAML 1.1's default
+  /// value key `=`.
   private static func text(of node: YAMLNode) throws(Failure) -> String {
     switch node.content {
     case .scalar(let text, _): return text

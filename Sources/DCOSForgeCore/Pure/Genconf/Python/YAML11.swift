@@ -1,6 +1,5 @@
-/// Interprets YAML 1.1 scalars as PyYAML's resolver and safe constructor do.
-///
-/// PyYAML 3.12 and 5.3.1 behave identically here.
+/// Interprets YAML 1.1 scalars as PyYAML's resolver and safe constructor do. PyYAML 3.12 and 5.3.1
+/// behave identically here.
 enum YAML11 {
   /// Returns the short tag, such as `int` or `str`, that PyYAML infers for a plain scalar.
   static func implicitTag(of text: String) -> String {
@@ -264,9 +263,7 @@ private struct BigNumber: CustomStringConvertible {
 
   var isZero: Bool { groups.isEmpty }
 
-  /// Appends digits in the given radix.
-  ///
-  /// Returns false if there are no digits or one is invalid.
+  /// Appends digits in the given radix. Returns false if there are no digits or one is invalid.
   mutating func append(_ digits: Substring, radix: UInt64) -> Bool {
     for character in digits {
       guard let value = character.hexDigitValue, value < radix else { return false }

@@ -1,19 +1,17 @@
 import ForgeConfiguration
 import ForgeModel
 
-/// Traces a parameter that DC/OS reports back to the setting that the operator wrote.
-///
-/// This is needed because DC/OS also reports computed and missing parameters, whose names do not
-/// appear in the file.
+/// Traces a parameter that DC/OS reports back to the setting that the operator wrote. This is
+/// needed because DC/OS also reports computed and missing parameters, whose names do not appear in
+/// the file.
 struct GenconfCauses {
   let version: DCOSVersion
   let document: PythonYAML.Document
   /// Maps each parameter that DC/OS resolved to its value.
   let values: [String: String]
 
-  /// Returns the configuration key that an operator sets to control a DC/OS parameter.
-  ///
-  /// This is the parameter itself, or an input from which DC/OS computes it.
+  /// Returns the configuration key that an operator sets to control a DC/OS parameter. This is the
+  /// parameter itself, or an input from which DC/OS computes it.
   func key(for name: String) -> String {
     guard !isWritten(name), let formula = formula(of: parameter(name)) else { return name }
     let inputs = formula.inputs.map(key(for:))

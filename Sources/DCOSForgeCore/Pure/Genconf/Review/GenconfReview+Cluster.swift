@@ -3,9 +3,7 @@ import ForgeModel
 import ForgeSupport
 
 /// These checks find values in genconf that repeat a setting of the cluster file and no longer
-/// match it.
-///
-/// `bootstrap_url` and `master_list` are covered by the address checks instead.
+/// match it. `bootstrap_url` and `master_list` are covered by the address checks instead.
 extension GenconfReview {
   /// The bundled example configuration uses this resolver, which is the gateway of the default
   /// network.
@@ -54,10 +52,9 @@ extension GenconfReview {
     )
   }
 
-  /// Warns if the `peer=` address in DC/OS's `ip-detect` script is outside the nodes' network.
-  ///
-  /// The script that dcosforge ships finds a node's own address as the source address of the route
-  /// to that peer.
+  /// Warns if the `peer=` address in DC/OS's `ip-detect` script is outside the nodes' network. The
+  /// script that dcosforge ships finds a node's own address as the source address of the route to
+  /// that peer.
   private func peer(of cluster: ClusterSpec) -> GenconfFinding? {
     guard let script = DetectScripts(given: given).ipDetect(among: contents),
       let line = script.split(separator: "\n").first(where: { $0.hasPrefix("peer=") }),

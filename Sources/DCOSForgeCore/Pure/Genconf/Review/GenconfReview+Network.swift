@@ -178,10 +178,9 @@ extension GenconfReview {
     return text.split(separator: ",").map { URLAuthority(of: $0.trimmingPrefix(" ")) }
   }
 
-  /// Reports an `exhibitor_zk_hosts` entry that points to a master.
-  ///
-  /// Exhibitor starts a master's ZooKeeper only after it has read its configuration from the
-  /// external one. The source is DC/OS's documentation of `exhibitor_storage_backend: zookeeper`.
+  /// Reports an `exhibitor_zk_hosts` entry that points to a master. Exhibitor starts a master's
+  /// ZooKeeper only after it has read its configuration from the external one. The source is
+  /// DC/OS's documentation of `exhibitor_storage_backend: zookeeper`.
   func zooKeeperFindings() -> [GenconfFinding] {
     let masters = list("master_list")
     let own = zooKeeperHosts.filter {

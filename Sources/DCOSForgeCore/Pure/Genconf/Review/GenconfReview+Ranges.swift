@@ -7,9 +7,8 @@ extension GenconfReview {
   /// Represents an address range that DC/OS or Docker reserves on every node.
   struct AddressRange {
     var name: String
-    /// This is the `config.yaml` parameter that sets the reserved IP address range.
-    ///
-    /// It is empty if the range cannot be configured.
+    /// This is the `config.yaml` parameter that sets the reserved IP address range. It is empty if
+    /// the range cannot be configured.
     var parameter: String
     var first: UInt32
     var last: UInt32
@@ -107,13 +106,10 @@ extension GenconfReview {
     }
   }
 
-  /// Reports the nodes of an imported cluster whose addresses are inside a reserved range.
-  ///
-  /// Nodes are checked individually because an imported cluster has no network definition.
-  ///
-  /// The finding is an error only for a range that an upgrade introduces. Otherwise it is a
-  /// warning, because the cluster may already run that way and an error would block `plan` and
-  /// `repair`.
+  /// Reports the nodes of an imported cluster whose addresses are inside a reserved range. Nodes
+  /// are checked individually because an imported cluster has no network definition. The finding is
+  /// an error only for a range that an upgrade introduces. Otherwise it is a warning, because the
+  /// cluster may already run that way and an error would block `plan` and `repair`.
   func importedOverlaps() -> [GenconfFinding] {
     guard let cluster, cluster.imported != nil, !values.isEmpty else { return [] }
     let checked = Set(externalAddresses().map(\.address))
@@ -144,9 +140,8 @@ extension GenconfReview {
   }
 
   /// Predicts Docker's bridge network, which is the first of its default ranges that overlaps none
-  /// of a node's routes or resolvers.
-  ///
-  /// This follows `FindAvailableNetwork` in libnetwork's netutils/utils_linux.go.
+  /// of a node's routes or resolvers. This follows `FindAvailableNetwork` in libnetwork's
+  /// netutils/utils_linux.go.
   private var dockerBridge: IPv4Network? {
     let ranges =
       (17...31).map { "172.\($0).0.0/16" } + (0..<16).map { "192.168.\($0 * 16).0/20" }

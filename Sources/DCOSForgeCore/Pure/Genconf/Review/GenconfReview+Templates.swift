@@ -3,7 +3,6 @@ import ForgeModel
 import ForgeSupport
 
 /// These checks find values that break the files into which DC/OS inserts them without escaping.
-///
 /// The sources are gen/dcos-config.yaml, gen/dcos-services.yaml and gen/build_deploy/bash.py of
 /// dcos/dcos.
 extension GenconfReview {
@@ -43,9 +42,8 @@ extension GenconfReview {
     "no_proxy", "agent_list", "public_agent_list",
   ]
 
-  /// Returns true if the value is an inline detect script written as a quoted YAML scalar.
-  ///
-  /// DC/OS inserts it after `content: `, where a quoted scalar may span lines.
+  /// Returns true if the value is an inline detect script written as a quoted YAML scalar. DC/OS
+  /// inserts it after `content: `, where a quoted scalar may span lines.
   private func isScalar(_ text: String, of name: String) -> Bool {
     guard DetectScripts.parameters.contains(where: { $0.text == name }),
       text.hasPrefix("'") || text.hasPrefix("\""),

@@ -4,10 +4,9 @@ import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// Finds problems in a configuration that DC/OS's own validation accepts.
-///
-/// The checks are based on how the units and programs in `dcos/dcos` use the values. They never
-/// change DC/OS's predicted verdict.
+/// Finds problems in a configuration that DC/OS's own validation accepts. The checks are based on
+/// how the units and programs in `dcos/dcos` use the values. They never change DC/OS's predicted
+/// verdict.
 struct GenconfReview {
   let version: DCOSVersion
   /// This is the DC/OS version that the nodes run before an upgrade.
@@ -15,9 +14,8 @@ struct GenconfReview {
   let document: PythonYAML.Document
   /// Maps each parameter that the file sets to its value as a string.
   let given: [String: String]
-  /// Maps each parameter that DC/OS resolved to its value.
-  ///
-  /// It is empty if the installer would crash.
+  /// Maps each parameter that DC/OS resolved to its value. It is empty if the installer would
+  /// crash.
   let values: [String: String]
   /// DC/OS's own validation already reports errors for these parameters.
   let reported: Set<String>
@@ -131,9 +129,8 @@ struct GenconfReview {
     "dcos_overlay_network_json", "_superuser_service_account_public_key_json",
   ]
 
-  /// DC/OS's documentation lists these keys, but the open-source edition ignores them.
-  ///
-  /// Each maps to the advice to show.
+  /// DC/OS's documentation lists these keys, but the open-source edition ignores them. Each maps to
+  /// the advice to show.
   private static let documented: [String: String] = [
     "log_directory": "", "cosmos_config": "", "security": "enterprise only",
     "network_cni_root_dir_persist": "use mesos_cni_root_dir_persist instead",
@@ -201,9 +198,8 @@ struct GenconfReview {
 
   // MARK: Values
 
-  /// Reports an empty AWS or Azure key that Exhibitor needs for its storage.
-  ///
-  /// The check is needed because the validation of newer DC/OS versions accepts the empty value.
+  /// Reports an empty AWS or Azure key that Exhibitor needs for its storage. The check is needed
+  /// because the validation of newer DC/OS versions accepts the empty value.
   private func cloud() -> [GenconfFinding] {
     let needed = [
       ("exhibitor_azure_account_key", values["exhibitor_storage_backend"] == "azure"),
@@ -330,10 +326,8 @@ struct GenconfReview {
   }
 
   /// Warns if Docker credentials are set without `cluster_docker_credentials_enabled`, in which
-  /// case Mesos ignores them.
-  ///
-  /// See `MESOS_DOCKER_CONFIG` in gen/dcos-config.yaml. Credentials that are written to
-  /// /etc/mesosphere get no warning, because other programs may use them.
+  /// case Mesos ignores them. See `MESOS_DOCKER_CONFIG` in gen/dcos-config.yaml. Credentials that
+  /// are written to /etc/mesosphere get no warning, because other programs may use them.
   private func credentials() -> [GenconfFinding] {
     let name = "cluster_docker_credentials"
     guard let text = values[name], given[name] != nil, text != "{}",

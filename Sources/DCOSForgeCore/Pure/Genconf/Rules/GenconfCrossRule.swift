@@ -1,10 +1,8 @@
 import ForgeSupport
 
 /// Represents a validation rule over several parameters, whose failure DC/OS reports under each of
-/// them.
-///
-/// The rule applies only if all its parameters were resolved without error. The sources are the
-/// functions with several arguments in `gen/calc.py` and `ssh/validate.py`.
+/// them. The rule applies only if all its parameters were resolved without error. The sources are
+/// the functions with several arguments in `gen/calc.py` and `ssh/validate.py`.
 struct GenconfCrossRule: Sendable {
   let id: String
   /// This validation rule exists only in these DC/OS versions.

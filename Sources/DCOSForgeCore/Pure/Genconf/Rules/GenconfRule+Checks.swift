@@ -41,9 +41,8 @@ extension GenconfRule {
     }
   }
 
-  /// Validates a mapping from the names of DC/OS health checks to their definitions.
-  ///
-  /// The mapping must contain at least one check.
+  /// Validates a mapping from the names of DC/OS health checks to their definitions. The mapping
+  /// must contain at least one check.
   private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {
     guard case .dictionary(let checks) = value, !checks.isEmpty else {
       throw .rejected("checks must be a mapping with at least one check")
@@ -84,9 +83,8 @@ extension GenconfRule {
     return !name.isEmpty && !name.unicodeScalars.contains(where: PythonText.isASCIISpace)
   }
 
-  /// Returns true for a number with an optional fraction, followed by a time unit.
-  ///
-  /// As in DC/OS, a trailing newline is accepted.
+  /// Returns true for a number with an optional fraction, followed by a time unit. As in DC/OS, a
+  /// trailing newline is accepted.
   private static func isTimeout(_ text: String) -> Bool {
     var rest = text.unicodeScalars[...]
     if rest.last == "\n" { rest.removeLast() }

@@ -2,9 +2,8 @@ import ForgeModel
 import ForgeSupport
 
 extension GenconfRule {
-  /// Returns true if `inet_pton` accepts the text as an IPv4 address.
-  ///
-  /// Throws `GenconfError.crash` for a NUL character, on which DC/OS's installer crashes.
+  /// Returns true if `inet_pton` accepts the text as an IPv4 address. Throws `GenconfError.crash`
+  /// for a NUL character, on which DC/OS's installer crashes.
   static func isV4(_ text: String) throws(GenconfError) -> Bool {
     guard !text.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")
@@ -38,9 +37,7 @@ extension GenconfRule {
     "a list of IPv4 addresses, each with or without :port, without duplicates"
   ) { (value, _) throws(GenconfError) in try checkEndpoints(value) }
 
-  /// Validates `resolvers`.
-  ///
-  /// Starting with 2.2, DC/OS also rejects the addresses of dcos-net itself.
+  /// Validates `resolvers`. Starting with 2.2, DC/OS also rejects the addresses of dcos-net itself.
   static let resolvers = GenconfRule(
     "a list of IPv4 addresses, each with or without :port, without duplicates; since 2.2 not "
       + "198.51.100.1 to .3"
@@ -112,9 +109,7 @@ extension GenconfRule {
     }
   }
 
-  /// Requires an IPv4 network.
-  ///
-  /// Up to 2.0, DC/OS also accepts an IPv6 network here.
+  /// Requires an IPv4 network. Up to 2.0, DC/OS also accepts an IPv6 network here.
   static let network = GenconfRule("an IPv4 network without host bits") {
     (value, setting) throws(GenconfError) in
     try requireNetwork(.string(value), isV6: false, setting.version)

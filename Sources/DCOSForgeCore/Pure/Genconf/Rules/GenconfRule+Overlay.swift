@@ -1,10 +1,8 @@
 import ForgeModel
 
-/// This extension validates `dcos_overlay_network`, whose value may be any JSON.
-///
-/// DC/OS accesses the value without checking its types, so many malformed values crash the
-/// installer instead of producing a message. DC/OS 2.1 rewrote the validation and requires more
-/// fields.
+/// This extension validates `dcos_overlay_network`, whose value may be any JSON. DC/OS accesses the
+/// value without checking its types, so many malformed values crash the installer instead of
+/// producing a message. DC/OS 2.1 rewrote the validation and requires more fields.
 extension GenconfRule {
   static let overlay = GenconfRule(
     "vtep_mac_oui, vtep_subnet, since 2.1 vtep_subnet6, and overlays with a name of at most 13 "
@@ -48,10 +46,8 @@ extension GenconfRule {
     }
   }
 
-  /// Validates the VTEP settings.
-  ///
-  /// Starting with 2.1, both the IPv4 and the IPv6 VTEP subnet are required, whichever overlays are
-  /// defined.
+  /// Validates the VTEP settings. Starting with 2.1, both the IPv4 and the IPv6 VTEP subnet are
+  /// required, whichever overlays are defined.
   private static func checkTunnels(of overlay: PythonValue, _ version: DCOSVersion)
     throws(GenconfError)
   {

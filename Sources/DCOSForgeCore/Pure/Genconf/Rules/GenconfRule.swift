@@ -1,14 +1,11 @@
 import ForgeModel
 import ForgeSupport
 
-/// Defines the validation of one DC/OS parameter, as a description and a check.
-///
-/// The check receives the value after DC/OS has converted it to a string. The sources are the
-/// `validate_*` functions in `gen/calc.py` and the `switch` cases in `gen/dcos-config.yaml`.
+/// Defines the validation of one DC/OS parameter, as a description and a check. The check receives
+/// the value after DC/OS has converted it to a string. The sources are the `validate_*` functions
+/// in `gen/calc.py` and the `switch` cases in `gen/dcos-config.yaml`.
 struct GenconfRule: Sendable {
-  /// This text describes the rule to the operator.
-  ///
-  /// It is empty if every value is accepted.
+  /// This text describes the rule to the operator. It is empty if every value is accepted.
   let text: String
   /// Contains what a parameter's check may use besides the value: the DC/OS version and the files
   /// in `genconf/`.
@@ -66,9 +63,8 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates Admin Router's gRPC port.
-  ///
-  /// DC/OS's check has no error message, so a number out of range crashes the installer.
+  /// Validates Admin Router's gRPC port. DC/OS's check has no error message, so a number out of
+  /// range crashes the installer.
   static let grpcPort = GenconfRule("a whole number from 1 to 65535") {
     (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
@@ -79,9 +75,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `mesos_log_retention_mb`.
-  ///
-  /// A non-numeric value crashes DC/OS's installer.
+  /// Validates `mesos_log_retention_mb`. A non-numeric value crashes DC/OS's installer.
   static let logRetention = GenconfRule("a whole number of at least 1024") {
     (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
@@ -90,9 +84,7 @@ struct GenconfRule: Sendable {
     guard number >= 1024 else { throw .rejected("must be at least 1024, but is \(number)") }
   }
 
-  /// Validates `num_masters`.
-  ///
-  /// A non-numeric value crashes DC/OS's installer.
+  /// Validates `num_masters`. A non-numeric value crashes DC/OS's installer.
   static let masterCount = GenconfRule("1, 3, 5, 7 or 9") { (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
       throw .crash("\(value.excerpt) is not a whole number")
@@ -195,9 +187,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `dcos_dns_store_modes`.
-  ///
-  /// A value that is not valid JSON crashes DC/OS's installer.
+  /// Validates `dcos_dns_store_modes`. A value that is not valid JSON crashes DC/OS's installer.
   static let storeModes = GenconfRule("a list of lww and set, each at most once, not empty") {
     (value, _) throws(GenconfError) in
     let loaded: PythonValue
@@ -230,9 +220,7 @@ struct GenconfRule: Sendable {
 
   // MARK: Shared readers
 
-  /// Parses the value as JSON.
-  ///
-  /// If it is malformed, the error says that the value must be `what`.
+  /// Parses the value as JSON. If it is malformed, the error says that the value must be `what`.
   static func json(
     _ value: String, as what: String = "a list or a mapping"
   ) throws(GenconfError) -> PythonValue {

@@ -1,7 +1,6 @@
 import FoundationEssentials
 
 /// Recognizes an RSA public key in PEM format by checking only the structure of its DER encoding.
-///
 /// The sources are RFC 7468 and appendix A.1.1 of RFC 8017.
 package enum PublicKeyPEM {
   private static let begin = "-----BEGIN "
@@ -23,9 +22,8 @@ package enum PublicKeyPEM {
     }
   }
 
-  /// Consumes one DER element with the given tag from the input, and returns its content.
-  ///
-  /// Returns nil if the next element does not match.
+  /// Consumes one DER element with the given tag from the input, and returns its content. Returns
+  /// nil if the next element does not match.
   private static func element(_ tag: UInt8, _ input: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>?
   {
     var rest = input

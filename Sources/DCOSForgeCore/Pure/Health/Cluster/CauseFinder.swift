@@ -1,10 +1,8 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Finds the failures that cause the others.
-///
-/// A DC/OS service is blocked only by what its unit needs (``DCOSUnit``), and by a fault of the
-/// machine or the network below it.
+/// Finds the failures that cause the others. A DC/OS service is blocked only by what its unit needs
+/// (``DCOSUnit``), and by a fault of the machine or the network below it.
 struct CauseFinder {
   private let nodes: [NodeHealth]
   private let masters: [NodeHealth]
@@ -252,9 +250,8 @@ extension NodeHealth {
     firstFailure(among: [component]) ?? self[component]?.waitsOn
   }
 
-  /// Returns the units to blame for a failed check.
-  ///
-  /// If only its probe has failed, that is the service that should have answered.
+  /// Returns the units to blame for a failed check. If only its probe has failed, that is the
+  /// service that should have answered.
   fileprivate func suspects(in component: HealthComponent) -> [String] {
     guard let check = self[component], !check.codes.contains(.notInstalled),
       !check.codes.contains(.leftovers)
@@ -263,18 +260,15 @@ extension NodeHealth {
     return check.units.isEmpty && own.count == 1 && component != .firewall ? own : check.units
   }
 
-  /// Returns the role of the nodes that are affected if this component fails on this node.
-  ///
-  /// A master's broken connection to an agent counts as an agent failure, because only that agent
-  /// is lost.
+  /// Returns the role of the nodes that are affected if this component fails on this node. A
+  /// master's broken connection to an agent counts as an agent failure, because only that agent is
+  /// lost.
   fileprivate func tier(of component: HealthComponent) -> NodeRole {
     let affectsOnlyAgents = component == .connectivity && !isCutOffFromMaster
     return role.isAgent || affectsOnlyAgents ? .agent : role
   }
 
-  /// Ranks nodes that fail the same check.
-  ///
-  /// The lowest rank is the most likely cause.
+  /// Ranks nodes that fail the same check. The lowest rank is the most likely cause.
   fileprivate func rank(_ component: HealthComponent) -> Int {
     // A server that is running but has no quorum ranks last, because it is waiting for a server
     // that is down.

@@ -4,28 +4,21 @@ import ForgeSupport
 
 /// Compares a node's clock with the other nodes, with its time source and with the workstation.
 package struct ClockComparison {
-  /// A clock may differ from the others by at most this much.
-  ///
-  /// The limit is well above DC/OS's own limit of 100 ms, so a reported offset is certain to be a
-  /// problem.
+  /// A clock may differ from the others by at most this much. The limit is well above DC/OS's own
+  /// limit of 100 ms, so a reported offset is certain to be a problem.
   private static let limitMilliseconds: Int64 = 1000
 
-  /// The nodes may differ from the workstation by at most this much.
-  ///
-  /// The limit is generous because the workstation's clock may be inexact.
+  /// The nodes may differ from the workstation by at most this much. The limit is generous because
+  /// the workstation's clock may be inexact.
   private static let workstationLimitMilliseconds: Int64 = 60_000
 
   private let reference: ClosedRange<Int64>?
   /// This is the minimum number of milliseconds by which the median node is ahead of the
-  /// workstation, or behind it if negative.
-  ///
-  /// It is nil if the offset is within the limit.
+  /// workstation, or behind it if negative. It is nil if the offset is within the limit.
   let offsetFromWorkstation: Int64?
 
   /// Uses the median of the nodes' clock offsets as the reference time, provided that there are at
-  /// least three.
-  ///
-  /// A clock that chronyd reports as wrong is excluded from the median.
+  /// least three. A clock that chronyd reports as wrong is excluded from the median.
   init(_ observations: [NodeObservation]) {
     let offsets = observations.filter { Self.lag(of: try? $0.reading.get().clock) == nil }
       .compactMap(\.clockOffset)
@@ -38,9 +31,8 @@ package struct ClockComparison {
     offsetFromWorkstation = abs(certain) > Self.workstationLimitMilliseconds ? certain : nil
   }
 
-  /// Evaluates one node's clock.
-  ///
-  /// `offset` bounds the milliseconds by which the node is ahead of the workstation.
+  /// Evaluates one node's clock. `offset` bounds the milliseconds by which the node is ahead of the
+  /// workstation.
   func observation(of reading: HealthReport, offset: ClosedRange<Int64>?) -> Observation {
     if let clock = reading.clock, let lag = Self.lag(of: clock) {
       return .fail("\(Self.text(-lag)) its time source: \(clock.source)", .clockOffset)
@@ -81,9 +73,7 @@ package struct ClockComparison {
   }
 
   /// Returns the minimum number of milliseconds by which a clock is ahead of the other nodes, or
-  /// behind them if negative.
-  ///
-  /// Returns nil if the offset is within the limit or unknown.
+  /// behind them if negative. Returns nil if the offset is within the limit or unknown.
   private func error(of offset: ClosedRange<Int64>?) -> Int64? {
     guard let offset, let reference else { return nil }
     let ahead = offset.lowerBound - reference.upperBound

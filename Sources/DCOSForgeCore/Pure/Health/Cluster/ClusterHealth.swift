@@ -32,30 +32,23 @@ package struct ClusterHealth: Hashable, Sendable {
   package var nodes: [NodeHealth]
   /// This is the failure to investigate first, or nil if nothing failed.
   package var firstCause: HealthCause?
-  /// Describes what would happen if one hypervisor failed.
-  ///
-  /// It is nil unless the cluster has several hypervisors and all of them responded.
+  /// Describes what would happen if one hypervisor failed. It is nil unless the cluster has several
+  /// hypervisors and all of them responded.
   package var survival: String?
-  /// Describes the sample of node-to-node connections that was probed.
-  ///
-  /// It is nil if all connections were probed.
+  /// Describes the sample of node-to-node connections that was probed. It is nil if all connections
+  /// were probed.
   package var sampling: String?
   /// Lists changes that were made outside dcosforge and are not reflected in the configuration
-  /// files.
-  ///
-  /// Only `status` fills this in.
+  /// files. Only `status` fills this in.
   package var drift: [Drift] = []
   /// Lists the addresses of agents that are registered with Mesos but missing from the cluster
-  /// file.
-  ///
-  /// Only `status` fills this in.
+  /// file. Only `status` fills this in.
   package var unlistedAgents: [String] = []
   /// Explains why the nodes' health checks cannot give meaningful results, for example because the
   /// cluster has no VMs or was created with other SSH keys.
   package var obstacle: ForgeError?
-  /// This is the dcosforge run that currently holds the cluster's lock.
-  ///
-  /// The holder is looked up only if the cluster is unhealthy.
+  /// This is the dcosforge run that currently holds the cluster's lock. The holder is looked up
+  /// only if the cluster is unhealthy.
   package var run: LockHolder?
   /// This is true if most nodes' clocks are more than a minute behind the workstation's.
   package var isBehindWorkstation = false
@@ -70,9 +63,8 @@ package struct ClusterHealth: Hashable, Sendable {
 }
 
 extension ClusterHealth {
-  /// Evaluates the observations of all nodes.
-  ///
-  /// `ignoring` names the checks that must not affect the verdict.
+  /// Evaluates the observations of all nodes. `ignoring` names the checks that must not affect the
+  /// verdict.
   package init(
     _ observations: [NodeName: NodeObservation], nodes: [NodeSpec], version: DCOSVersion,
     ignoring ignored: [String] = []
@@ -137,10 +129,8 @@ extension ClusterHealth {
     return seen.mapValues { $0.sorted() }
   }
 
-  /// Describes the address conflict of each affected node.
-  ///
-  /// A node either also uses another node's address, or shares its address with a machine outside
-  /// the cluster.
+  /// Describes the address conflict of each affected node. A node either also uses another node's
+  /// address, or shares its address with a machine outside the cluster.
   private static func addressConflicts(
     _ observations: [NodeName: NodeObservation], _ neighbours: [MACAddress: [IPv4Address]],
     nodes: [NodeSpec]
@@ -202,10 +192,8 @@ extension ClusterHealth {
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
   }
 
-  /// Returns the warnings that deserve mention in the summary.
-  ///
-  /// They concern the hypervisor or the clocks, or predict that tasks, a failover or an
-  /// installation would fail.
+  /// Returns the warnings that deserve mention in the summary. They concern the hypervisor or the
+  /// clocks, or predict that tasks, a failover or an installation would fail.
   package var risks: [ComponentHealth] {
     nodes.flatMap { node in
       node.components.filter {
@@ -247,9 +235,8 @@ extension ClusterHealth {
     }
   }
 
-  /// Returns a suggestion to ignore the first failing check, for appending to other advice.
-  ///
-  /// The result is empty if ignoring the check would not help, which is the case for the checks in
+  /// Returns a suggestion to ignore the first failing check, for appending to other advice. The
+  /// result is empty if ignoring the check would not help, which is the case for the checks in
   /// `needed` and for ZooKeeper and Mesos themselves.
   package func ignoreAdvice(except needed: [HealthComponent] = []) -> String {
     guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component, check > .ssh,

@@ -4,10 +4,8 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 /// Determines from all masters together whether ZooKeeper and Mesos each have a quorum and exactly
-/// one leader.
-///
-/// It uses only the responses of ZooKeeper and Mesos, so neither other checks nor ignored checks
-/// can affect the result.
+/// one leader. It uses only the responses of ZooKeeper and Mesos, so neither other checks nor
+/// ignored checks can affect the result.
 struct ControlPlane {
   private let masters: [NodeSpec]
   /// These masters have no running VM, because it is stopped, missing or not the cluster's.
@@ -20,9 +18,7 @@ struct ControlPlane {
   private var zooKeeperReporters: Set<NodeName> = []
   private var mesosReporters: Set<NodeName> = []
   /// These two sets contain the masters whose ZooKeeper is serving, and those where it is the
-  /// leader.
-  ///
-  /// A standalone server counts as the leader of a single-master cluster.
+  /// leader. A standalone server counts as the leader of a single-master cluster.
   private var serving: Set<NodeName> = []
   private var zooKeeperLeaders: Set<NodeName> = []
   /// These two sets contain the masters whose replica of the Mesos log is voting, and those whose
@@ -71,10 +67,8 @@ struct ControlPlane {
     if metrics.isLeading { mesosLeaders.insert(name) }
   }
 
-  /// Marks the failures that only a comparison of masters reveals.
-  ///
-  /// Having no leader is a failure once all masters have reported, and having two leaders always
-  /// is.
+  /// Marks the failures that only a comparison of masters reveals. Having no leader is a failure
+  /// once all masters have reported, and having two leaders always is.
   func annotate(_ nodes: inout [NodeHealth]) {
     annotate(
       &nodes, .exhibitor, leaders: zooKeeperLeaders, of: zooKeeperReporters, "ZooKeeper leader")

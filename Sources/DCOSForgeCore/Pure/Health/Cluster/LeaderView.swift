@@ -51,9 +51,8 @@ struct LeaderView {
       case framework = "framework_id"
     }
 
-    /// Returns the time when the task started, or nil if it never did.
-    ///
-    /// Even a task whose command crashes first reaches `TASK_STARTING` or `TASK_RUNNING`.
+    /// Returns the time when the task started, or nil if it never did. Even a task whose command
+    /// crashes first reaches `TASK_STARTING` or `TASK_RUNNING`.
     var started: Double? {
       statuses.first { ["TASK_STARTING", "TASK_RUNNING"].contains($0.state) }?.timestamp
     }
@@ -79,9 +78,8 @@ struct LeaderView {
     marathonID = read(Info.self, .marathonInfo)?.frameworkId
   }
 
-  /// Adds the results that depend on the Mesos leader's state to each node's health.
-  ///
-  /// `specs` and `reports` must be in the same order as `nodes`.
+  /// Adds the results that depend on the Mesos leader's state to each node's health. `specs` and
+  /// `reports` must be in the same order as `nodes`.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
     let leaders = nodes.indices.filter { nodes[$0].leadsMesos }
@@ -123,9 +121,8 @@ struct LeaderView {
     }
   }
 
-  /// Checks that Marathon and Metronome are subscribed to Mesos.
-  ///
-  /// A framework whose own check has failed or is ignored is not reported again.
+  /// Checks that Marathon and Metronome are subscribed to Mesos. A framework whose own check has
+  /// failed or is ignored is not reported again.
   private func subscriptions(_ leader: NodeHealth, _ report: HealthReport) -> Observation {
     guard let frameworks = summary?.frameworks else {
       let answer = report.probes[.mesosSummary]
@@ -152,9 +149,8 @@ struct LeaderView {
       })
   }
 
-  /// Maps each agent's address to the recent tasks that failed there before starting.
-  ///
-  /// Only failures after the agent's last successful start count.
+  /// Maps each agent's address to the recent tasks that failed there before starting. Only failures
+  /// after the agent's last successful start count.
   private func launchFailures(now: Double) -> [String: [Task]] {
     guard !tasks.isEmpty else { return [:] }
     let byAgent = Dictionary(grouping: tasks, by: \.agent)
@@ -170,10 +166,8 @@ struct LeaderView {
   }
 
   /// Warns if tasks fail to launch on an agent in a way that suggests a fault of the agent, not of
-  /// an app.
-  ///
-  /// Failures of a single app may be due to its own image, URI or executor. They therefore count
-  /// only if Mesos's built-in executor exited, which Mesos does not count as a launch error
+  /// an app. Failures of a single app may be due to its own image, URI or executor. They therefore
+  /// count only if Mesos's built-in executor exited, which Mesos does not count as a launch error
   /// (`src/slave/slave.cpp` of Apache Mesos).
   private func launches(_ failed: [Task], agent: MesosMetrics?, leader: MesosMetrics?)
     -> Observation

@@ -1,19 +1,16 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Describes a fault of a hypervisor that affects its VMs.
-///
-/// The VMs that suffer from the same fault get equal `HostFault` values, so that the fault is
-/// reported only once.
+/// Describes a fault of a hypervisor that affects its VMs. The VMs that suffer from the same fault
+/// get equal `HostFault` values, so that the fault is reported only once.
 package struct HostFault: Hashable, Sendable {
   /// The state is ``HealthState/fail`` if the fault explains why the node does not respond, and a
   /// warning otherwise.
   package let state: HealthState
   package let text: String
   package let code: FaultCode
-  /// This remedy is the command that fixes the fault.
-  ///
-  /// If it is nil, the remedy from the catalog of known faults applies.
+  /// This remedy is the command that fixes the fault. If it is nil, the remedy from the catalog of
+  /// known faults applies.
   package let remedy: Remedy?
 
   fileprivate init(
@@ -59,10 +56,8 @@ package struct HostReview: Sendable {
     detachedCount = vms.count(where: \.isDetached)
   }
 
-  /// Returns the hypervisor's fault that affects a VM, or nil if none is found.
-  ///
-  /// `isSilent` is true if the node does not respond. A running VM whose node responds gets at most
-  /// a warning.
+  /// Returns the hypervisor's fault that affects a VM, or nil if none is found. `isSilent` is true
+  /// if the node does not respond. A running VM whose node responds gets at most a warning.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
     guard vm.state == .running else { return faultOfStoppedVM(of: vm) }
     return (isSilent ? faultOfUnresponsiveVM(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault

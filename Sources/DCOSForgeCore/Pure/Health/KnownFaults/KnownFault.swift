@@ -5,10 +5,9 @@ import ForgeSupport
 /// Describes a failure that occurs in practice, including how to recognize it, its cause and its
 /// remedy.
 package struct KnownFault: Sendable {
-  /// A text in another program's output that identifies a known fault.
-  ///
-  /// A sign never matches dcosforge's own messages, because the faults that dcosforge detects
-  /// itself have a ``FaultCode``.
+  /// A text in another program's output that identifies a known fault. A sign never matches
+  /// dcosforge's own messages, because the faults that dcosforge detects itself have a
+  /// ``FaultCode``.
   package struct Sign: Sendable {
     /// Specifies where a text must appear to identify a known fault.
     package enum Place: Hashable, Sendable {
@@ -16,16 +15,14 @@ package struct KnownFault: Sendable {
       case journal(HealthComponent)
       /// The text appears in the program output that any dcosforge error quotes.
       case error
-      /// The text appears in a hypervisor error.
-      ///
-      /// This is for messages that a node could also print about itself.
+      /// The text appears in a hypervisor error. This is for messages that a node could also print
+      /// about itself.
       case hypervisorError
     }
 
     package var place: Place
-    /// The fault is recognized if any one of these texts appears in a journal or an error.
-    ///
-    /// A `…` in a text matches any characters.
+    /// The fault is recognized if any one of these texts appears in a journal or an error. A `…` in
+    /// a text matches any characters.
     package var texts: [String]
 
     init(_ place: Place, _ texts: String...) {
@@ -56,10 +53,8 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// Describes in words which text is searched for and where, such as `libvirt says "…"`.
-    ///
-    /// Keep the wording stable, because operators' scripts parse it in the output of `explain -o
-    /// json`.
+    /// Describes in words which text is searched for and where, such as `libvirt says "…"`. Keep
+    /// the wording stable, because operators' scripts parse it in the output of `explain -o json`.
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {
@@ -74,9 +69,8 @@ package struct KnownFault: Sendable {
   package var id: String
   /// The title summarizes the fault in a single line.
   package var title: String
-  /// dcosforge reports the fault under this code.
-  ///
-  /// It is nil if the fault is recognized only by text in other programs' output.
+  /// dcosforge reports the fault under this code. It is nil if the fault is recognized only by text
+  /// in other programs' output.
   package let code: FaultCode?
   /// These patterns are searched for in journals and error output, and a match of any one
   /// identifies the fault.
@@ -85,9 +79,8 @@ package struct KnownFault: Sendable {
   /// Returns how to fix the fault in words, or nothing if `remedies` say it. It is evaluated late,
   /// because a command that it mentions gets the options of the running command.
   private var explanation: @Sendable () -> String
-  /// A command that tells more, or fixes the fault.
-  ///
-  /// Here and in the remedies, NODE, ADDRESS and DOMAIN stand for the node and its VM.
+  /// A command that tells more, or fixes the fault. Here and in the remedies, NODE, ADDRESS and
+  /// DOMAIN stand for the node and its VM.
   package var command: AdvisedCommand?
   private var remedies: [Remedy]
   /// The remedies that follow both `explanation` and `remedies`, such as a wipe.
@@ -95,9 +88,8 @@ package struct KnownFault: Sendable {
   /// The upstream code or documentation on which this description is based.
   package var source: String
 
-  /// Creates a known fault, whose only remedy is `fix` unless `next` lists others.
-  ///
-  /// `cure` is the command that carries out `fix`.
+  /// Creates a known fault, whose only remedy is `fix` unless `next` lists others. `cure` is the
+  /// command that carries out `fix`.
   init(
     _ id: String, _ title: String, signs: [Sign] = [], cause: String,
     fix: @autoclosure @escaping @Sendable () -> String = "", cure: AdvisedCommand? = nil,
@@ -163,10 +155,8 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// The fault without the remedies that need a VM.
-  ///
-  /// A machine that dcosforge did not create has no libvirt domain and no console that dcosforge
-  /// could open.
+  /// The fault without the remedies that need a VM. A machine that dcosforge did not create has no
+  /// libvirt domain and no console that dcosforge could open.
   private var withoutVM: KnownFault {
     var left = next.compactMap { remedy -> Remedy? in
       if remedy == .run("restart NODE") { return .fix(id, "fix the cause, and reboot the machine") }
@@ -203,9 +193,8 @@ package struct KnownFault: Sendable {
 
 /// Provides the catalog of known faults, and matches checks, journal lines and errors against it.
 package enum KnownFaults {
-  /// These are all known faults.
-  ///
-  /// If several match an error, the first one wins, so more specific ones come first.
+  /// These are all known faults. If several match an error, the first one wins, so more specific
+  /// ones come first.
   package static let all: [KnownFault] =
     [
       hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,

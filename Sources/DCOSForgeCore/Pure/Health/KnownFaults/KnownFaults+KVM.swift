@@ -1,9 +1,8 @@
 import ForgeModel
 
-/// These known faults keep QEMU from using KVM.
-///
-/// The catalog must list them after the hypervisor's other faults, because the first match wins and
-/// QEMU also reports a lack of memory as a KVM failure.
+/// These known faults keep QEMU from using KVM. The catalog must list them after the hypervisor's
+/// other faults, because the first match wins and QEMU also reports a lack of memory as a KVM
+/// failure.
 extension KnownFaults {
   static let kvm: [KnownFault] = [
     KnownFault(

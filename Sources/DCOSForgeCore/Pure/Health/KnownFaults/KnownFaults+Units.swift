@@ -46,7 +46,6 @@ extension KnownFaults {
 
 extension KnownFault {
   /// Returns the fault with the advice that follows from the state of the unit behind it.
-  ///
   /// `condition` is nil for a unit that runs, but does not answer. A fault that says more than that
   /// the unit is down keeps its own remedies, unless they contradict that state.
   package func advising(on unit: String, _ condition: UnitCondition?, of node: NodeHealth)

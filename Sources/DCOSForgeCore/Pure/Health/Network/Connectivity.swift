@@ -3,10 +3,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Evaluates each node's TCP probes against the state that their targets report.
-///
-/// A probe that fails because the target node or service is down does not count as a network
-/// failure.
+/// Evaluates each node's TCP probes against the state that their targets report. A probe that fails
+/// because the target node or service is down does not count as a network failure.
 struct Connectivity {
   private struct Peer {
     var spec: NodeSpec
@@ -27,9 +25,8 @@ struct Connectivity {
     var port: ClusterPort? { target.spec.role == .bootstrap ? nil : ClusterPort(rawValue: number) }
   }
 
-  /// Maps the connect(2) errors that a route or packet filter causes to short reasons.
-  ///
-  /// A blackhole route yields EINVAL (ip-route(8)).
+  /// Maps the connect(2) errors that a route or packet filter causes to short reasons. A blackhole
+  /// route yields EINVAL (ip-route(8)).
   private static let routingErrors = [
     "No route to host": "no route", "Network is unreachable": "no route",
     "Invalid argument": "blackhole route", "Permission denied": "prohibited",
@@ -41,9 +38,8 @@ struct Connectivity {
   private var peers: [String: Peer] = [:]
   private var counts: [NodeRole: Int] = [:]
 
-  /// Adds the connectivity results to each node's health.
-  ///
-  /// `specs` and `reports` must be in the same order as `nodes`.
+  /// Adds the connectivity results to each node's health. `specs` and `reports` must be in the same
+  /// order as `nodes`.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
     guard reports.contains(where: { $0?.failedPortProbes.isEmpty == false }) else { return }
@@ -61,9 +57,8 @@ struct Connectivity {
     cluster.markDeadListeners(&nodes)
   }
 
-  /// Warns about ZooKeeper servers that do not listen on the election port.
-  ///
-  /// ZooKeeper keeps serving after its election listener has exited (`QuorumCnxManager.java`).
+  /// Warns about ZooKeeper servers that do not listen on the election port. ZooKeeper keeps serving
+  /// after its election listener has exited (`QuorumCnxManager.java`).
   private func markDeadListeners(_ nodes: inout [NodeHealth]) {
     let port = ClusterPort.zooKeeperElection.rawValue
     let serving = peers.values.filter {
@@ -117,10 +112,8 @@ struct Connectivity {
     markLargePacketLoss(&node, source)
   }
 
-  /// Reports paths that drop large packets because of a small MTU.
-  ///
-  /// Mesos's pings still pass on such a path, so agents stay registered while larger messages never
-  /// arrive.
+  /// Reports paths that drop large packets because of a small MTU. Mesos's pings still pass on such
+  /// a path, so agents stay registered while larger messages never arrive.
   private func markLargePacketLoss(_ node: inout NodeHealth, _ source: Peer) {
     let failedPortProbes = source.report.failedPortProbes.filter { $0.lostPacketSize != nil }
     let targets = failedPortProbes.compactMap { peers[$0.server] }
@@ -174,9 +167,8 @@ struct Connectivity {
     return target.health.runsZooKeeper || target.report.probes[.mesosAgent]?.isGood == true
   }
 
-  /// Summarizes the nodes and ports that `source` cannot reach as one health check result.
-  ///
-  /// Ports of the same nodes share a clause, and failures precede warnings.
+  /// Summarizes the nodes and ports that `source` cannot reach as one health check result. Ports of
+  /// the same nodes share a clause, and failures precede warnings.
   private func finding(_ blocked: [BlockedPath], from source: Peer) -> Observation {
     let ordered = (ClusterPort.allCases.map(Optional.some) + [nil]).flatMap { port in
       blocked.filter { $0.port == port }
@@ -206,10 +198,8 @@ struct Connectivity {
     return source.spec.role == .master ? others : min(others, PathPlan.peerLimit)
   }
 
-  /// Names the targets of a blocked path.
-  ///
-  /// If they are all of the node's peers, the wording is the same for every node, so that the
-  /// report can merge identical findings.
+  /// Names the targets of a blocked path. If they are all of the node's peers, the wording is the
+  /// same for every node, so that the report can merge identical findings.
   private func names(_ targets: [Peer], from source: Peer) -> String {
     let role = source.spec.role
     guard targets.count > 1, targets.count == peerCount(of: source),
@@ -218,10 +208,8 @@ struct Connectivity {
     return role == .master ? "the other masters" : "the other agents"
   }
 
-  /// Describes the effect of a blocked path.
-  ///
-  /// It is a failure if it stops work now, and a warning if it would do so later, such as after a
-  /// failover.
+  /// Describes the effect of a blocked path. It is a failure if it stops work now, and a warning if
+  /// it would do so later, such as after a failover.
   private func impact(
     of path: BlockedPath, from source: Peer, among blocked: [BlockedPath]
   ) -> Observation {

@@ -7,21 +7,16 @@ package import ForgeNodeProtocol
 package struct PathPlan: Sendable {
   /// At most this many agents probe the masters and are probed by them.
   static let agentLimit = 32
-  /// Each agent probes at most this many other agents.
-  ///
-  /// It probes only agents of its own role, because public agents may be in a DMZ.
+  /// Each agent probes at most this many other agents. It probes only agents of its own role,
+  /// because public agents may be in a DMZ.
   static let peerLimit = 3
 
   package private(set) var targets: [NodeName: [HealthRequest.Target]] = [:]
-  /// Describes how the probes were limited to a sample.
-  ///
-  /// It is nil if every path is probed.
+  /// Describes how the probes were limited to a sample. It is nil if every path is probed.
   package private(set) var sampling: String?
 
-  /// Plans the probes for the given hour.
-  ///
-  /// The sample of agents changes once an hour, which leaves enough time for a monitoring alert to
-  /// fire.
+  /// Plans the probes for the given hour. The sample of agents changes once an hour, which leaves
+  /// enough time for a monitoring alert to fire.
   package init(_ spec: ClusterSpec, hour: Int) {
     let masters = spec.nodes(.master)
     let agents = spec.nodes.filter(\.role.isAgent)

@@ -97,9 +97,8 @@ extension HealthEvaluator {
     }
   }
 
-  /// Returns a warning if Exhibitor timed out although ZooKeeper is serving.
-  ///
-  /// Exhibitor queries every peer during the request, and waits up to 10 s for an unreachable one
+  /// Returns a warning if Exhibitor timed out although ZooKeeper is serving. Exhibitor queries
+  /// every peer during the request, and waits up to 10 s for an unreachable one
   /// (`ClusterStatusTask.java` of dcos/exhibitor).
   private var slowExhibitor: Observation? {
     guard reading.probes[.exhibitor]?.isTimedOut == true, reading.zooKeeper?.mode != nil else {
@@ -110,10 +109,8 @@ extension HealthEvaluator {
   }
 
   /// Returns a text that says what shows Exhibitor to be still starting, or nil if it is not
-  /// starting.
-  ///
-  /// Exhibitor is "latent" for 30 s before it starts ZooKeeper, and notices each state change only
-  /// at its next poll (`MonitorRunningInstance.java` of dcos/exhibitor).
+  /// starting. Exhibitor is "latent" for 30 s before it starts ZooKeeper, and notices each state
+  /// change only at its next poll (`MonitorRunningInstance.java` of dcos/exhibitor).
   private var exhibitorStart: String? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
       case .servers(let servers) = ExhibitorResponse(answer),
@@ -233,11 +230,10 @@ extension HealthEvaluator {
 }
 
 extension HealthReport {
-  /// Evaluates etcd's health probe, or returns nil if its unit is not active.
-  ///
-  /// The probe is needed because the unit stays active when etcd hangs or loses its quorum. The
-  /// unit, not the DC/OS version, decides whether etcd is expected, because masters run different
-  /// versions during an upgrade.
+  /// Evaluates etcd's health probe, or returns nil if its unit is not active. The probe is needed
+  /// because the unit stays active when etcd hangs or loses its quorum. The unit, not the DC/OS
+  /// version, decides whether etcd is expected, because masters run different versions during an
+  /// upgrade.
   var etcd: Observation? {
     guard units["dcos-etcd.service"]?.active == "active" else { return nil }
     if let unknown = inconclusive(.etcd) { return unknown }

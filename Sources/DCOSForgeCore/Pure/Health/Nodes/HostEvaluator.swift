@@ -135,9 +135,8 @@ struct HostEvaluator {
     }
   }
 
-  /// Checks that the bootstrap node serves the installation files.
-  ///
-  /// A problem is only a warning, because a running cluster does not need them.
+  /// Checks that the bootstrap node serves the installation files. A problem is only a warning,
+  /// because a running cluster does not need them.
   private func installer(_ reading: HealthReport) -> Observation {
     let answer = reading.probes[.installer]
     guard answer?.isGood != true else { return .ok() }
@@ -147,7 +146,6 @@ struct HostEvaluator {
   }
 
   /// A file system counts as full if at most this percentage of its blocks or inodes is free.
-  ///
   /// ``nearlyFullPercent`` is the threshold for a warning.
   private static let fullPercent: Int64 = 1
   private static let nearlyFullPercent: Int64 = 5
@@ -258,11 +256,10 @@ struct Firewall {
   }
 }
 
-/// Represents one rule from `iptables -S` that may affect traffic between nodes.
-///
-/// A rule is considered only if all its conditions are understood, so rules that depend on a rate
-/// limit, a connection state or an interface are skipped. A rule that drops a fraction of the
-/// packets is considered.
+/// Represents one rule from `iptables -S` that may affect traffic between nodes. A rule is
+/// considered only if all its conditions are understood, so rules that depend on a rate limit, a
+/// connection state or an interface are skipped. A rule that drops a fraction of the packets is
+/// considered.
 struct FilterRule {
   private enum Target {
     case accept, drop
@@ -277,9 +274,7 @@ struct FilterRule {
   private let ports: [ClosedRange<Int>]
 
   /// Returns the rules that block traffic between nodes on any of the ports, and whether they
-  /// certainly do so.
-  ///
-  /// `nodes` must be sorted.
+  /// certainly do so. `nodes` must be sorted.
   static func blockingRules(
     _ lines: [Substring], ports: [Int], for address: IPv4Address, among nodes: [IPv4Address]
   ) -> (rules: [String], isCertain: Bool) {
@@ -306,9 +301,8 @@ struct FilterRule {
     return (rules, rules.isEmpty || isCertain)
   }
 
-  /// Returns true if the network is nil or contains one of the addresses.
-  ///
-  /// It uses binary search, because each node may have a long block list.
+  /// Returns true if the network is nil or contains one of the addresses. It uses binary search,
+  /// because each node may have a long block list.
   private static func covers(_ network: IPv4Network?, anyOf sorted: [IPv4Address]) -> Bool {
     guard let network else { return true }
     var rest = sorted[...]
@@ -321,7 +315,6 @@ struct FilterRule {
   }
 
   /// Parses a rule such as `-A INPUT -s 10.1.1.49/32 -p tcp -m tcp --dport 2888:3888 -j DROP`.
-  ///
   /// Returns nil for a rule with unsupported conditions.
   private init?(_ line: Substring) {
     guard line.hasPrefix("-A ") else { return nil }

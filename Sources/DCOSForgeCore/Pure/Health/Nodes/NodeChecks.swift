@@ -2,12 +2,10 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Evaluates the result of DC/OS's own node checks.
-///
-/// The runner's exit status is that of the worst check: 0 for passed, 1 for a warning, 2 for failed
-/// and 3 for unknown. It is also 1 if the runner cannot start, and 0 if a check cannot be executed.
-/// The sources are `runner/runner.go` and `cmd/check.go` of dcos/dcos-check-runner, and of
-/// dcos-diagnostics for 1.11.
+/// Evaluates the result of DC/OS's own node checks. The runner's exit status is that of the worst
+/// check: 0 for passed, 1 for a warning, 2 for failed and 3 for unknown. It is also 1 if the runner
+/// cannot start, and 0 if a check cannot be executed. The sources are `runner/runner.go` and
+/// `cmd/check.go` of dcos/dcos-check-runner, and of dcos-diagnostics for 1.11.
 struct NodeChecks {
   /// This systemd unit runs DC/OS's node checks every minute.
   static let unit = "dcos-checks-poststart.service"

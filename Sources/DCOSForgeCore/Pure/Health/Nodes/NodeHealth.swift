@@ -31,9 +31,8 @@ package struct ComponentHealth: Hashable, Sendable {
   /// This is the check's result as it counts toward the cluster's overall health, which is
   /// `ignored` if the cluster file ignores the check.
   package private(set) var state: HealthState
-  /// This is the state that the check found.
-  ///
-  /// It differs from ``state`` only if the check is ignored.
+  /// This is the state that the check found. It differs from ``state`` only if the check is
+  /// ignored.
   package let found: HealthState
   /// This text tells the operator what the check observed.
   package var evidence: String
@@ -44,9 +43,8 @@ package struct ComponentHealth: Hashable, Sendable {
   package internal(set) var unit: String?
   /// The mount point of the file system that is short of space or inodes.
   package private(set) var mount: String?
-  /// This is the root cause from which this failure probably results.
-  ///
-  /// It is nil for an independent failure.
+  /// This is the root cause from which this failure probably results. It is nil for an independent
+  /// failure.
   package var waitsOn: HealthCause?
 
   package init(
@@ -99,15 +97,12 @@ package struct NodeHealth: Hashable, Sendable {
   package var node: NodeName
   package var role: NodeRole
   package var machine: NodeObservation.Machine
-  /// This is the name of the node's hypervisor.
-  ///
-  /// It is empty if the cluster has only one hypervisor, or if the node has no VM.
+  /// This is the name of the node's hypervisor. It is empty if the cluster has only one hypervisor,
+  /// or if the node has no VM.
   package var hypervisor: String
   /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
-  /// This is the ZooKeeper server's mode.
-  ///
-  /// It is nil on agents, and if the server is not serving.
+  /// This is the ZooKeeper server's mode. It is nil on agents, and if the server is not serving.
   package var zooKeeper: ZooKeeperResponse.Mode?
   /// This is true if the node gave a conclusive report on its ZooKeeper, even if ZooKeeper is down.
   var hasZooKeeperReport = false
@@ -122,31 +117,25 @@ package struct NodeHealth: Hashable, Sendable {
   /// This is the state of the master's replicas of the Mesos log, CockroachDB and etcd, or nil if
   /// the node is not a master.
   var replicas: Replicas?
-  /// This is true if the node's replica of the Mesos log is empty.
-  ///
-  /// It is nil unless the node is a master that responded.
+  /// This is true if the node's replica of the Mesos log is empty. It is nil unless the node is a
+  /// master that responded.
   package var hasEmptyReplica: Bool? { replicas?.isLogEmpty }
   package var units = NodeUnits()
-  /// This is the time from connecting to receiving the report.
-  ///
-  /// It is nil if the node did not respond.
+  /// This is the time from connecting to receiving the report. It is nil if the node did not
+  /// respond.
   package var took: Duration?
   /// The components are in troubleshooting order.
   package var components: [ComponentHealth]
 
   /// Describes the installed DC/OS version and configuration, such as `1.11.2
-  /// (dcos-config--setup_1f…)`.
-  ///
-  /// It is nil if DC/OS is not installed or the node did not respond.
+  /// (dcos-config--setup_1f…)`. It is nil if DC/OS is not installed or the node did not respond.
   package var release: String?
 
-  /// This is the DC/OS configuration that is active on the node.
-  ///
-  /// It is nil unless that configuration may differ from the one that dcosforge has recorded.
+  /// This is the DC/OS configuration that is active on the node. It is nil unless that
+  /// configuration may differ from the one that dcosforge has recorded.
   package var active: ActiveConfiguration?
-  /// This is the number of agents that Mesos lists.
-  ///
-  /// It is nil unless the node is the Mesos leader and reported that number.
+  /// This is the number of agents that Mesos lists. It is nil unless the node is the Mesos leader
+  /// and reported that number.
   package var listedAgents: Int?
   package var leadsMesos = false
 
@@ -162,9 +151,8 @@ package struct NodeHealth: Hashable, Sendable {
     components.first { $0.component == component }
   }
 
-  /// Evaluates the observation of a node.
-  ///
-  /// `version` is the DC/OS version that the cluster file specifies.
+  /// Evaluates the observation of a node. `version` is the DC/OS version that the cluster file
+  /// specifies.
   init(
     _ seen: NodeObservation, of node: NodeSpec, version: DCOSVersion, _ clocks: ClockComparison
   ) {
@@ -270,9 +258,8 @@ package struct NodeHealth: Hashable, Sendable {
 }
 
 extension ClusterHealth {
-  /// Summarizes how many masters have a serving ZooKeeper, and which one is the leader.
-  ///
-  /// A master that may be running but could not be queried counts as unknown.
+  /// Summarizes how many masters have a serving ZooKeeper, and which one is the leader. A master
+  /// that may be running but could not be queried counts as unknown.
   package var zooKeeperSummary: String {
     let masters = nodes.filter { $0.role == .master }
     let serving = masters.count { $0.zooKeeper != nil }

@@ -49,9 +49,8 @@ package struct NodeObservation: Sendable {
   }
 
   package var machine: Machine
-  /// This is the hypervisor's name in the cluster file.
-  ///
-  /// It is empty if the cluster has only one hypervisor, or if the node has no VM.
+  /// This is the hypervisor's name in the cluster file. It is empty if the cluster has only one
+  /// hypervisor, or if the node has no VM.
   package var hypervisor = ""
   /// This is true if the link of the VM's network interface is set to down in libvirt.
   package var isLinkDown = false
@@ -65,20 +64,17 @@ package struct NodeObservation: Sendable {
   /// no report arrived.
   package var exchange: Exchange?
   /// Lists the IP addresses that the other nodes and the hypervisor associate with this machine.
-  ///
   /// The hypervisor is queried only if SSH cannot reach the node.
   package var knownAddresses: [IPv4Address]
-  /// Describes an address conflict that involves this node, or is nil if there is none.
-  ///
-  /// Either another machine uses this node's address, or this node uses another node's.
+  /// Describes an address conflict that involves this node, or is nil if there is none. Either
+  /// another machine uses this node's address, or this node uses another node's.
   var addressConflict: String?
   /// These are the addresses of all nodes that are checked together with this one, in ascending
   /// order.
   var clusterAddresses: [IPv4Address] = []
 
-  /// This is true if nothing responds at the node's address.
-  ///
-  /// A refused login, a throttled connection or a changed host key counts as a response.
+  /// This is true if nothing responds at the node's address. A refused login, a throttled
+  /// connection or a changed host key counts as a response.
   package var isSilent: Bool {
     guard case .failure(let error) = reading, error.category == .unreachable else { return false }
     return ![.loginRefused, .sshThrottled, .hostKeyChanged].contains(error.code)
@@ -104,10 +100,8 @@ package struct NodeObservation: Sendable {
   }
 
   /// Returns the bounds, in milliseconds, on how far the node's clock is ahead of the
-  /// workstation's.
-  ///
-  /// The bounds hold because the health script, which reads the node's clock, starts after the
-  /// workstation sends it and finishes before the workstation receives its output.
+  /// workstation's. The bounds hold because the health script, which reads the node's clock, starts
+  /// after the workstation sends it and finishes before the workstation receives its output.
   var clockOffset: ClosedRange<Int64>? {
     guard case .success(let reading) = reading, let time = reading.time, let exchange else {
       return nil

@@ -54,9 +54,8 @@ package struct NodeUnits: Hashable, Sendable {
     }
   }
 
-  /// The unit of this name.
-  ///
-  /// One that the table lacks, as DC/OS Enterprise has, is judged by what the node says of it.
+  /// The unit of this name. One that the table lacks, as DC/OS Enterprise has, is judged by what
+  /// the node says of it.
   package subscript(name: String) -> DCOSUnit {
     if let known = table[name] { return known }
     guard name.hasSuffix(".service"), name != Self.docker else { return DCOSUnit(name) }
@@ -88,9 +87,8 @@ package struct NodeUnits: Hashable, Sendable {
     return state.active == "failed" && givesUp ? .failed : .stopped
   }
 
-  /// The services that failed when they last ran on schedule, sorted.
-  ///
-  /// DC/OS's own checks are not among them, because they fail for what they find.
+  /// The services that failed when they last ran on schedule, sorted. DC/OS's own checks are not
+  /// among them, because they fail for what they find.
   package var failedRuns: [String] {
     conditions.keys.filter { self[$0].duty == .onSchedule && $0 != NodeChecks.unit }.sorted()
   }
@@ -102,9 +100,7 @@ package struct NodeUnits: Hashable, Sendable {
     }
   }
 
-  /// Evaluates a unit.
-  ///
-  /// A failed run is only a warning, because the node works without it.
+  /// Evaluates a unit. A failed run is only a warning, because the node works without it.
   func observation(of name: String) -> Observation {
     guard let condition = conditions[name], let state = states[name] else { return .ok() }
     let status = state.mainStatus.flatMap { $0 == 0 ? nil : ", last exit status \($0)" } ?? ""

@@ -4,22 +4,18 @@ import ForgeNodeProtocol
 
 /// Explains why a failing check may only need more time.
 package enum Startup: Sendable {
-  /// The component counts as starting because its own systemd unit has just started.
-  ///
-  /// A unit in a crash loop looks the same.
+  /// The component counts as starting because its own systemd unit has just started. A unit in a
+  /// crash loop looks the same.
   case own
   /// The component counts as starting because the node has just booted, or because a service that
   /// it depends on has just started.
   case dependency
 
-  /// A service counts as starting for this long.
-  ///
-  /// Exhibitor alone takes a minute, and Mesos, Mesos-DNS and Marathon then start one after
-  /// another.
+  /// A service counts as starting for this long. Exhibitor alone takes a minute, and Mesos,
+  /// Mesos-DNS and Marathon then start one after another.
   static let seconds: Int64 = 240
-  /// A unit that fails within this many seconds of its start is in a crash loop.
-  ///
-  /// A Mesos master aborts after 60 s.
+  /// A unit that fails within this many seconds of its start is in a crash loop. A Mesos master
+  /// aborts after 60 s.
   static let loopSeconds: Int64 = 120
 
   /// These faults appear temporarily during any normal startup.

@@ -1,18 +1,15 @@
 package import ForgeNodeProtocol
 
-/// The lines of one unit's journal that speak of its present state.
-///
-/// Those are the lines of its latest start. While systemd has only just restarted a unit that
-/// failed, they are those of the start that failed.
+/// The lines of one unit's journal that speak of its present state. Those are the lines of its
+/// latest start. While systemd has only just restarted a unit that failed, they are those of the
+/// start that failed.
 package struct UnitJournal: Sendable {
   /// Words from the fatal error messages of glog, Mesos, Go, Erlang and other programs.
   private static let fatalWords = ["EXIT with status", "panic:", "FATAL", "fatal", "Kernel pid"]
   private static let errorWords = ["error", "exception", "fail", "cannot", "emerg", "refused"]
-  /// Messages that only look like errors.
-  ///
-  /// Exhibitor logs as an error everything that `zkServer.sh` writes to standard error, a single
-  /// ZooKeeper server always complains about being alone, and Exhibitor's unit polls ZooKeeper with
-  /// curl.
+  /// Messages that only look like errors. Exhibitor logs as an error everything that `zkServer.sh`
+  /// writes to standard error, a single ZooKeeper server always complains about being alone, and
+  /// Exhibitor's unit polls ZooKeeper with curl.
   private static let harmlessMessages = [
     "Using config: ", "JMX enabled by default", "only one server specified", "] INFO ",
     "Failed to connect to localhost port 2181",
@@ -53,10 +50,8 @@ package struct UnitJournal: Sendable {
       if failure == nil, !isStopping, restarts || fails { failure = lines.count }
     }
 
-    /// Returns whether the line begins another start.
-    ///
-    /// A unit without `ExecStartPre` logs only "Started", to which systemd 219 adds "Starting" at
-    /// once.
+    /// Returns whether the line begins another start. A unit without `ExecStartPre` logs only
+    /// "Started", to which systemd 219 adds "Starting" at once.
     func ends(before line: LogEntry) -> Bool {
       guard line.isFromSystemd else { return false }
       let hasBegun = lines.first.map { $0.isFromSystemd && $0.message.hasPrefix("Start") } == true
@@ -75,9 +70,7 @@ package struct UnitJournal: Sendable {
   /// Whether it failed only after it had run for longer than a unit in a crash loop does.
   package let hasRunLong: Bool
 
-  /// Selects the current lines.
-  ///
-  /// `now` is the node's clock, in seconds since 1970.
+  /// Selects the current lines. `now` is the node's clock, in seconds since 1970.
   package init(_ all: [LogEntry], now: Int64) {
     var previous = Start()
     var latest = Start()

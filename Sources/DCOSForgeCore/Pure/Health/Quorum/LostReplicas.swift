@@ -2,10 +2,9 @@ import ForgeDCOS
 package import ForgeModel
 
 /// Describes a cluster in which so many masters have an empty Mesos replicated log that the rest
-/// cannot form a quorum.
-///
-/// Mesos never recovers from this by itself. An empty replica catches up only from a quorum, and a
-/// new log starts only if all replicas are empty (`src/log/recover.cpp` of Apache Mesos).
+/// cannot form a quorum. Mesos never recovers from this by itself. An empty replica catches up only
+/// from a quorum, and a new log starts only if all replicas are empty (`src/log/recover.cpp` of
+/// Apache Mesos).
 package struct LostReplicas: Hashable, Sendable {
   package var lost: [NodeName]
   package var survivors: [NodeName]
@@ -23,11 +22,10 @@ package struct LostReplicas: Hashable, Sendable {
     guard masters.count - lost.count < quorum, !survivors.isEmpty else { return nil }
   }
 
-  /// Returns the masters that must receive a copy of a surviving replica of the Mesos log.
-  ///
-  /// They are just enough to form a quorum together with the surviving replicas. That quorum has to
-  /// include every survivor, so Mesos recovers the latest entry that any of them has. The remaining
-  /// masters catch up from that quorum.
+  /// Returns the masters that must receive a copy of a surviving replica of the Mesos log. They are
+  /// just enough to form a quorum together with the surviving replicas. That quorum has to include
+  /// every survivor, so Mesos recovers the latest entry that any of them has. The remaining masters
+  /// catch up from that quorum.
   package var recipients: [NodeName] { Array(lost.prefix(quorum - survivors.count)) }
 
   package var description: String {

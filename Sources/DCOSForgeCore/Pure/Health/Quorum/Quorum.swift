@@ -19,9 +19,7 @@ package struct QuorumRound: Hashable, Sendable {
   }
 
   /// Returns the error of a master on which the quorum probe itself failed, provided that no master
-  /// has reported its state.
-  ///
-  /// Otherwise the result is nil.
+  /// has reported its state. Otherwise the result is nil.
   package var scriptFailure: ForgeError? {
     failures.count == readings.count ? failures.first { $0.category == .step } : nil
   }
@@ -59,13 +57,10 @@ package enum QuorumEvaluation: Hashable, Sendable {
     package var description: String { master.map { "\($0): \(seen)" } ?? seen }
   }
 
-  /// The quorum is verified.
-  ///
-  /// `evidence` has one line for each master that describes its state.
+  /// The quorum is verified. `evidence` has one line for each master that describes its state.
   case proved(leader: NodeName, evidence: [String])
-  /// The quorum is not verified.
-  ///
-  /// The reasons are never empty, and the most likely cause comes first.
+  /// The quorum is not verified. The reasons are never empty, and the most likely cause comes
+  /// first.
   case notYet([Reason])
 
   package init(_ round: QuorumRound, masters: [NodeSpec]) {
@@ -80,9 +75,7 @@ package enum QuorumEvaluation: Hashable, Sendable {
   }
 
   /// Returns one sentence that explains why all masters must be serving before an agent is
-  /// installed.
-  ///
-  /// The source is `dcos_internal_utils/exhibitor.py` of DC/OS 1.11.2 to 2.2.1.
+  /// installed. The source is `dcos_internal_utils/exhibitor.py` of DC/OS 1.11.2 to 2.2.1.
   package static func rule(for version: DCOSVersion) -> String {
     switch version.masterStart {
     case .allMasters:
@@ -100,9 +93,7 @@ package enum QuorumEvaluation: Hashable, Sendable {
 
 extension QuorumRound {
   /// Returns the ZooKeeper leader if every master sees all servers serving under that leader, and
-  /// nil otherwise.
-  ///
-  /// Exhibitor's view is ignored.
+  /// nil otherwise. Exhibitor's view is ignored.
   fileprivate func zooKeeperLeader(of masters: [NodeSpec]) -> NodeName? {
     var leaders = Set<NodeName>()
     for observer in masters {
@@ -228,9 +219,8 @@ struct QuorumEvaluator {
     }
   }
 
-  /// Returns the reasons why ZooKeeper and Exhibitor do not agree on a single leader.
-  ///
-  /// It also sets `leader`.
+  /// Returns the reasons why ZooKeeper and Exhibitor do not agree on a single leader. It also sets
+  /// `leader`.
   private mutating func leaders(
     _ readings: [(observer: NodeSpec, reading: QuorumReport)]
   ) -> [QuorumEvaluation.Reason] {
@@ -297,14 +287,11 @@ struct QuorumEvaluator {
 /// servers joined the ensemble long ago.
 package struct QuorumGate: Hashable, Sendable {
   package enum State: Hashable, Sendable {
-    /// The run must keep waiting for the quorum.
-    ///
-    /// `good` counts the consecutive polling rounds that verified it, and `seen` lists the problems
-    /// in the last round.
+    /// The run must keep waiting for the quorum. `good` counts the consecutive polling rounds that
+    /// verified it, and `seen` lists the problems in the last round.
     case awaiting(good: Int, seen: [QuorumEvaluation.Reason])
-    /// The quorum is stable, so the run may continue.
-    ///
-    /// `evidence` describes each master in the last polling round.
+    /// The quorum is stable, so the run may continue. `evidence` describes each master in the last
+    /// polling round.
     case open(leader: NodeName, evidence: [String])
   }
 
@@ -326,7 +313,6 @@ package struct QuorumGate: Hashable, Sendable {
   }
 
   /// Processes one polling round, and returns whether the run must keep waiting for the quorum.
-  ///
   /// `time` is the interval during which the round was read.
   package mutating func feed(_ round: QuorumRound, readDuring time: ClosedRange<Duration>) -> State
   {

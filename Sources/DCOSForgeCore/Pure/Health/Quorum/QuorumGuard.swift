@@ -3,16 +3,13 @@ package import ForgeModel
 import ForgeNodeProtocol
 
 /// Decides whether a command may take down a master without costing ZooKeeper, the Mesos log,
-/// CockroachDB or etcd its quorum.
-///
-/// It also determines the order in which to take masters down.
+/// CockroachDB or etcd its quorum. It also determines the order in which to take masters down.
 package struct QuorumGuard: Sendable {
   /// Describes a master's status in the ZooKeeper ensemble.
   package enum Standing: Hashable, Sendable {
     /// DC/OS setup never finished on the master, so it has no data to lose.
     case neverInstalled
     /// The master is or was a member of the ZooKeeper ensemble, but is not verified to be serving.
-    ///
     /// The associated value gives the reason.
     case unproved(String)
     /// The master's ZooKeeper is serving as a follower, and the ensemble has exactly one leader.
@@ -27,17 +24,14 @@ package struct QuorumGuard: Sendable {
   package let masters: [(name: NodeName, standing: Standing)]
   /// This is true if the masters form an ensemble, or may have formed one in the past.
   private let isEnsemble: Bool
-  /// Maps each master to the state of its Mesos log, CockroachDB and etcd replicas.
-  ///
-  /// A master without an entry is judged only by its ZooKeeper status.
+  /// Maps each master to the state of its Mesos log, CockroachDB and etcd replicas. A master
+  /// without an entry is judged only by its ZooKeeper status.
   private let replicas: [NodeName: Replicas]
   /// The masters that count as not serving only because of Mesos, while their ZooKeeper serves.
   private var lackingOnlyMesos: Set<NodeName> = []
 
   /// Creates a guard that decides which masters may be taken down, from each master's ZooKeeper
-  /// status in `standings`.
-  ///
-  /// A master without an entry counts as not verified to be serving.
+  /// status in `standings`. A master without an entry counts as not verified to be serving.
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
     replicas: [NodeName: Replicas] = [:]
@@ -47,9 +41,8 @@ package struct QuorumGuard: Sendable {
     self.replicas = replicas
   }
 
-  /// Creates a guard that decides which masters may be taken down during a rolling change.
-  ///
-  /// A master counts as serving only if the given components are healthy.
+  /// Creates a guard that decides which masters may be taken down during a rolling change. A master
+  /// counts as serving only if the given components are healthy.
   package init(
     _ masters: [NodeSpec], health: ClusterHealth,
     requiring components: [HealthComponent] = HealthComponent.quorum
@@ -68,10 +61,8 @@ package struct QuorumGuard: Sendable {
       }.map(\.node))
   }
 
-  /// Returns true if the ensemble may have a quorum.
-  ///
-  /// This is the case if any master sees a serving ZooKeeper, or if a failed probe script leaves
-  /// that unknown.
+  /// Returns true if the ensemble may have a quorum. This is the case if any master sees a serving
+  /// ZooKeeper, or if a failed probe script leaves that unknown.
   package static func mayBeServing(_ round: QuorumRound) -> Bool {
     if round.scriptFailure != nil { return true }
     return round.readings.values.contains { reading in
@@ -80,12 +71,10 @@ package struct QuorumGuard: Sendable {
     }
   }
 
-  /// Determines each master's status from one polling round.
-  ///
-  /// A master is serving if every reporting master sees it serve, and they all see a single leader.
-  ///
-  /// The reports of the masters to be wiped are ignored, so that a broken master cannot block its
-  /// own replacement. They do count if all masters are to be wiped.
+  /// Determines each master's status from one polling round. A master is serving if every reporting
+  /// master sees it serve, and they all see a single leader. The reports of the masters to be wiped
+  /// are ignored, so that a broken master cannot block its own replacement. They do count if all
+  /// masters are to be wiped.
   package static func standings(
     _ masters: [NodeSpec], wiping going: [NodeName], _ round: QuorumRound
   ) -> [NodeName: Standing] {
@@ -198,11 +187,10 @@ package struct QuorumGuard: Sendable {
       + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)")
   }
 
-  /// Returns the problem that blocks upgrading this master, or nil if there is none.
-  ///
-  /// All other masters must be serving, even if this one is not. CockroachDB and etcd count only if
-  /// the components that were passed to the initializer as `requiring` cover them, because the
-  /// upgrade may be introducing these stores.
+  /// Returns the problem that blocks upgrading this master, or nil if there is none. All other
+  /// masters must be serving, even if this one is not. CockroachDB and etcd count only if the
+  /// components that were passed to the initializer as `requiring` cover them, because the upgrade
+  /// may be introducing these stores.
   package func blocker(upgrading master: NodeName) -> String? {
     problems(in: [.zooKeeper, .mesosLog]) { $0 != master }.first ?? blockedPaths.first
   }
@@ -269,9 +257,8 @@ package struct QuorumGuard: Sendable {
   }
 
   /// Returns a refusal if the remaining masters include no majority whose members all reach each
-  /// other.
-  ///
-  /// An election needs such a majority, but a quorum that is already running can hide its absence.
+  /// other. An election needs such a majority, but a quorum that is already running can hide its
+  /// absence.
   private func partitionRefusal(
     without going: [NodeName], in store: ReplicatedStore, _ spec: ClusterSpec
   ) -> ForgeError? {
@@ -290,9 +277,8 @@ package struct QuorumGuard: Sendable {
       next: Self.openPorts)
   }
 
-  /// Returns a refusal if blocked ports could keep a healthy master from rejoining.
-  ///
-  /// A running master keeps its established connections, but needs new ones after a restart.
+  /// Returns a refusal if blocked ports could keep a healthy master from rejoining. A running
+  /// master keeps its established connections, but needs new ones after a restart.
   private func rejoinRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
     let paths = masters.flatMap {
       blockedPaths(among: [master, $0.name], in: ReplicatedStore.allCases)
@@ -307,9 +293,8 @@ package struct QuorumGuard: Sendable {
     Remedy.fix(FaultCode.portsSilent.rawValue, "open these ports between the masters")
   ]
 
-  /// Returns a refusal to take down a healthy master while another one is not serving.
-  ///
-  /// In many DC/OS versions, the services of a restarted master wait for all other masters.
+  /// Returns a refusal to take down a healthy master while another one is not serving. In many
+  /// DC/OS versions, the services of a restarted master wait for all other masters.
   private func secondMasterRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
     let unverifiedMasters = problems { $0 != master }
     guard isHealthy(master), !unverifiedMasters.isEmpty else { return nil }
@@ -319,9 +304,8 @@ package struct QuorumGuard: Sendable {
   }
 
   /// Returns a refusal to wipe a healthy master while CockroachDB is under-replicated, which could
-  /// lose a range (`test-e2e/test_master_node_replacement.py` of dcos/dcos).
-  ///
-  /// A broken master is exempt, because its ranges stay under-replicated until it is replaced.
+  /// lose a range (`test-e2e/test_master_node_replacement.py` of dcos/dcos). A broken master is
+  /// exempt, because its ranges stay under-replicated until it is replaced.
   private func replicationRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
     let failures = masters.filter { $0.name != master }.compactMap { name, _ in
       replicas[name]?.underReplication.map { "\(name): \($0)" }
@@ -349,10 +333,8 @@ package struct QuorumGuard: Sendable {
   }
 
   /// Returns the masters in the order that causes the fewest elections when they are taken down one
-  /// by one.
-  ///
-  /// Masters that are not serving come first, then followers, then the Mesos leader, and the
-  /// ZooKeeper leader last.
+  /// by one. Masters that are not serving come first, then followers, then the Mesos leader, and
+  /// the ZooKeeper leader last.
   package func order(mesosLeader: NodeName?) -> [NodeName] {
     masters.enumerated().map { index, master in
       (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)

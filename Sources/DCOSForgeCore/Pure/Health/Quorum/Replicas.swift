@@ -2,9 +2,8 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Lists the data stores that the masters replicate among themselves.
-///
-/// Each store has its own quorum.
+/// Lists the data stores that the masters replicate among themselves. Each store has its own
+/// quorum.
 enum ReplicatedStore: String, CaseIterable, Sendable {
   case zooKeeper = "the ZooKeeper ensemble"
   case mesosLog = "Mesos's replicated log"
@@ -23,21 +22,17 @@ enum ReplicatedStore: String, CaseIterable, Sendable {
 }
 
 /// Describes the state of one master's replicas of the Mesos log, CockroachDB and etcd, regardless
-/// of ignored checks.
-///
-/// The master's systemd units determine which stores it has, because masters run different DC/OS
-/// versions during an upgrade.
+/// of ignored checks. The master's systemd units determine which stores it has, because masters run
+/// different DC/OS versions during an upgrade.
 package struct Replicas: Hashable, Sendable {
   /// Maps each replicated store whose replica on this master does not count toward the quorum to
   /// the reason why.
   var problems: [ReplicatedStore: String] = [:]
-  /// This is true if the master's replica of the Mesos log is empty.
-  ///
-  /// It is nil if the master did not respond or DC/OS is not installed.
+  /// This is true if the master's replica of the Mesos log is empty. It is nil if the master did
+  /// not respond or DC/OS is not installed.
   var isLogEmpty: Bool?
-  /// Explains why CockroachDB's ranges are not verified to be fully replicated.
-  ///
-  /// It is nil if no problem was found.
+  /// Explains why CockroachDB's ranges are not verified to be fully replicated. It is nil if no
+  /// problem was found.
   var underReplication: String?
   /// Maps each other node to the ports on it that this master cannot reach.
   var blocked: [NodeName: [ClusterPort]] = [:]
@@ -47,10 +42,9 @@ package struct Replicas: Hashable, Sendable {
   package var pathsOnly: Replicas { Replicas(blocked: blocked) }
 
   /// This value stands in for the replicas of a master whose wipe has begun, and which cannot be
-  /// queried because its host key was replaced.
-  ///
-  /// Its Mesos log is assumed to be empty, as it may have been when the wipe began, so that the
-  /// quorum safety check does not block the wipe halfway.
+  /// queried because its host key was replaced. Its Mesos log is assumed to be empty, as it may
+  /// have been when the wipe began, so that the quorum safety check does not block the wipe
+  /// halfway.
   package static let wiped = Replicas(isLogEmpty: true)
 
   static let unverifiedPaths = "its paths to the other masters are not verified"
@@ -90,9 +84,8 @@ extension Replicas {
 }
 
 extension HealthReport {
-  /// This is true if the Mesos log is empty on disk and the master is not voting.
-  ///
-  /// Both are checked because a running master keeps voting after its files were deleted.
+  /// This is true if the Mesos log is empty on disk and the master is not voting. Both are checked
+  /// because a running master keeps voting after its files were deleted.
   fileprivate var isLogEmpty: Bool? {
     guard installation.state == "installed" else { return nil }
     return hasEmptyReplica && masterMetrics?.isLogRecovered != true
@@ -100,9 +93,8 @@ extension HealthReport {
 }
 
 extension HealthComponent {
-  /// A master needs these components to be part of a quorum.
-  ///
-  /// An upgrade checks them even if the cluster file ignores them.
+  /// A master needs these components to be part of a quorum. An upgrade checks them even if the
+  /// cluster file ignores them.
   package static let quorum: [HealthComponent] = [.exhibitor, .mesosMaster]
 }
 

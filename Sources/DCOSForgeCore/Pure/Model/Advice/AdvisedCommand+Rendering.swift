@@ -76,9 +76,8 @@ extension String {
     return isPlain && !isEmpty && !hasPrefix("=") ? self : shellQuoted
   }
 
-  /// The text in single quotes, which a POSIX shell takes literally.
-  ///
-  /// NUL bytes are dropped, because a shell word cannot contain them.
+  /// The text in single quotes, which a POSIX shell takes literally. NUL bytes are dropped, because
+  /// a shell word cannot contain them.
   package var shellQuoted: String {
     var word = "'"
     for scalar in unicodeScalars where scalar != "\0" {

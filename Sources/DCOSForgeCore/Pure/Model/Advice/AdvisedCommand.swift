@@ -1,6 +1,5 @@
-/// A command that a message advises: its arguments, and the host on which it runs.
-///
-/// Its ``description`` is the line to paste into the shell that started dcosforge.
+/// A command that a message advises: its arguments, and the host on which it runs. Its
+/// ``description`` is the line to paste into the shell that started dcosforge.
 package struct AdvisedCommand: Hashable, Sendable, Codable {
   /// What runs the arguments. The raw values appear in JSON.
   package enum Runner: String, Sendable, Codable {
@@ -82,9 +81,8 @@ extension HypervisorSpec {
 }
 
 extension DefaultStringInterpolation {
-  /// Mentions a command in a sentence, in backquotes and ready to paste.
-  ///
-  /// The text holds the options of the running command, so it must not be kept in a `static let`.
+  /// Mentions a command in a sentence, in backquotes and ready to paste. The text holds the options
+  /// of the running command, so it must not be kept in a `static let`.
   package mutating func appendInterpolation(command: AdvisedCommand) {
     appendLiteral("`\(command)`")
   }

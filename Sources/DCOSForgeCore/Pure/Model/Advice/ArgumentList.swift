@@ -1,7 +1,6 @@
-/// The words of a command, each of which reaches the program unchanged.
-///
-/// A string literal is split at its spaces, and cannot interpolate. A list with values is written
-/// as an array, such as `["wipe", node, "--rejoin"]`.
+/// The words of a command, each of which reaches the program unchanged. A string literal is split
+/// at its spaces, and cannot interpolate. A list with values is written as an array, such as
+/// `["wipe", node, "--rejoin"]`.
 package struct ArgumentList: Hashable, Sendable, CommandArgument {
   package var words: [String]
 }

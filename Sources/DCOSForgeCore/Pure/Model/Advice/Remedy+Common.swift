@@ -19,18 +19,16 @@ extension Remedy {
   package static let renameCluster = Remedy.edit(
     "for a cluster of your own, choose another name and subnet, as with init --name and --cidr")
 
-  /// These remedies apply when the cluster's keys are missing.
-  ///
-  /// None of them erases data, because the cluster may belong to someone else.
+  /// These remedies apply when the cluster's keys are missing. None of them erases data, because
+  /// the cluster may belong to someone else.
   package static let missingKeyRemedies: [Remedy] = [
     .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
     renameCluster,
     .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),
   ]
 
-  /// Returns the remedy for a VM that has never accepted a login.
-  ///
-  /// The VM must be created again, because cloud-init does not run twice.
+  /// Returns the remedy for a VM that has never accepted a login. The VM must be created again,
+  /// because cloud-init does not run twice.
   package static func discardFirstBoot(_ node: String) -> Remedy {
     .run(
       ["stop", node, "--force"],

@@ -1,7 +1,6 @@
-/// An action that the operator can take to resolve a refusal, a problem or a known fault.
-///
-/// A list of remedies contains alternatives, with the least harmful first. After applying a remedy,
-/// the operator repeats the command that advised it.
+/// An action that the operator can take to resolve a refusal, a problem or a known fault. A list of
+/// remedies contains alternatives, with the least harmful first. After applying a remedy, the
+/// operator repeats the command that advised it.
 package struct Remedy: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
     /// The operator runs dcosforge.
@@ -19,9 +18,8 @@ package struct Remedy: Hashable, Sendable {
   }
 
   package var action: Action
-  /// The purpose is an imperative clause that says what the remedy does.
-  ///
-  /// It may be empty if the remedy is a command.
+  /// The purpose is an imperative clause that says what the remedy does. It may be empty if the
+  /// remedy is a command.
   package var purpose: String
   /// This describes the data that the remedy destroys, and is empty if it destroys none.
   package var erases = ""
@@ -95,9 +93,7 @@ extension [String] {
   package var asAlternatives: String { joined(separator: "; or ") }
 }
 
-/// An action that the operator must take outside dcosforge.
-///
-/// The raw values are stable IDs.
+/// An action that the operator must take outside dcosforge. The raw values are stable IDs.
 package enum ExternalAction: String, CaseIterable, Sendable {
   case startHypervisor = "start-hypervisor"
   case configureHost = "configure-host"

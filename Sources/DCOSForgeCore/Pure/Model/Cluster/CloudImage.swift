@@ -3,9 +3,8 @@ package enum CloudImage: String, CaseIterable, Sendable {
   case centOS7 = "centos-7"
   case rocky8 = "rocky-8"
 
-  /// This is the image's download URL and checksum, which must never change.
-  ///
-  /// With a different checksum, every existing node would have to be reimaged.
+  /// This is the image's download URL and checksum, which must never change. With a different
+  /// checksum, every existing node would have to be reimaged.
   package var source: ArtifactSource {
     switch self {
     // This is CentOS 7.9. Four unrelated projects agree on the checksum; upstream publishes it in

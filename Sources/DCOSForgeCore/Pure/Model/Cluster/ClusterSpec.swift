@@ -1,16 +1,13 @@
 /// The desired cluster as described by the cluster file, validated and with all defaults filled in.
 package struct ClusterSpec: Hashable, Sendable {
-  /// The name is also used for the cluster's libvirt objects and its state directory.
-  ///
-  /// It is a lowercase DNS label, except that it may contain underscores.
+  /// The name is also used for the cluster's libvirt objects and its state directory. It is a
+  /// lowercase DNS label, except that it may contain underscores.
   package var name: String
-  /// The ID distinguishes clusters that have the same name.
-  ///
-  /// Cluster files written before dcosforge 0.4.0 have no ID.
+  /// The ID distinguishes clusters that have the same name. Cluster files written before dcosforge
+  /// 0.4.0 have no ID.
   package var id: String?
-  /// The hypervisors are in cluster file order.
-  ///
-  /// An imported cluster has none; any other has at least one.
+  /// The hypervisors are in cluster file order. An imported cluster has none; any other has at
+  /// least one.
   package var hypervisors: [HypervisorSpec]
   package var network: NetworkSpec
   package var image: ImageSpec
@@ -60,27 +57,23 @@ package struct ClusterSpec: Hashable, Sendable {
   package var domain: String { network.domain ?? defaultDomain }
 
   /// The cluster's default DNS domain is `<name>.internal`, with underscores replaced by hyphens.
-  ///
   /// ICANN reserves the top-level domain `internal` for private use.
   package var defaultDomain: String {
     String(name.map { $0 == "_" ? "-" : $0 }) + ".internal"
   }
 
   /// Returns the text that dcosforge stores on a machine that it did not create, to record which
-  /// cluster and node the machine belongs to.
-  ///
-  /// A cluster is identified by its name and its masters' addresses. An imported cluster uses its
-  /// ID instead of the addresses, because masters behind a load balancer get new addresses when
-  /// they are replaced.
+  /// cluster and node the machine belongs to. A cluster is identified by its name and its masters'
+  /// addresses. An imported cluster uses its ID instead of the addresses, because masters behind a
+  /// load balancer get new addresses when they are replaced.
   package func claim(of node: NodeName) -> String {
     let id = imported.flatMap { $0.clusterID == ImportedSpec.unknownID ? nil : $0.clusterID }
     return id.map { "\(name) \(node) \($0)" } ?? claimByMasters(of: node)
   }
 
   /// Returns the ownership text for a machine that dcosforge did not create, in the form `CLUSTER
-  /// NODE MASTER_IP,MASTER_IP,…`.
-  ///
-  /// dcosforge up to commit f3c29dd wrote this form on imported nodes too.
+  /// NODE MASTER_IP,MASTER_IP,…`. dcosforge up to commit f3c29dd wrote this form on imported nodes
+  /// too.
   package func claimByMasters(of node: NodeName) -> String {
     "\(name) \(node) \(nodes(.master).map(\.address.description).joined(separator: ","))"
   }
@@ -99,22 +92,18 @@ package struct ClusterSpec: Hashable, Sendable {
   /// These nodes run on machines that dcosforge did not create, and are in cluster file order.
   package var existingNodes: [NodeSpec] { index.existing }
 
-  /// This is the bootstrap node.
-  ///
-  /// It can be nil only for an imported cluster.
+  /// This is the bootstrap node. It can be nil only for an imported cluster.
   package var bootstrap: NodeSpec? { nodes(.bootstrap).first }
 
-  /// Nodes download DC/OS from this URL, at which the bootstrap node serves `genconf/serve`.
-  ///
-  /// The URL contains no password, so messages can show it.
+  /// Nodes download DC/OS from this URL, at which the bootstrap node serves `genconf/serve`. The
+  /// URL contains no password, so messages can show it.
   package var bootstrapURL: String {
     bootstrap.map { "http://\($0.address):\(dcos.port)" }
       ?? ArtifactSource(imported?.bootstrapURL ?? "").place
   }
 
-  /// Returns the concurrency limits, with defaults derived from the hosts' CPUs.
-  ///
-  /// `hosts` is keyed by hypervisor name.
+  /// Returns the concurrency limits, with defaults derived from the hosts' CPUs. `hosts` is keyed
+  /// by hypervisor name.
   package func parallel(on hosts: [String: HostFacts]) -> ParallelSpec {
     var parallel = parallel
     let emulates = hypervisors.contains { hypervisor in
@@ -126,9 +115,8 @@ package struct ClusterSpec: Hashable, Sendable {
   }
 }
 
-/// An index for the node lookups that every step performs.
-///
-/// Scanning all nodes each time would take quadratic time.
+/// An index for the node lookups that every step performs. Scanning all nodes each time would take
+/// quadratic time.
 private struct NodeIndex: Hashable, Sendable {
   let places: [NodeName: Int]
   let byRole: [NodeRole: [NodeSpec]]
@@ -159,23 +147,19 @@ package struct HypervisorSpec: Hashable, Sendable {
   package var poolPath: String?
   /// If true, the VMs may use more memory than the host has free.
   package var allowsOvercommit = false
-  /// The nodes attach to this bridge of the host.
-  ///
-  /// If nil, they use the bridge that the network settings name.
+  /// The nodes attach to this bridge of the host. If nil, they use the bridge that the network
+  /// settings name.
   package var bridge: String?
   /// If true, no new VMs are created on this hypervisor.
   package var isClosed = false
-  /// The cluster may use at most this much memory on this hypervisor.
-  ///
-  /// If nil, it may use all memory that is free.
+  /// The cluster may use at most this much memory on this hypervisor. If nil, it may use all memory
+  /// that is free.
   package var capacity: ByteCount?
   /// The weight sets this hypervisor's share of the VMs, relative to the other hypervisors.
   package var weight = 1
   /// If true, an unencrypted libvirt connection to a remote host is allowed.
   package var trustsNetwork = false
-  /// If true, the VMs start when the host boots.
-  ///
-  /// If nil, libvirt's setting is left unchanged.
+  /// If true, the VMs start when the host boots. If nil, libvirt's setting is left unchanged.
   package var autostart: Bool?
 
   package init() {}
@@ -205,17 +189,13 @@ package struct NetworkSpec: Hashable, Sendable {
   package var cidr: IPv4Network
   /// In NAT mode, the nodes' default gateway is the host's own address.
   package var gateway: IPv4Address
-  /// Nodes use these resolvers until DC/OS takes over DNS.
-  ///
-  /// If the list is empty, they use the gateway.
+  /// Nodes use these resolvers until DC/OS takes over DNS. If the list is empty, they use the
+  /// gateway.
   package var resolvers: [IPv4Address]
-  /// The nodes' DNS domain is lowercase.
-  ///
-  /// If nil, the cluster's default domain is used.
+  /// The nodes' DNS domain is lowercase. If nil, the cluster's default domain is used.
   package var domain: String?
 
   /// These are the name servers that must respond: the configured resolvers, or else the gateway.
-  ///
   /// In bridge mode the gateway is not used, because it may not be a name server.
   package var nameServers: [IPv4Address] {
     resolvers.isEmpty && mode != .bridge ? [gateway] : resolvers
@@ -267,7 +247,6 @@ package struct ArtifactSource: Hashable, Sendable {
   }
 
   /// Replaces the query and fragment of each URL in the text, up to the next whitespace, with `?…`.
-  ///
   /// A query may contain a token under any parameter name.
   package static func withoutQueries(_ text: String) -> String {
     text.replacing(/(https?:\/\/[^\s?#]*)[?#]\S*/) { "\($0.1)?…" }
@@ -281,9 +260,8 @@ package struct ImageSpec: Hashable, Sendable {
   package var name: CloudImage?
   /// This OS image must be in qcow2 format and include cloud-init.
   package var source: ArtifactSource
-  /// This is the path of a kernel on the hypervisor host, for direct boot.
-  ///
-  /// If nil, VMs boot from their disks.
+  /// This is the path of a kernel on the hypervisor host, for direct boot. If nil, VMs boot from
+  /// their disks.
   package var kernel: String?
   /// This is the path of an initial RAM disk on the hypervisor host, for direct boot.
   package var initrd: String?
@@ -305,9 +283,7 @@ package struct DCOSSpec: Hashable, Sendable {
   package var port: Int = 8080
   /// The bootstrap node runs this Docker image to serve the installation files.
   package var nginxImage = "nginx:1.25"
-  /// This is a `docker save` archive of ``nginxImage``.
-  ///
-  /// If nil, the bootstrap node pulls the image.
+  /// This is a `docker save` archive of ``nginxImage``. If nil, the bootstrap node pulls the image.
   package var nginxArchive: ArtifactSource?
   /// This is the region name for Mesos fault domains, or nil to configure none.
   package var region: String?
@@ -330,9 +306,8 @@ package struct SSHSpec: Hashable, Sendable {
 
   package init() {}
 
-  /// Returns the SSH settings for one node.
-  ///
-  /// A machine that dcosforge did not create may have its own user and port.
+  /// Returns the SSH settings for one node. A machine that dcosforge did not create may have its
+  /// own user and port.
   package func login(of node: NodeSpec) -> SSHSpec {
     var login = self
     login.user = node.existing?.user ?? user
@@ -340,9 +315,8 @@ package struct SSHSpec: Hashable, Sendable {
     return login
   }
 
-  /// Returns whether the login user is known to be root.
-  ///
-  /// The result is false for an imported node whose user is left to ssh_config.
+  /// Returns whether the login user is known to be root. The result is false for an imported node
+  /// whose user is left to ssh_config.
   package func isRoot(on node: NodeSpec) -> Bool {
     if let imported = node.existing?.login { return imported.user == "root" }
     return login(of: node).user == "root"
@@ -371,9 +345,8 @@ package struct PackageSpec: Hashable, Sendable {
   /// If true, the image's own repositories are disabled while ``repositories`` are used.
   package var replacesRepositories = false
   package var dockerPackage = "docker-ce"
-  /// Docker is pinned to this version.
-  ///
-  /// Docker 18.09 passes the preflight checks of every DC/OS release since 1.11.0.
+  /// Docker is pinned to this version. Docker 18.09 passes the preflight checks of every DC/OS
+  /// release since 1.11.0.
   package var dockerVersion = "18.09.9"
   /// Enterprise Linux 8 nodes get this Docker version, or ``dockerVersion`` if this is nil.
   package var el8DockerVersion: String?
@@ -399,9 +372,8 @@ package struct TimeSpec: Hashable, Sendable {
 package struct LimitSpec: Hashable, Sendable {
   /// This timeout runs from starting a domain until SSH login works and cloud-init has finished.
   package var boot: Duration = .seconds(600)
-  /// This timeout covers synchronizing a node's clock.
-  ///
-  /// chronyd needs seconds, but ntpd may need more than 15 minutes.
+  /// This timeout covers synchronizing a node's clock. chronyd needs seconds, but ntpd may need
+  /// more than 15 minutes.
   package var timeSync: Duration = .seconds(300)
   /// This timeout covers installing packages, Docker and settings on one node.
   package var prerequisites: Duration = .seconds(1200)
@@ -416,9 +388,8 @@ package struct LimitSpec: Hashable, Sendable {
   package var preflight: Duration = .seconds(300)
   /// This timeout covers `dcos_install.sh` on one node.
   package var install: Duration = .seconds(1800)
-  /// This timeout runs from installing the masters until the ZooKeeper quorum is verified.
-  ///
-  /// DC/OS's documentation allows up to 15 minutes.
+  /// This timeout runs from installing the masters until the ZooKeeper quorum is verified. DC/OS's
+  /// documentation allows up to 15 minutes.
   package var quorum: Duration = .seconds(1200)
   /// This timeout runs from installing an agent until the Mesos leader lists it.
   package var join: Duration = .seconds(900)
@@ -426,9 +397,8 @@ package struct LimitSpec: Hashable, Sendable {
   package var health: Duration = .seconds(900)
   /// This timeout covers connecting to one node and receiving one response during a health check.
   package var answer: Duration = .seconds(10)
-  /// This timeout covers a guest's shutdown.
-  ///
-  /// It is long because systemd gives each unit 90 s to stop, and emulated guests are slow.
+  /// This timeout covers a guest's shutdown. It is long because systemd gives each unit 90 s to
+  /// stop, and emulated guests are slow.
   package static let powerOff = Duration.seconds(300)
 
   package init() {}

@@ -29,18 +29,15 @@ package struct DataDisk: Hashable, Sendable {
 
   private var settings: String { "\(size) \(fileSystem.rawValue)" + (pool.map { " \($0)" } ?? "") }
 
-  /// Formats the disks for the VM's metadata, such as `/data 9GiB xfs fast`.
-  ///
-  /// Returns nil if there are no disks.
+  /// Formats the disks for the VM's metadata, such as `/data 9GiB xfs fast`. Returns nil if there
+  /// are no disks.
   package static func text(_ disks: [DataDisk]) -> String? {
     let entries = disks.sorted { $0.mount < $1.mount }.map { "\($0.mount) \($0.settings)" }
     return entries.isEmpty ? nil : entries.joined(separator: ", ")
   }
 
   /// Parses a list of data disks as stored in a VM's metadata, with entries such as `/data 9GiB xfs
-  /// fast`.
-  ///
-  /// Malformed entries are skipped.
+  /// fast`. Malformed entries are skipped.
   static func list(in text: String) -> [DataDisk] {
     text.split(separator: ",").compactMap { entry in
       let words = entry.split(separator: " ").map(String.init)
@@ -65,9 +62,8 @@ package struct DataDisk: Hashable, Sendable {
     return (changed + added.map { "add \($0.mount) \($0.settings)" }).joined(separator: ", ")
   }
 
-  /// Returns whether a VM's data disks can be changed without losing or hiding data.
-  ///
-  /// Existing disks may only grow, and new disks must be Mesos MOUNT volumes.
+  /// Returns whether a VM's data disks can be changed without losing or hiding data. Existing disks
+  /// may only grow, and new disks must be Mesos MOUNT volumes.
   static func canChange(from old: [DataDisk], to new: [DataDisk]) -> Bool {
     let areKept = old.allSatisfy { disk in
       new.contains {

@@ -1,7 +1,6 @@
-/// The settings of a cluster that dcosforge did not install.
-///
-/// Its nodes are existing machines on any network, and it has no hypervisors. It needs a bootstrap
-/// node only to upgrade or reconfigure DC/OS.
+/// The settings of a cluster that dcosforge did not install. Its nodes are existing machines on any
+/// network, and it has no hypervisors. It needs a bootstrap node only to upgrade or reconfigure
+/// DC/OS.
 package struct ImportedSpec: Hashable, Sendable {
   package enum Variant: String, CaseIterable, Sendable {
     case open, enterprise
@@ -30,9 +29,8 @@ package struct ImportedSpec: Hashable, Sendable {
   }
 }
 
-/// The settings for logging in with the operator's own OpenSSH client.
-///
-/// The operator's ssh_config decides every value that is nil.
+/// The settings for logging in with the operator's own OpenSSH client. The operator's ssh_config
+/// decides every value that is nil.
 package struct OperatorLogin: Hashable, Sendable {
   /// The host is a name, an address, or an ssh_config alias.
   package var host = ""

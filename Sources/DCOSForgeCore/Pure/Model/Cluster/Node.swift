@@ -21,9 +21,7 @@ package enum NodeRole: String, CaseIterable, Sendable, Hashable {
     self = role
   }
 
-  /// `dcos_install.sh` takes this argument for the role.
-  ///
-  /// It is nil for the bootstrap node.
+  /// `dcos_install.sh` takes this argument for the role. It is nil for the bootstrap node.
   package var installerArgument: String? {
     switch self {
     case .bootstrap: nil
@@ -70,31 +68,26 @@ package struct MachineSize: Hashable, Sendable {
     self.disk = disk
   }
 
-  /// The default size has 8 GiB of memory, 2 vCPUs and 60 GiB of disk.
-  ///
-  /// ZooKeeper and Marathon need that much memory, a single vCPU is known to break dcos-net, and
-  /// DC/OS's system requirements specify the disk size.
+  /// The default size has 8 GiB of memory, 2 vCPUs and 60 GiB of disk. ZooKeeper and Marathon need
+  /// that much memory, a single vCPU is known to break dcos-net, and DC/OS's system requirements
+  /// specify the disk size.
   package static let standard = MachineSize(
     memory: .gibibytes(8), vcpus: 2, disk: .gibibytes(60))
 }
 
-/// A machine that the operator provides in place of a VM.
-///
-/// dcosforge prepares it and installs DC/OS on it, but never creates, starts, reimages or removes
-/// it.
+/// A machine that the operator provides in place of a VM. dcosforge prepares it and installs DC/OS
+/// on it, but never creates, starts, reimages or removes it.
 package struct ExistingMachine: Hashable, Sendable {
-  /// This is the machine's public Ed25519 host key, which has 32 bytes.
-  ///
-  /// It is empty if the operator's own OpenSSH client logs in (``login``).
+  /// This is the machine's public Ed25519 host key, which has 32 bytes. It is empty if the
+  /// operator's own OpenSSH client logs in (``login``).
   package var hostKey: [UInt8]
   /// This is the machine's SSH user, or nil to use the cluster's.
   package var user: String?
   /// This is the machine's SSH port, or nil to use the cluster's.
   package var port: Int?
 
-  /// These are the settings for logging in with the operator's OpenSSH client.
-  ///
-  /// They are nil unless the node belongs to an imported cluster.
+  /// These are the settings for logging in with the operator's OpenSSH client. They are nil unless
+  /// the node belongs to an imported cluster.
   package var login: OperatorLogin?
 
   /// This advice tells the operator how to reinstall the operating system of a machine that
@@ -125,9 +118,7 @@ package struct NodeSpec: Hashable, Sendable {
   package var size: MachineSize
   /// These are an agent's Mesos attributes, such as `rack:r1`.
   package var attributes: [String]
-  /// The node's VM must run on the hypervisor with this name.
-  ///
-  /// If nil, any hypervisor may run it.
+  /// The node's VM must run on the hypervisor with this name. If nil, any hypervisor may run it.
   package var hypervisor: String?
   /// This describes the machine that the operator provides for the node, and is nil if dcosforge
   /// creates a VM instead.

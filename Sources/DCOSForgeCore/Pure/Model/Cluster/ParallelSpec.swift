@@ -11,17 +11,13 @@ package struct ParallelSpec: Hashable, Sendable {
   /// Each batch of an upgrade contains this percentage of the agents, and at least one agent.
   package var upgradePercent = 10
   /// This limits how many nodes boot, install prerequisites or generate DC/OS's installation files
-  /// at once.
-  ///
-  /// If nil, the limit is the number of the hypervisors' CPUs when VMs are emulated, and there is
-  /// no limit otherwise.
+  /// at once. If nil, the limit is the number of the hypervisors' CPUs when VMs are emulated, and
+  /// there is no limit otherwise.
   package var preparations: Int?
   private var explicit = ExplicitLimits()
 
-  /// This caps the default number of concurrent installations.
-  ///
-  /// With this many sharing 1 Gbit/s, each node still downloads ten times faster than the rate
-  /// below which DC/OS aborts a download.
+  /// This caps the default number of concurrent installations. With this many sharing 1 Gbit/s,
+  /// each node still downloads ten times faster than the rate below which DC/OS aborts a download.
   private static let maxDefaultInstalls = 100
 
   package init() {}
@@ -37,10 +33,8 @@ package struct ParallelSpec: Hashable, Sendable {
     if emulates { preparations = preparations ?? processors }
   }
 
-  /// Records which limits the operator set explicitly.
-  ///
-  /// These flags do not affect equality, because `config show` prints the same text for a default
-  /// and an explicit value.
+  /// Records which limits the operator set explicitly. These flags do not affect equality, because
+  /// `config show` prints the same text for a default and an explicit value.
   private struct ExplicitLimits: Hashable {
     var steps = false
     var installs = false

@@ -32,9 +32,7 @@ package struct ScriptSpec: Hashable, Sendable {
   /// This is the absolute path of the operator's script on the workstation.
   package var file: String
   package var phase: Phase
-  /// Only nodes with these roles run the script.
-  ///
-  /// If the list is empty, all nodes run it.
+  /// Only nodes with these roles run the script. If the list is empty, all nodes run it.
   package var roles: [NodeRole]
 
   package init(file: String, phase: Phase, roles: [NodeRole] = []) {
@@ -52,10 +50,8 @@ package struct ScriptSpec: Hashable, Sendable {
 
 extension ClusterSpec {
   /// This is the site's proxy, with exceptions added so that traffic within the cluster bypasses
-  /// it.
-  ///
-  /// The bootstrap node's address is listed separately because curl before 7.86 does not understand
-  /// CIDR ranges.
+  /// it. The bootstrap node's address is listed separately because curl before 7.86 does not
+  /// understand CIDR ranges.
   package var nodeProxy: ProxySpec? {
     guard var proxy = site.proxy else { return nil }
     // curl accepts `*` in `no_proxy` only if it is the sole entry.

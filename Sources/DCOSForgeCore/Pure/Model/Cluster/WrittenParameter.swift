@@ -2,9 +2,7 @@
 package struct WrittenParameter: Hashable, Sendable {
   package var name: String
   /// These are the lines of the parameter's value in the YAML file: the text after the colon,
-  /// followed by its continuation lines.
-  ///
-  /// Comments are omitted.
+  /// followed by its continuation lines. Comments are omitted.
   package var lines: [String]
   /// This is true if the value contains a mapping, or text whose line breaks are significant.
   package var isCompound: Bool

@@ -1,7 +1,6 @@
-/// A stable identifier for a failure that dcosforge recognizes.
-///
-/// Program logic and the catalog of known faults match on the code, never on message text. A known
-/// fault uses its code as its ID, so raw values must never change.
+/// A stable identifier for a failure that dcosforge recognizes. Program logic and the catalog of
+/// known faults match on the code, never on message text. A known fault uses its code as its ID, so
+/// raw values must never change.
 package enum FaultCode: String, CaseIterable, Sendable {
   // These codes concern VMs and SSH access.
   case otherCluster = "other-cluster"

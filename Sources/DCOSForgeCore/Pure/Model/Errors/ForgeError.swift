@@ -1,7 +1,6 @@
-/// An error that says what failed, on which object, what was observed, and what to do next.
-///
-/// Errors in the operator's input are ``Finding`` values instead, because they have source
-/// positions and are reported together.
+/// An error that says what failed, on which object, what was observed, and what to do next. Errors
+/// in the operator's input are ``Finding`` values instead, because they have source positions and
+/// are reported together.
 package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The category of an error determines the exit code.
   package enum Category: String, Sendable, CaseIterable {
@@ -48,9 +47,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// This is the last thing observed, such as an error message, a value or the end of a command's
   /// output.
   package var observed: String
-  /// These remedies are alternatives, with the harmless ones first.
-  ///
-  /// Every refusal has at least one.
+  /// These remedies are alternatives, with the harmless ones first. Every refusal has at least one.
   package var next: [Remedy] {
     didSet { next = next.harmlessFirst }
   }
@@ -61,9 +58,8 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The code identifies the error for program logic or the catalog of known faults, and is nil if
   /// neither needs to recognize it.
   package var code: FaultCode?
-  /// This lists the individual failures if a check found several at once.
-  ///
-  /// The `observed` text mentions them too.
+  /// This lists the individual failures if a check found several at once. The `observed` text
+  /// mentions them too.
   package var findings: [Finding] = []
 
   package struct Finding: Hashable, Sendable {
@@ -105,9 +101,8 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     return observed.isEmpty ? head : "\(head): \(observed)"
   }
 
-  /// Returns a copy with a clause appended to the first line of the note.
-  ///
-  /// Any further lines of the note are meant to be pasted, and stay at the end.
+  /// Returns a copy with a clause appended to the first line of the note. Any further lines of the
+  /// note are meant to be pasted, and stay at the end.
   package func addingAdvice(_ more: String) -> ForgeError {
     var error = self
     let clauses = String(note.prefix { $0 != "\n" })

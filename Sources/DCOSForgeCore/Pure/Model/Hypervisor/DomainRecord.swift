@@ -49,9 +49,8 @@ package struct DomainRecord: Hashable, Sendable {
   package struct Interface: Hashable, Sendable {
     /// The MAC address is lowercase.
     package var mac: String
-    /// This names the network, bridge or host device that the interface is attached to.
-    ///
-    /// A running guest may list several.
+    /// This names the network, bridge or host device that the interface is attached to. A running
+    /// guest may list several.
     package var sources: Set<String>
     /// This is the UUID of the interface's port on a libvirt network, which only a running guest
     /// has.
@@ -89,9 +88,8 @@ package struct DomainRecord: Hashable, Sendable {
   package var metadata: VMMetadata?
   /// This is the hypervisor's name in the cluster file.
   package var hypervisor = ""
-  /// This is the memory size of a running domain that lacks dcosforge's metadata.
-  ///
-  /// For other domains, the size is in that metadata.
+  /// This is the memory size of a running domain that lacks dcosforge's metadata. For other
+  /// domains, the size is in that metadata.
   package var unmanagedDomainMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
@@ -106,9 +104,8 @@ package struct DomainRecord: Hashable, Sendable {
   /// This is when dcosforge last requested a shutdown during the current boot, in seconds since
   /// 1970.
   package var shutdownRequested: Int64?
-  /// These devices were attached outside dcosforge.
-  ///
-  /// Disks are listed by path, and other devices by kind.
+  /// These devices were attached outside dcosforge. Disks are listed by path, and other devices by
+  /// kind.
   package var extraDevices: [String] = []
   /// This is the subset of ``extraDevices`` that only the running guest has, and that a shutdown
   /// detaches.

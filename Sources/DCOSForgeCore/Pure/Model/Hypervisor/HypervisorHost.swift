@@ -8,21 +8,17 @@ package struct HypervisorHost: Hashable, Sendable {
   package var user: String?
   /// This is the host's SSH port, or nil to let `ssh` choose it.
   package var port: Int?
-  /// This private key comes from the URI's `keyfile` parameter.
-  ///
-  /// If nil, `ssh` tries its default keys.
+  /// This private key comes from the URI's `keyfile` parameter. If nil, `ssh` tries its default
+  /// keys.
   package var keyPath: String?
-  /// This path comes from the URI's `known_hosts` parameter.
-  ///
-  /// If nil, `ssh` uses its default files.
+  /// This path comes from the URI's `known_hosts` parameter. If nil, `ssh` uses its default files.
   package var knownHostsPath: String?
   /// This is the path of libvirt's socket on the host, which the URI's `socket` parameter
   /// overrides.
   package var socket = "/run/libvirt/libvirt-sock"
 
-  /// Parses a libvirt URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`.
-  ///
-  /// Returns nil if the URI does not name a host to reach over SSH.
+  /// Parses a libvirt URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`. Returns
+  /// nil if the URI does not name a host to reach over SSH.
   package init?(uri: String) {
     guard let parts = URLComponents(string: uri), parts.scheme?.hasSuffix("+ssh") == true,
       let name = parts.host.map(Self.withoutBrackets), !name.isEmpty
@@ -41,7 +37,6 @@ package struct HypervisorHost: Hashable, Sendable {
   }
 
   /// Returns why a libvirt URI's transport is unsafe or unsupported, or nil if it is acceptable.
-  ///
   /// `trustsNetwork` allows an unencrypted transport.
   package static func fault(inURI uri: String, trustsNetwork: Bool = false) -> (
     summary: String, hint: String
@@ -126,9 +121,8 @@ extension ClusterSpec {
     hypervisors.first { $0.name == hypervisor }?.uri ?? ""
   }
   /// This is the hypervisor host through which SSH reaches the nodes, or nil if the workstation
-  /// reaches them directly.
-  ///
-  /// A network that libvirt creates is reachable only from its own hypervisor.
+  /// reaches them directly. A network that libvirt creates is reachable only from its own
+  /// hypervisor.
   package var jumpHost: HypervisorHost? {
     network.mode == .bridge ? nil : hypervisors.first?.host
   }

@@ -18,19 +18,16 @@ package struct LockHolder: Hashable, Sendable {
 }
 
 /// The exclusive right to change a cluster, stored on the hypervisor so that runs from every
-/// workstation see it.
-///
-/// A lease is a libvirt domain that is never started. Its name is derived from the cluster's, so
-/// only one can exist. Its UUID belongs to the holder, so a run can never change another run's
-/// lease.
+/// workstation see it. A lease is a libvirt domain that is never started. Its name is derived from
+/// the cluster's, so only one can exist. Its UUID belongs to the holder, so a run can never change
+/// another run's lease.
 package struct Lease: Hashable, Sendable {
   package var cluster: String
   /// Every run generates its own UUID, which is lowercase with hyphens.
   package var uuid: String
   package var holder: LockHolder
-  /// This identifies the file lock that the lease's holder took on its workstation.
-  ///
-  /// A run that now holds that same file lock knows that the lease's holder is dead.
+  /// This identifies the file lock that the lease's holder took on its workstation. A run that now
+  /// holds that same file lock knows that the lease's holder is dead.
   package var origin: String
   /// The holder increments this counter on each renewal, so a changing value shows that the holder
   /// is alive.

@@ -31,9 +31,8 @@ package struct NetworkDefinition: Hashable, Sendable {
   package var gateway: IPv4Address
   package var domain: String
   /// This is true if ``domain`` is the cluster's default, in which case the network's DNS server
-  /// never forwards queries for it.
-  ///
-  /// Queries for a site's own domain are forwarded, because it contains other names too.
+  /// never forwards queries for it. Queries for a site's own domain are forwarded, because it
+  /// contains other names too.
   package var usesDefaultDomain = true
   package var hosts: [Host]
 
@@ -78,14 +77,11 @@ package struct VolumeDefinition: Hashable, Sendable {
   /// The capacity is the virtual size, not the allocated size.
   package var capacity: ByteCount
   package var format: Format
-  /// This names the volume in the same pool that this volume is a copy-on-write overlay of.
-  ///
-  /// It applies only to qcow2.
+  /// This names the volume in the same pool that this volume is a copy-on-write overlay of. It
+  /// applies only to qcow2.
   package var backing: String?
-  /// If true, only QEMU may read the volume.
-  ///
-  /// This matters only for a volume without a backing volume, because qcow2 overlays are always
-  /// private.
+  /// If true, only QEMU may read the volume. This matters only for a volume without a backing
+  /// volume, because qcow2 overlays are always private.
   package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
@@ -116,9 +112,8 @@ package struct DomainDefinition: Hashable, Sendable {
   package var mac: MACAddress
   /// If nil, the VM boots from its disk.
   package var directBoot: DirectBoot?
-  /// This file in the pool receives the serial console's output, or is nil if there is none.
-  ///
-  /// The file is in the pool so that libvirt's API can read and delete it, even on a remote host.
+  /// This file in the pool receives the serial console's output, or is nil if there is none. The
+  /// file is in the pool so that libvirt's API can read and delete it, even on a remote host.
   package var consoleVolume: String?
   /// If true, the console's output is written to ``consoleVolume``.
   package var logsConsole = true
@@ -347,15 +342,12 @@ extension PoolDefinition {
     }
   }
 
-  /// New pools are created below this directory.
-  ///
-  /// SELinux lets virtlogd write console logs here, but not below `/var/lib/libvirt/images`.
+  /// New pools are created below this directory. SELinux lets virtlogd write console logs here, but
+  /// not below `/var/lib/libvirt/images`.
   package static let root = "/var/lib/libvirt/dcosforge/"
 
-  /// Returns whether `destroy` may remove the pool's directory once it is empty.
-  ///
-  /// A directory that is neither below ``root`` nor named after the pool may have existed before
-  /// the cluster.
+  /// Returns whether `destroy` may remove the pool's directory once it is empty. A directory that
+  /// is neither below ``root`` nor named after the pool may have existed before the cluster.
   package static func isManaged(directory: String, of pool: String) -> Bool {
     let directory = directory.normalizedPath
     return directory.hasPrefix(root) || directory.hasSuffix("/\(pool)")

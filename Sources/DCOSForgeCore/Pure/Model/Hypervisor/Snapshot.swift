@@ -17,7 +17,6 @@ package struct SnapshotRecord: Hashable, Sendable {
   }
 
   /// Returns a unique libvirt name for a new snapshot, given the time in milliseconds since 1970.
-  ///
   /// Names must not repeat: a detached disk keeps its internal snapshots, and qemu-img would accept
   /// a second snapshot of the same name but apply the first. libvirt 11 puts the name in a QEMU job
   /// ID, which allows only letters, digits and `-._`.

@@ -19,9 +19,8 @@ extension VMMetadata {
     }
   }
 
-  /// This is the size in bytes of the disk that contains Mesos's default work directory.
-  ///
-  /// That disk must not shrink, because the agent offers its space as a resource.
+  /// This is the size in bytes of the disk that contains Mesos's default work directory. That disk
+  /// must not shrink, because the agent offers its space as a resource.
   private var workDiskSize: Int64 {
     let disk = dataDisks.filter { $0.containsPath("/var/lib/mesos/slave") }.max {
       $0.mount < $1.mount

@@ -16,60 +16,48 @@ package struct VMMetadata: Hashable, Sendable {
   package var generation: Int
 
   package static let generations = 1...1_000_000_000
-  /// This records the settings that the VM was created with.
-  ///
-  /// A short, public value is stored as is, and any other as the first sixteen digits of its
-  /// SHA-256. The host key is stored as the line of its `.pub` file, without the comment.
+  /// This records the settings that the VM was created with. A short, public value is stored as is,
+  /// and any other as the first sixteen digits of its SHA-256. The host key is stored as the line
+  /// of its `.pub` file, without the comment.
   package var parts: [MachinePart: String]
-  /// This is true once the VM has accepted a login with cloud-init finished.
-  ///
-  /// A VM that was powered off before then must be created again, because a power cut corrupts the
-  /// files of the first boot, and cloud-init does not write them twice.
+  /// This is true once the VM has accepted a login with cloud-init finished. A VM that was powered
+  /// off before then must be created again, because a power cut corrupts the files of the first
+  /// boot, and cloud-init does not write them twice.
   package var hasCompletedFirstBoot = false
   /// If true, this is a temporary VM whose only purpose is to build a disk image with the
-  /// prerequisites and DC/OS's packages preinstalled.
-  ///
-  /// A run that finds this VM replaces it with the node's real VM.
+  /// prerequisites and DC/OS's packages preinstalled. A run that finds this VM replaces it with the
+  /// node's real VM.
   package var isLayerBuilder = false
-  /// This is true for a master that no run has yet verified to be part of a ZooKeeper quorum.
-  ///
-  /// A master without this flag may be part of a ZooKeeper ensemble, as may every VM whose metadata
+  /// This is true for a master that no run has yet verified to be part of a ZooKeeper quorum. A
+  /// master without this flag may be part of a ZooKeeper ensemble, as may every VM whose metadata
   /// predates the flag.
   package var awaitsQuorumVerification = false
-  /// This names the snapshot that an unfinished restore still has to apply to the VM.
-  ///
-  /// Restoring the snapshot clears the name, because it replaces this metadata with the snapshot's
-  /// own.
+  /// This names the snapshot that an unfinished restore still has to apply to the VM. Restoring the
+  /// snapshot clears the name, because it replaces this metadata with the snapshot's own.
   package var pendingSnapshotRestore: String?
   /// If true, a cluster file manages the VM, so commands that use the built-in default cluster must
   /// not touch it.
   package var isFromFile = false
-  /// This is the `id` in the VM's cluster file.
-  ///
-  /// dcosforge 0.3.0 and earlier did not record it.
+  /// This is the `id` in the VM's cluster file. dcosforge 0.3.0 and earlier did not record it.
   package var clusterID: String?
   /// These states record unfinished work on the VM, so that a later run can finish or undo it.
   package var pending: Set<PendingWork> = []
-  /// The Mesos leader last listed the agent under this ID.
-  ///
-  /// The ID is stored because Mesos's registry keeps no address for an unreachable agent.
+  /// The Mesos leader last listed the agent under this ID. The ID is stored because Mesos's
+  /// registry keeps no address for an unreachable agent.
   package var agentID: String?
-  /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns.
-  ///
-  /// The name stays after the disk is erased. dcosforge 0.4.0 and earlier did not record it.
+  /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns. The
+  /// name stays after the disk is erased. dcosforge 0.4.0 and earlier did not record it.
   package var replacedDisk: String?
   /// The apps that had persistent volumes on the VM when it was removed, or nil if that is unknown.
   package var volumeOwners: [String]?
   /// These are the serial numbers of the existing data disks, which a run must neither create nor
   /// format when it finishes the ``pending`` work.
   package var keptSerials: [String] = []
-  /// These are the display labels of the operator's SSH keys that the VM authorizes.
-  ///
-  /// dcosforge 0.1.0 and earlier did not record labels.
+  /// These are the display labels of the operator's SSH keys that the VM authorizes. dcosforge
+  /// 0.1.0 and earlier did not record labels.
   package var keyLabels: [String] = []
-  /// These are the fingerprints of keys that were removed from `ssh.authorized_keys`.
-  ///
-  /// dcosforge 0.2.0 and earlier did not record them.
+  /// These are the fingerprints of keys that were removed from `ssh.authorized_keys`. dcosforge
+  /// 0.2.0 and earlier did not record them.
   package var revokedKeys: Set<String> = []
 
   /// Copies from `former` the settings that only a step inside the node can change, because
@@ -81,9 +69,8 @@ package struct VMMetadata: Hashable, Sendable {
     }
   }
 
-  /// Returns whether the text has the form of a Mesos agent ID.
-  ///
-  /// Any other text must be kept out of metadata and URLs.
+  /// Returns whether the text has the form of a Mesos agent ID. Any other text must be kept out of
+  /// metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {
     (1...128).contains(text.utf8.count)
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
@@ -95,9 +82,7 @@ package struct VMMetadata: Hashable, Sendable {
     /// Disks were attached or grown, but their file systems have not been created or grown yet.
     case disks
     /// Newly created disks replace lost ones, so the data disks whose serial numbers are not in
-    /// `keptSerials` may be formatted.
-    ///
-    /// This state is set together with `disks`.
+    /// `keptSerials` may be formatted. This state is set together with `disks`.
     case newDisks = "new-disks"
     /// The agent may have been drained, and must be reactivated if it returns to the cluster.
     case reactivation
@@ -107,39 +92,28 @@ package struct VMMetadata: Hashable, Sendable {
     /// and keys are only assumed until the node responds.
     case verification
     /// These disks stayed on the old hypervisor when the VM was migrated, and are outdated because
-    /// the VM has since run without them.
-    ///
-    /// This state appears only in the copy of the VM's metadata that is stored in a storage pool.
+    /// the VM has since run without them. This state appears only in the copy of the VM's metadata
+    /// that is stored in a storage pool.
     case superseded
-    /// The operator has agreed to replace the VM.
-    ///
-    /// This takes effect once the node's generation (its wipe counter) has been incremented in the
-    /// state directory. Only a `wipe` that names the node erases the old disks; any other command
-    /// keeps them.
+    /// The operator has agreed to replace the VM. This takes effect once the node's generation (its
+    /// wipe counter) has been incremented in the state directory. Only a `wipe` that names the node
+    /// erases the old disks; any other command keeps them.
     case replacement
-    /// The `wipe` command started the VM's replacement.
-    ///
-    /// This state is set together with `replacement`, and does not permit a later run to erase
-    /// anything.
+    /// The `wipe` command started the VM's replacement. This state is set together with
+    /// `replacement`, and does not permit a later run to erase anything.
     case wiping
-    /// The VM's system disk was missing when its replacement began, and may reappear.
-    ///
-    /// This state is set together with `replacement`.
+    /// The VM's system disk was missing when its replacement began, and may reappear. This state is
+    /// set together with `replacement`.
     case missingDisk = "missing-disk"
-    /// The agent's ID may have been marked gone in Mesos.
-    ///
-    /// This state is set just before dcosforge marks it, and remains if the replacement of the
-    /// agent's VM is canceled.
+    /// The agent's ID may have been marked gone in Mesos. This state is set just before dcosforge
+    /// marks it, and remains if the replacement of the agent's VM is canceled.
     case gone
-    /// The wipe leaves at least one master in place.
-    ///
-    /// This state is set together with `replacement`.
+    /// The wipe leaves at least one master in place. This state is set together with `replacement`.
     case mastersStay = "masters-stay"
     /// The VM replaces another, and DC/OS's installer has not been started on it.
     case blank
-    /// The node to be replaced had no finished DC/OS installation that could be lost.
-    ///
-    /// This state is set together with `replacement`.
+    /// The node to be replaced had no finished DC/OS installation that could be lost. This state is
+    /// set together with `replacement`.
     case uninstalled
     /// The operator has confirmed `wipe --keep-data-disks`, which erases the VM's system disk but
     /// no data disk.
@@ -338,9 +312,8 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// Describes the changed VM setting, as in `memory: 8GiB → 16GiB`.
-  ///
-  /// Host keys are shown as fingerprints.
+  /// Describes the changed VM setting, as in `memory: 8GiB → 16GiB`. Host keys are shown as
+  /// fingerprints.
   package var description: String {
     let disks = part == .dataDisks ? DataDisk.changes(from: made, to: wanted) : ""
     return "\(part.rawValue): " + (disks.isEmpty ? "\(brief(made)) → \(brief(wanted))" : disks)

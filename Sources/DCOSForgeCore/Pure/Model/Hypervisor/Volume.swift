@@ -34,9 +34,8 @@ package struct VolumeRecord: Hashable, Sendable {
 extension String {
   package var fileName: String { split(separator: "/").last.map(String.init) ?? self }
 
-  /// This is the absolute path without `.`, `..` and redundant slashes.
-  ///
-  /// A string that is not an absolute path is returned unchanged.
+  /// This is the absolute path without `.`, `..` and redundant slashes. A string that is not an
+  /// absolute path is returned unchanged.
   package var normalizedPath: String {
     guard hasPrefix("/") else { return self }
     var parts: [Substring] = []
@@ -46,9 +45,8 @@ extension String {
     return "/" + parts.joined(separator: "/")
   }
 
-  /// Returns whether two paths are equal after normalization.
-  ///
-  /// Symbolic links are not resolved, because libvirt offers no way to do so.
+  /// Returns whether two paths are equal after normalization. Symbolic links are not resolved,
+  /// because libvirt offers no way to do so.
   package func isSamePath(as other: String) -> Bool {
     self == other || normalizedPath == other.normalizedPath
   }

@@ -27,9 +27,8 @@ package struct Workstation: Hashable, Sendable {
     case noQEMUImg, noDnsmasq, noIptables, noNft, noTun, noVirtlogd
     /// Another program listens on the DNS port over TCP on all IPv4 addresses.
     case dnsPortTaken
-    /// Another socket is bound to the port on all addresses.
-    ///
-    /// Its socket options cannot be read, and may still allow dnsmasq to bind.
+    /// Another socket is bound to the port on all addresses. Its socket options cannot be read, and
+    /// may still allow dnsmasq to bind.
     case dnsPortBound, dhcpPortBound
     case ufwEnabled
     /// libvirt's network.conf selects this firewall backend.
@@ -86,10 +85,8 @@ package struct Workstation: Hashable, Sendable {
     self.isClockSynchronised = isClockSynchronised
   }
 
-  /// Parses `/proc/net/route`.
-  ///
-  /// Its columns are interface, destination, gateway, flags, three counters and mask. Addresses are
-  /// hexadecimal dumps of values in network byte order.
+  /// Parses `/proc/net/route`. Its columns are interface, destination, gateway, flags, three
+  /// counters and mask. Addresses are hexadecimal dumps of values in network byte order.
   package static func routes(in table: String) -> [Route] {
     table.split(separator: "\n").dropFirst().compactMap { line in
       let words = line.split(whereSeparator: \.isWhitespace)

@@ -6,9 +6,8 @@ package struct AuthorizedKey: Hashable, Sendable {
   /// The Base64 blob identifies the key regardless of its options and comment.
   package let blob: String
   package let type: String
-  /// These are the options before the key type.
-  ///
-  /// They are nil if that text is not a single field, in which case sshd skips the line.
+  /// These are the options before the key type. They are nil if that text is not a single field, in
+  /// which case sshd skips the line.
   package let options: String?
   /// The comment is everything after the key, including whitespace.
   package let comment: String
@@ -43,9 +42,8 @@ package struct AuthorizedKey: Hashable, Sendable {
     }
   }
 
-  /// Returns the text up to the first separator outside double quotes.
-  ///
-  /// A backslash escapes only a quote.
+  /// Returns the text up to the first separator outside double quotes. A backslash escapes only a
+  /// quote.
   package static func field(of text: Substring, endedBy separators: String) -> Substring {
     var isQuoted = false
     var isEscaped = false
@@ -56,9 +54,8 @@ package struct AuthorizedKey: Hashable, Sendable {
     }
   }
 
-  /// The label is the fingerprint and the comment, as `ssh-keygen -l` prints them.
-  ///
-  /// It is safe to store in XML.
+  /// The label is the fingerprint and the comment, as `ssh-keygen -l` prints them. It is safe to
+  /// store in XML.
   package var label: String {
     let words = comment.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let name = words.unicodeScalars.prefix(80).filter {

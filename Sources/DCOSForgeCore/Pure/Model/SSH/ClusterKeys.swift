@@ -34,13 +34,10 @@ package struct ClusterKeys: Hashable, Sendable {
   /// This gives the error for each node whose stored key is unusable, and which therefore has no
   /// entry in `hosts`.
   package var faults: [NodeName: ForgeError] = [:]
-  /// This gives the error for each node that these keys cannot log in to.
-  ///
-  /// Such a node's entry in `hosts` serves only to compute a plan, and not to connect.
+  /// This gives the error for each node that these keys cannot log in to. Such a node's entry in
+  /// `hosts` serves only to compute a plan, and not to connect.
   package var missing: [NodeName: ForgeError] = [:]
-  /// This is the path of the state directory that holds the keys.
-  ///
-  /// It is used only in messages.
+  /// This is the path of the state directory that holds the keys. It is used only in messages.
   package var directory = ""
 
   package init(userPublicLine: String, hosts: [NodeName: Host]) {

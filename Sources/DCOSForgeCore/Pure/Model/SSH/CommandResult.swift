@@ -4,9 +4,7 @@ import ForgeSupport
 package struct CommandResult: Hashable, Sendable {
   package enum Status: Hashable, Sendable {
     case exited(Int32)
-    /// A signal ended the command.
-    ///
-    /// The signal's name omits the `SIG` prefix.
+    /// A signal ended the command. The signal's name omits the `SIG` prefix.
     case signalled(String)
   }
 
@@ -23,9 +21,8 @@ package struct CommandResult: Hashable, Sendable {
   package var standardError: String
   /// This counts the bytes of output that were discarded.
   package var omitted = 0
-  /// This is the time that passed before the command started.
-  ///
-  /// It is zero unless the shell logs in as part of running a command.
+  /// This is the time that passed before the command started. It is zero unless the shell logs in
+  /// as part of running a command.
   @Uncompared package var delay = Delay()
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {

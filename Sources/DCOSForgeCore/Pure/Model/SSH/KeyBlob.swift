@@ -1,8 +1,7 @@
 internal import FoundationEssentials
 
-/// A public key in SSH's wire format.
-///
-/// See RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709 section 4, and OpenSSH's PROTOCOL.u2f.
+/// A public key in SSH's wire format. See RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709
+/// section 4, and OpenSSH's PROTOCOL.u2f.
 package struct KeyBlob {
   package let type: String
   private let fields: [ArraySlice<UInt8>]

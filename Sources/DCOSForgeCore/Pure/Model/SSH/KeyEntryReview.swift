@@ -1,14 +1,11 @@
 import ForgeSupport
 
 /// Checks an entry of `ssh.authorized_keys` for mistakes that would make sshd reject or misread it.
-///
 /// The rules follow auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and
 /// later.
 package struct KeyEntryReview {
-  /// A problem with an entry of `ssh.authorized_keys`.
-  ///
-  /// The message is printed after the entry's key path in the cluster file, and completes that
-  /// sentence.
+  /// A problem with an entry of `ssh.authorized_keys`. The message is printed after the entry's key
+  /// path in the cluster file, and completes that sentence.
   package typealias Fault = (id: String, message: String, hint: String)
 
   /// This is the nodes' published cloud image, or nil if the operator supplies a custom image,
@@ -160,9 +157,8 @@ package struct KeyEntryReview {
     }
   }
 
-  /// Returns whether an item of a `from` option is an address, range or address pattern.
-  ///
-  /// A host name would never match, because the seed image sets `UseDNS no`.
+  /// Returns whether an item of a `from` option is an address, range or address pattern. A host
+  /// name would never match, because the seed image sets `UseDNS no`.
   private static func isSource(_ item: Substring) -> Bool {
     let pattern = item.trimmingPrefix("!")
     if pattern.contains(":") { return pattern.allSatisfy { $0.isHexDigit || ":./*?".contains($0) } }

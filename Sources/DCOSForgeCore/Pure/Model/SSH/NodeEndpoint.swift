@@ -7,9 +7,8 @@ package struct NodeEndpoint: Hashable, Sendable {
   package var user: String
   /// This is the Ed25519 public key (32 bytes) that the node's sshd must present.
   package var hostKey: [UInt8]
-  /// This local socket is forwarded to the node's sshd.
-  ///
-  /// If nil, the address and port are used directly.
+  /// This local socket is forwarded to the node's sshd. If nil, the address and port are used
+  /// directly.
   package var socket: String?
   /// For a node of an imported cluster, these are the operator's own SSH settings, which replace
   /// the endpoint's address, port, user and host key.

@@ -3,9 +3,7 @@ package import ForgeSupport
 /// The content of an upload, taken from memory or from a local file.
 package enum ByteSource: Hashable, Sendable {
   case bytes([UInt8])
-  /// The content is an entire local file.
-  ///
-  /// `sum` is its checksum, if that was computed earlier.
+  /// The content is an entire local file. `sum` is its checksum, if that was computed earlier.
   case file(path: String, size: Int64, sum: SHA256Sum? = nil)
 
   package var count: Int64 {

@@ -106,10 +106,9 @@ package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
     self.rawValue = bits
   }
 
-  /// Derives a node's MAC address from its IPv4 address.
-  ///
-  /// The result is the locally administered prefix `02:dc` followed by the four octets, so it
-  /// survives a wipe and is as unique as the IPv4 address.
+  /// Derives a node's MAC address from its IPv4 address. The result is the locally administered
+  /// prefix `02:dc` followed by the four octets, so it survives a wipe and is as unique as the IPv4
+  /// address.
   package init(for address: IPv4Address) {
     self.rawValue = 0x02DC_0000_0000 | UInt64(address.rawValue)
   }

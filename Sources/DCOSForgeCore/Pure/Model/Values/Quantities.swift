@@ -14,10 +14,9 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
     ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10),
   ]
 
-  /// Parses a whole number with a unit, such as `8GiB`, `512 MiB`, `8G`, `8Gi` or `8gb`.
-  ///
-  /// Every unit is binary, which matches how memory is sold and how QEMU reads sizes. A number
-  /// without a unit is rejected as ambiguous.
+  /// Parses a whole number with a unit, such as `8GiB`, `512 MiB`, `8G`, `8Gi` or `8gb`. Every unit
+  /// is binary, which matches how memory is sold and how QEMU reads sizes. A number without a unit
+  /// is rejected as ambiguous.
   package init?(_ text: some StringProtocol) {
     var digits = text.prefix { !$0.isLetter }
     let written = text.dropFirst(digits.count).lowercased()

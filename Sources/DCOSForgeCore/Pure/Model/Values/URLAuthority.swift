@@ -1,7 +1,6 @@
 /// The host and port of a URL of the form `scheme://user@host:port/path`, where only the host is
-/// required.
-///
-/// It accepts text that a URL parser would reject, so that an error message can say what is wrong.
+/// required. It accepts text that a URL parser would reject, so that an error message can say what
+/// is wrong.
 package struct URLAuthority: Hashable, Sendable {
   /// The host is a name, an IPv4 address, or an IPv6 address in brackets.
   package let host: String

@@ -12,9 +12,8 @@ extension NodeScript {
 
 /// The result of authorizing an SSH key for an account on a node.
 package struct AuthorizeReport: Hashable, Sendable {
-  /// The result that a node prints after it was asked to authorize an SSH key.
-  ///
-  /// Its state is `added`, `present` or `claimed`.
+  /// The result that a node prints after it was asked to authorize an SSH key. Its state is
+  /// `added`, `present` or `claimed`.
   private struct Record: Codable, Hashable {
     static let kind = "authorized"
 
@@ -29,14 +28,11 @@ package struct AuthorizeReport: Hashable, Sendable {
   /// This is true if the account did not already authorize the key.
   package var isNew: Bool
   /// This names the cluster and node that the machine already belongs to if that is not the
-  /// requested node, and is nil otherwise.
-  ///
-  /// If it is set, nothing was changed.
+  /// requested node, and is nil otherwise. If it is set, nothing was changed.
   package var other: String?
 
-  /// Parses the result of authorizing an SSH key on a node.
-  ///
-  /// Throws a `step` error if the node's script failed or its output is truncated.
+  /// Parses the result of authorizing an SSH key on a node. Throws a `step` error if the node's
+  /// script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "authorizing the user key"
     let name = node.description

@@ -9,9 +9,8 @@ package struct ChecksumReport: Hashable, Sendable {
     sum = result.standardOutput.split(whereSeparator: \.isWhitespace).first.map(String.init)
   }
 
-  /// Returns a shell command that prints a file's SHA-256.
-  ///
-  /// It needs neither root nor the helper functions of dcosforge's node scripts.
+  /// Returns a shell command that prints a file's SHA-256. It needs neither root nor the helper
+  /// functions of dcosforge's node scripts.
   static func command(for path: String) -> String {
     "sha256sum < \(path.shellQuoted) 2>/dev/null | cut -d' ' -f1"
   }

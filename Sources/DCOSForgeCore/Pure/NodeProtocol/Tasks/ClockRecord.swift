@@ -7,7 +7,6 @@ extension NodeScript {
 }
 
 /// The state of a node's clock according to `adjtimex`, which DC/OS's check-time also uses.
-///
 /// ``NodeTask/clock``, ``NodeTask/facts(_:)`` and ``NodeTask/readHealth(_:)`` print it as the
 /// record `clock`.
 package struct ClockRecord: Hashable, Codable, Sendable {
@@ -19,15 +18,13 @@ package struct ClockRecord: Hashable, Codable, Sendable {
   static let kind = "clock"
 
   package var isSynchronised: Bool
-  /// This is the kernel's error estimate, or nil if it could not be read.
-  ///
-  /// DC/OS rejects more than 100 ms.
+  /// This is the kernel's error estimate, or nil if it could not be read. DC/OS rejects more than
+  /// 100 ms.
   package var errorMilliseconds: Double?
   /// This names the clock's time source, for use in messages.
   package var source: String
-  /// chronyd still has to move the clock forward by this much, or backward if negative.
-  ///
-  /// It is nil if chronyd was not queried.
+  /// chronyd still has to move the clock forward by this much, or backward if negative. It is nil
+  /// if chronyd was not queried.
   package var lagSeconds: Double?
 
   package init(isSynchronised: Bool, errorMilliseconds: Double?, source: String) {
@@ -56,9 +53,8 @@ extension ClockRecord {
   /// ``source``.
   package static let local = "local"
 
-  /// Parses the output of ``NodeTask/clock``.
-  ///
-  /// Throws a `step` error if the script failed or its output is truncated.
+  /// Parses the output of ``NodeTask/clock``. Throws a `step` error if the script failed or its
+  /// output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the clock"
     let report = try NodeReport(result, of: action, on: node.description)

@@ -3,9 +3,7 @@ package import ForgeModel
 
 extension NodeScript {
   /// Runs the ip-detect script up to three times, stopping once a run finishes within DC/OS's
-  /// timeout.
-  ///
-  /// Each run may take 10 s.
+  /// timeout. Each run may take 10 s.
   static func detectIP(_ script: String) -> NodeScript {
     NodeScript(
       [
@@ -63,9 +61,8 @@ package struct DetectIPReport: Hashable, Sendable {
     self.runs = runs
   }
 
-  /// Parses the output of ``NodeTask/detectIP(script:)``.
-  ///
-  /// Throws a `step` error if the script could not be run at all.
+  /// Parses the output of ``NodeTask/detectIP(script:)``. Throws a `step` error if the script could
+  /// not be run at all.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     runs = try NodeReport(result, of: "running ip-detect", on: node.description)
       .records(Record.kind)
@@ -104,7 +101,6 @@ package struct DetectIPReport: Hashable, Sendable {
   }
 
   /// Returns an error if DC/OS could not use the ip-detect script on this node, and nil otherwise.
-  ///
   /// A timeout is retryable because the node may be busy, while any other problem requires fixing
   /// the script.
   package func failure(
@@ -128,10 +124,8 @@ package struct DetectIPReport: Hashable, Sendable {
   }
 
   /// This is a warning if the ip-detect script is too slow for DC/OS's own check, and nil
-  /// otherwise.
-  ///
-  /// Slowness is not an error, because DC/OS's check only reports it, and an emulated or busy node
-  /// is slow at everything.
+  /// otherwise. Slowness is not an error, because DC/OS's check only reports it, and an emulated or
+  /// busy node is slow at everything.
   package var slownessWarning: String? {
     guard let fastest = runs.map(\.milliseconds).min(), fastest > Self.limitMilliseconds else {
       return nil

@@ -8,9 +8,8 @@ package struct DiskSetup: Hashable, Sendable {
   package var role: NodeRole
   /// The disks with these serial numbers may already contain data, and must not be formatted.
   package var kept: [String] = []
-  /// If true, an agent is updated to offer the disks to Mesos.
-  ///
-  /// This is false before DC/OS is installed, when the agent may already have its resources file.
+  /// If true, an agent is updated to offer the disks to Mesos. This is false before DC/OS is
+  /// installed, when the agent may already have its resources file.
   package var updatesAgent = true
   /// If true, a blank disk whose serial number is not in ``kept`` may be formatted in place of a
   /// lost disk that was set up earlier.
@@ -24,17 +23,14 @@ package struct DiskSetup: Hashable, Sendable {
 
 /// An operation that ``NodeTask/repairZooKeeper(_:)`` performs on a master.
 package enum ZooKeeperRepair: Hashable, Sendable {
-  /// Lists the corrupt epoch files without changing anything.
-  ///
-  /// It lists none if the master has snapshots and all of them are damaged too.
+  /// Lists the corrupt epoch files without changing anything. It lists none if the master has
+  /// snapshots and all of them are damaged too.
   case inspectEpochs
   case repairEpochs
   /// Moves all of the master's ZooKeeper data aside, so that ZooKeeper starts without any.
   case reset
   /// Prints, as ``SystemVolumes``, those of the given Mesos persistent volumes that ZooKeeper's
-  /// data does not mention.
-  ///
-  /// It changes nothing.
+  /// data does not mention. It changes nothing.
   case listUnknown(volumes: [String])
 }
 

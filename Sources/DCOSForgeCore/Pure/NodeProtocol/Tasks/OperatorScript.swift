@@ -68,9 +68,8 @@ package struct ScriptReport: Hashable, Codable, Sendable {
     self.output = output
   }
 
-  /// Parses a node's output from running one of the operator's scripts.
-  ///
-  /// Throws a `step` error if the output is truncated.
+  /// Parses a node's output from running one of the operator's scripts. Throws a `step` error if
+  /// the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "running a script"
     self = try NodeReport(result, of: action, on: node.description)

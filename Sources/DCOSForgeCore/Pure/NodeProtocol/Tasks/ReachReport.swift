@@ -42,18 +42,15 @@ package struct ReachReport: Sendable {
 
   package let peers: [Record]
 
-  /// Parses the result of a node's pings to its peers.
-  ///
-  /// Throws a `step` error if the node's script failed or its output is truncated.
+  /// Parses the result of a node's pings to its peers. Throws a `step` error if the node's script
+  /// failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "pinging the other nodes", on: node.description)
     peers = report.records(Self.kind)
   }
 
   /// Returns an error if the network between the node and any of the given peers would not work for
-  /// DC/OS, and nil otherwise.
-  ///
-  /// Peers in `mayBeOff` are checked only if they respond.
+  /// DC/OS, and nil otherwise. Peers in `mayBeOff` are checked only if they respond.
   package func failure(
     on node: NodeName, to wanted: [NodeSpec], mayBeOff: [NodeSpec] = []
   ) -> ForgeError? {

@@ -1,17 +1,13 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A verified backup archive on the workstation.
-///
-/// `docs/formats.md` lists the files in it.
+/// A verified backup archive on the workstation. `docs/formats.md` lists the files in it.
 package struct BackupArchive: Hashable, Sendable {
   package var path: String
   package var file: LocalArtifact
   package var clusterID: String
-  /// This is the DC/OS version that the backup was taken from.
-  ///
-  /// It is empty in an archive written by dcosforge commit 52b4c04, which contains only a link to
-  /// `dcos-version.json`.
+  /// This is the DC/OS version that the backup was taken from. It is empty in an archive written by
+  /// dcosforge commit 52b4c04, which contains only a link to `dcos-version.json`.
   package var release: String
   /// This text lists the DC/OS packages that were active when the backup was taken, in the format
   /// in which a node reports its own (``NodeDescription/Record/packages``).

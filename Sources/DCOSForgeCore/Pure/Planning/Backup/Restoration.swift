@@ -21,9 +21,8 @@ package struct Restoration: Hashable, Sendable {
     stores = backup.stores
   }
 
-  /// Creates a restoration that rebuilds the masters from a surviving master's data.
-  ///
-  /// The backup is a placeholder, because that data has not been archived yet.
+  /// Creates a restoration that rebuilds the masters from a surviving master's data. The backup is
+  /// a placeholder, because that data has not been archived yet.
   package init(rebuilding spec: ClusterSpec) {
     var backup = BackupArchive(path: "", file: .placeholder, clusterID: "", release: "")
     backup.hasUsers = spec.dcos.version.hasBouncer
@@ -33,10 +32,8 @@ package struct Restoration: Hashable, Sendable {
   }
 
   /// Returns a ZooKeeper epoch that is higher than any epoch a client can have seen, even if no
-  /// master remembers it, as after `wipe --all`.
-  ///
-  /// The epoch is the number of minutes since 1970, which exceeds the number of elections in any
-  /// real ensemble.
+  /// master remembers it, as after `wipe --all`. The epoch is the number of minutes since 1970,
+  /// which exceeds the number of elections in any real ensemble.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
   /// These databases are replaced while their servers are stopped.

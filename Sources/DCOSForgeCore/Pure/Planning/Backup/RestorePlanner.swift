@@ -2,9 +2,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Plans `restore`.
-///
-/// The steps are the same regardless of what an interrupted earlier run left behind.
+/// Plans `restore`. The steps are the same regardless of what an interrupted earlier run left
+/// behind.
 struct RestorePlanner {
   let spec: ClusterSpec
   let restoration: Restoration
@@ -41,10 +40,8 @@ struct RestorePlanner {
   }
 
   /// Decides whether to restore the overlay network's subnets, updates the steps accordingly, and
-  /// returns the warnings.
-  ///
-  /// New masters would assign the subnets again in order of arrival, while existing agents keep
-  /// their old ones (`overlay/master.cpp` of dcos-mesos-modules).
+  /// returns the warnings. New masters would assign the subnets again in order of arrival, while
+  /// existing agents keep their old ones (`overlay/master.cpp` of dcos-mesos-modules).
   private func planOverlay(
     _ steps: inout [PlannedStep], _ masters: [NodeName: NodeDescription], _ agents: AgentSurvey
   ) -> [String] {
@@ -198,10 +195,9 @@ struct RestorePlanner {
 }
 
 extension Loss {
-  /// Returns the loss of each given persistent volume.
-  ///
-  /// Marathon and schedulers built on dcos-commons destroy every volume that they do not know
-  /// (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
+  /// Returns the loss of each given persistent volume. Marathon and schedulers built on
+  /// dcos-commons destroy every volume that they do not know (`OfferMatcherReconciler.scala`,
+  /// `OfferProcessor.java`).
   static func erasures(of volumes: Set<PersistentVolume>, in spec: ClusterSpec) -> [Loss] {
     let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }
     return volumes.sorted {

@@ -14,9 +14,7 @@ package struct RetryPolicy: Hashable, Sendable {
   /// scratch on every attempt.
   static let layer = RetryPolicy(attempts: 2, firstDelay: .seconds(3))
   /// This policy is for scripts that run on a node over SSH, which are repeated if the connection
-  /// breaks.
-  ///
-  /// That is safe because each script checks first and does only what is missing.
+  /// breaks. That is safe because each script checks first and does only what is missing.
   static let node = RetryPolicy(attempts: 5, firstDelay: .seconds(3))
   /// This policy is for DC/OS's own setup, during which a node may be unresponsive for a long time.
   static let install = RetryPolicy(attempts: 10, firstDelay: .seconds(3))
@@ -26,11 +24,9 @@ package struct RetryPolicy: Hashable, Sendable {
     self.firstDelay = firstDelay
   }
 
-  /// Returns the delay after an attempt, where attempts are numbered from 1.
-  ///
-  /// The delay doubles each time, and is scaled by a jitter factor between 0.5 and 1 so that nodes
-  /// that failed together do not retry together. The same seed, step and attempt always give the
-  /// same delay.
+  /// Returns the delay after an attempt, where attempts are numbered from 1. The delay doubles each
+  /// time, and is scaled by a jitter factor between 0.5 and 1 so that nodes that failed together do
+  /// not retry together. The same seed, step and attempt always give the same delay.
   package func delay(after attempt: Int, of step: StepID, seed: UInt64) -> Duration {
     var delay = firstDelay
     for _ in 1..<max(attempt, 1) { delay = min(delay * 2, Self.longestDelay) }

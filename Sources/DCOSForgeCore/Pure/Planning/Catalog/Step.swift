@@ -1,8 +1,6 @@
 package import ForgeModel
 
-/// The stages of `up`, in execution order.
-///
-/// `up --until` stops after one of them.
+/// The stages of `up`, in execution order. `up --until` stops after one of them.
 package enum Stage: String, CaseIterable, Sendable, Comparable {
   /// Creates the network, the storage, and VMs that are reachable over SSH.
   case machines
@@ -29,9 +27,7 @@ package enum Stage: String, CaseIterable, Sendable, Comparable {
 /// Every kind of step that a run can contain, in execution order.
 package enum StepKind: String, CaseIterable, Sendable {
   /// Stores a node's host key and wipe counter (its generation) in the state directory, and
-  /// authorizes the cluster's user key on the node.
-  ///
-  /// Only `adopt` runs this step.
+  /// authorizes the cluster's user key on the node. Only `adopt` runs this step.
   case adopt
   /// Creates the libvirt network with its static host entries.
   case network
@@ -39,18 +35,16 @@ package enum StepKind: String, CaseIterable, Sendable {
   case pool
   /// Uploads the base image to the storage pool, in a volume named after the image's SHA-256.
   case baseImage = "base-image"
-  /// Stops the tasks of an agent whose VM is about to be removed.
-  ///
-  /// Draining requires DC/OS 2.0 or later.
+  /// Stops the tasks of an agent whose VM is about to be removed. Draining requires DC/OS 2.0 or
+  /// later.
   case drain
   /// Verifies that the remaining masters keep their quorum without this master.
   case quorumGuard = "quorum-guard"
   /// Stops the masters that survived the loss of a majority, and downloads the data of the most
   /// up-to-date one.
   case saveSurvivor = "save-survivor"
-  /// Removes the VM that a node had before it was wiped.
-  ///
-  /// The VM's disks are kept unless the pool is too full.
+  /// Removes the VM that a node had before it was wiped. The VM's disks are kept unless the pool is
+  /// too full.
   case remove
   /// Saves an agent's Mesos checkpoint and erases its system disk, keeping its data disks.
   case reimage
@@ -134,28 +128,20 @@ package enum StepKind: String, CaseIterable, Sendable {
   case installMaster = "install-master"
   /// Upgrades DC/OS on the masters, one at a time.
   case upgradeMasters = "upgrade-masters"
-  /// Unpacks a backup on a master.
-  ///
-  /// This is part of `restore`, and of recovering from the loss of most masters with a surviving
-  /// master's data.
+  /// Unpacks a backup on a master. This is part of `restore`, and of recovering from the loss of
+  /// most masters with a surviving master's data.
   case stageBackup = "stage-backup"
-  /// Stops a master's services and replaces their data with a backup's.
-  ///
-  /// This is part of `restore`, and of recovering from the loss of most masters with a surviving
-  /// master's data.
+  /// Stops a master's services and replaces their data with a backup's. This is part of `restore`,
+  /// and of recovering from the loss of most masters with a surviving master's data.
   case replaceData = "replace-data"
-  /// Starts a master's services again after their data was replaced.
-  ///
-  /// This is part of `restore`, and of recovering from the loss of most masters with a surviving
-  /// master's data.
+  /// Starts a master's services again after their data was replaced. This is part of `restore`, and
+  /// of recovering from the loss of most masters with a surviving master's data.
   case resumeServices = "resume-services"
-  /// Repairs a corrupt epoch file so that ZooKeeper can load its data.
-  ///
-  /// Only `repair` runs this step.
+  /// Repairs a corrupt epoch file so that ZooKeeper can load its data. Only `repair` runs this
+  /// step.
   case repairEpoch = "repair-epoch"
-  /// Replaces a master's corrupt ZooKeeper data with that of the other masters.
-  ///
-  /// Only `repair` runs this step.
+  /// Replaces a master's corrupt ZooKeeper data with that of the other masters. Only `repair` runs
+  /// this step.
   case resyncZooKeeper = "resync-zookeeper"
   /// Copies Mesos's replicated log from a master that still has it, so that a quorum of masters has
   /// it again.

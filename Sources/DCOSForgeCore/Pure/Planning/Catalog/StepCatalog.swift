@@ -1,15 +1,11 @@
 import ForgeModel
 
-/// The table of properties and dependencies for each kind of step, grouped by stage.
-///
-/// Only the dependencies decide the order in which steps run.
-///
-/// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows the
-/// table.
+/// The table of properties and dependencies for each kind of step, grouped by stage. Only the
+/// dependencies decide the order in which steps run. The planner decides which of these steps a run
+/// needs, and why. `docs/architecture.md` shows the table.
 package enum StepCatalog {
-  /// These are the kinds of loss that shutting down a VM causes.
-  ///
-  /// It also ends an agent's tasks, and detaches devices that only the running VM has.
+  /// These are the kinds of loss that shutting down a VM causes. It also ends an agent's tasks, and
+  /// detaches devices that only the running VM has.
   private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
 
   /// What must happen to the agents of a wipe before it takes a master.

@@ -1,9 +1,7 @@
 import ForgeModel
 
-/// Creates the steps of one plan.
-///
-/// It is a class because every planner stores it, and copying it as a struct would cost code size
-/// and time.
+/// Creates the steps of one plan. It is a class because every planner stores it, and copying it as
+/// a struct would cost code size and time.
 final class StepFactory: Sendable {
   let spec: ClusterSpec
   let request: Request
@@ -30,9 +28,7 @@ final class StepFactory: Sendable {
   }
 
   /// Creates a step of the given kind, with the dependencies that ``StepCatalog`` defines for that
-  /// kind.
-  ///
-  /// `requires` and `after` add further dependencies.
+  /// kind. `requires` and `after` add further dependencies.
   func callAsFunction(
     _ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "", reason: String,
     requires: [StepID] = [], after: [StepID] = []
@@ -61,9 +57,7 @@ final class StepFactory: Sendable {
   }
 
   /// Returns the default arguments for a kind of step, which depend only on the dcosforge command
-  /// being planned.
-  ///
-  /// Callers override them with node-specific values.
+  /// being planned. Callers override them with node-specific values.
   func arguments(of kind: StepKind) -> StepArguments? {
     let appliesChanges = [.up, .wipe, .repair].contains(request.command)
     return switch kind {

@@ -8,22 +8,18 @@ package struct StepRow: Sendable {
   /// The step counts against this concurrency limit.
   package let lane: Lane
   /// If true, the step is part of preparing its node for DC/OS, and counts against the cluster
-  /// file's `parallel.preparations` limit.
-  ///
-  /// A node runs at most one such step at a time.
+  /// file's `parallel.preparations` limit. A node runs at most one such step at a time.
   package let usesPreparationSlot: Bool
   package let retry: RetryPolicy
   /// The step takes this long in `dcosforge rehearse`, which models VMs under KVM.
   package let typicalDuration: Duration
   /// This computes the step's timeout, which covers all of its attempts.
   package let limit: @Sendable (LimitSpec) -> Duration
-  /// This is true if the step changes the cluster.
-  ///
-  /// It is false for a step that only checks or waits, even if it updates the VMs' metadata.
+  /// This is true if the step changes the cluster. It is false for a step that only checks or
+  /// waits, even if it updates the VMs' metadata.
   package let changes: Bool
-  /// The step may cause only these kinds of loss, such as erasing a disk or powering off a VM.
-  ///
-  /// The planner names the affected objects, and the step cannot affect any others.
+  /// The step may cause only these kinds of loss, such as erasing a disk or powering off a VM. The
+  /// planner names the affected objects, and the step cannot affect any others.
   package let losses: Set<Loss.Kind>
   /// These steps must have succeeded before this step starts.
   package let requires: [Wait]
@@ -99,13 +95,11 @@ package struct StepRow: Sendable {
     case step(StepKind)
     /// Waits for the steps of this kind on all nodes in the group.
     case all(StepKind, of: Nodes)
-    /// Waits for the steps of this kind on those of the given nodes that the planner selects.
-    ///
-    /// The planner adds these dependencies itself, and the string describes them for the manual.
+    /// Waits for the steps of this kind on those of the given nodes that the planner selects. The
+    /// planner adds these dependencies itself, and the string describes them for the manual.
     case some(StepKind, of: Nodes, String)
-    /// Waits for every step of every other kind, except the listed kinds.
-    ///
-    /// The planner adds these dependencies itself.
+    /// Waits for every step of every other kind, except the listed kinds. The planner adds these
+    /// dependencies itself.
     case everything(but: [StepKind])
     /// If the same run reinstalls the node, this step waits for the steps that verify that
     /// reinstalling it is possible (``RejoinGates``).
@@ -124,10 +118,8 @@ package enum StepValue: String, Sendable {
 }
 
 /// A concurrency limit that steps count against, named after its key under `parallel` in the
-/// cluster file.
-///
-/// Every step also counts against `parallel.steps`. The separate limit `parallel.preparations`
-/// counts nodes rather than steps.
+/// cluster file. Every step also counts against `parallel.steps`. The separate limit
+/// `parallel.preparations` counts nodes rather than steps.
 package enum Lane: Int, CaseIterable, Sendable {
   case steps, machines, transfers, installs
 

@@ -2,10 +2,8 @@ import ForgeModel
 
 typealias VM = (record: DomainRecord, metadata: VMMetadata)
 
-/// An index, for planning, of the cluster's VMs, disks and snapshots on all hypervisors.
-///
-/// It is a class because every planner stores it, and copying it as a struct would cost code size
-/// and time.
+/// An index, for planning, of the cluster's VMs, disks and snapshots on all hypervisors. It is a
+/// class because every planner stores it, and copying it as a struct would cost code size and time.
 final class ClusterInventory: Sendable {
   let blueprint: Blueprint
   let hypervisors: [String: ObservedHypervisor]

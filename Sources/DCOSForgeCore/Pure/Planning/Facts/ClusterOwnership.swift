@@ -1,9 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Checks that the VMs with the cluster's name belong to this cluster file and state directory.
-///
-/// A name alone is not enough, because any user of the hypervisor can write the same name into a
+/// Checks that the VMs with the cluster's name belong to this cluster file and state directory. A
+/// name alone is not enough, because any user of the hypervisor can write the same name into a
 /// cluster file.
 package struct ClusterOwnership: Sendable {
   private let spec: ClusterSpec
@@ -46,10 +45,8 @@ package struct ClusterOwnership: Sendable {
   /// Every command refuses with this error if the VMs belong to another cluster.
   package var refusal: ForgeError? { refusal(comparingIDs: true) }
 
-  /// Returns a refusal if the VMs belong to another cluster.
-  ///
-  /// `adopt` need not compare cluster IDs, because it erases nothing and has to log in to the nodes
-  /// anyway.
+  /// Returns a refusal if the VMs belong to another cluster. `adopt` need not compare cluster IDs,
+  /// because it erases nothing and has to log in to the nodes anyway.
   package func refusal(comparingIDs: Bool) -> ForgeError? {
     // VMs are also checked in groups by user key, because another cluster of the same name may be
     // on just one of several hypervisors. A group that consists only of agents is ignored, because
@@ -110,10 +107,8 @@ package struct ClusterOwnership: Sendable {
     refusal ?? missingKeys.flatMap { inaccessibleNodes.isEmpty ? nil : $0 }
   }
 
-  /// This gives the error for each node whose VM cannot be logged in to with these keys.
-  ///
-  /// A different user key alone is not an error, because `adopt` leaves the previous key
-  /// authorized.
+  /// This gives the error for each node whose VM cannot be logged in to with these keys. A
+  /// different user key alone is not an error, because `adopt` leaves the previous key authorized.
   package var inaccessibleNodes: [NodeName: ForgeError] {
     var errors: [NodeName: ForgeError] = [:]
     for (record, metadata) in vms where record.disposableDiskReason == nil {

@@ -16,14 +16,12 @@ package enum InputFile: CaseIterable, Sendable {
   }
 }
 
-/// An input file that is absent or invalid.
-///
-/// It is assumed to be unchanged, and causes an error only if a planned step needs it.
+/// An input file that is absent or invalid. It is assumed to be unchanged, and causes an error only
+/// if a planned step needs it.
 package struct MissingFile: Hashable, Sendable {
   package var error: ForgeError
-  /// The cluster file requires the missing file to have this checksum.
-  ///
-  /// If nil, whichever version the cluster already has is accepted.
+  /// The cluster file requires the missing file to have this checksum. If nil, whichever version
+  /// the cluster already has is accepted.
   package var sum: SHA256Sum?
   /// This is true if the file has a download URL that has not been tried yet.
   package var isDownloadable = false
@@ -104,9 +102,7 @@ extension WantedCluster {
 
 extension [String: ObservedHypervisor] {
   /// Returns the checksum of the one base image in the storage pools whose checksum starts with
-  /// `prefix`.
-  ///
-  /// Returns nil if none or several match.
+  /// `prefix`. Returns nil if none or several match.
   func baseImage(prefix: String?) -> SHA256Sum? {
     let volumes = values.flatMap { $0.poolContents?.volumes ?? [] }
     let sums = Set(volumes.compactMap(Blueprint.baseImageChecksum)).filter {
@@ -117,9 +113,8 @@ extension [String: ObservedHypervisor] {
 }
 
 extension ClusterInventory {
-  /// Returns remedies that may make a missing file unnecessary.
-  ///
-  /// A stopped pool or bootstrap node may already have the file, but the planner cannot inspect it.
+  /// Returns remedies that may make a missing file unnecessary. A stopped pool or bootstrap node
+  /// may already have the file, but the planner cannot inspect it.
   func remedies(avoiding file: InputFile) -> [Remedy] {
     let stopped = spec.nodes.filter { if case .start = transition($0) { true } else { false } }
     switch file {

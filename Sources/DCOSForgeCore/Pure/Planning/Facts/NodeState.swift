@@ -12,9 +12,8 @@ struct NodeState {
   /// This is true if the node could not be inspected, and its VM's metadata is trusted to show that
   /// DC/OS is installed.
   var isAssumedInstalled = false
-  /// If true, changes to the VM wait for the rolling restart of the nodes.
-  ///
-  /// Otherwise they are applied before DC/OS's prerequisites are installed.
+  /// If true, changes to the VM wait for the rolling restart of the nodes. Otherwise they are
+  /// applied before DC/OS's prerequisites are installed.
   var needsRollingRestart = false
   /// This is true if the node gets a new domain over its existing system disk.
   var reusesSystemDisk: Bool { restoredMetadata != nil }
@@ -23,10 +22,8 @@ struct NodeState {
   var restoredMetadata: VMMetadata?
   let storage: NodeStorage
   /// This says how the plan handles any disks of the node that are missing from their storage
-  /// pools.
-  ///
-  /// It stays `intact`, even if disks are missing, when another action planned for the VM takes
-  /// precedence.
+  /// pools. It stays `intact`, even if disks are missing, when another action planned for the VM
+  /// takes precedence.
   private(set) var outcome = NodeStorage.Outcome.intact
   private var replacementError: ForgeError?
   /// This is true if replacing the node's system disk while keeping its data disks is planned or
@@ -112,9 +109,7 @@ struct NodeState {
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
   /// Returns the name of the system disk that the node's new VM replaces, or nil if it gets none or
-  /// keeps its data disks.
-  ///
-  /// A replacement that never joined passes its record on.
+  /// keeps its data disks. A replacement that never joined passes its record on.
   func replacedDisk(_ inventory: ClusterInventory) -> String? {
     guard transition.createsVM, !reusesSystemDisk, !keepsDataDisks else { return nil }
     let former = inventory.formerSystemDisk(of: node.name)?.id.name
@@ -147,9 +142,8 @@ struct NodeState {
     if case .facts(let facts) = observation { facts } else { nil }
   }
 
-  /// This explains why the node's facts are unknown, so that a run has to inspect it first.
-  ///
-  /// It is nil if the node reported its facts.
+  /// This explains why the node's facts are unknown, so that a run has to inspect it first. It is
+  /// nil if the node reported its facts.
   var missingFactsReason: String? {
     switch observation {
     case .facts: nil
@@ -161,10 +155,8 @@ struct NodeState {
     }
   }
 
-  /// This explains why DC/OS has to be installed.
-  ///
-  /// It is nil for the bootstrap node, and for a node that is installed, assumed to be installed,
-  /// or broken.
+  /// This explains why DC/OS has to be installed. It is nil for the bootstrap node, and for a node
+  /// that is installed, assumed to be installed, or broken.
   var installReason: String? {
     guard node.role != .bootstrap, !isAssumedInstalled else { return nil }
     switch facts?.dcos {
@@ -201,9 +193,7 @@ struct NodeState {
   }
 
   /// This is the error to report, with the kind of problem, if the node is too broken to repair
-  /// without a new system disk.
-  ///
-  /// It is nil for any other node.
+  /// without a new system disk. It is nil for any other node.
   var brokenNodeRefusal: (ForgeError, Problem.Kind)? {
     func refused(
       _ summary: String, _ observed: String
@@ -261,10 +251,8 @@ extension [NodeState] {
     return members.contains { $0.installReason != nil } ? members : map(assuming)
   }
 
-  /// These steps wait for SSH on the masters that this run starts.
-  ///
-  /// A step that queries the masters must run after them, or it would deadlock when only one step
-  /// may run at a time.
+  /// These steps wait for SSH on the masters that this run starts. A step that queries the masters
+  /// must run after them, or it would deadlock when only one step may run at a time.
   var startingMasterSteps: [StepID] {
     filter { nodeState in
       guard nodeState.node.role == .master else { return false }

@@ -5,9 +5,8 @@ import ForgeModel
 struct NodeStorage {
   enum Domain { case undefined, off, on }
 
-  /// Describes whether a disk exists.
-  ///
-  /// A disk is `unlisted` while its pool is inactive or appears to be unmounted.
+  /// Describes whether a disk exists. A disk is `unlisted` while its pool is inactive or appears to
+  /// be unmounted.
   enum Presence { case present, missing, unlisted }
 
   struct Disk {
@@ -20,9 +19,8 @@ struct NodeStorage {
   }
 
   enum Outcome {
-    /// None of the node's disks is known to be missing.
-    ///
-    /// If its libvirt domain is missing, a new domain is defined with these disks.
+    /// None of the node's disks is known to be missing. If its libvirt domain is missing, a new
+    /// domain is defined with these disks.
     case intact
     /// A disk was deleted, and its only remaining copy is the file that the running QEMU process
     /// has open.
@@ -89,16 +87,14 @@ struct NodeStorage {
     return left.filter { metadata.keptSerials.contains($0.serial) }
   }
 
-  /// These disks contain a master's ZooKeeper snapshots and transaction logs.
-  ///
-  /// Their state is taken to stand for all of the master's databases.
+  /// These disks contain a master's ZooKeeper snapshots and transaction logs. Their state is taken
+  /// to stand for all of the master's databases.
   private var zooKeeperDisks: [Disk] {
     ["snapshot", "transactions"].map { disk(holding: "/var/lib/dcos/exhibitor/zookeeper/" + $0) }
   }
 
-  /// This is true if a master has lost its ZooKeeper data.
-  ///
-  /// Such a master cannot simply be started, because an empty ZooKeeper must not vote.
+  /// This is true if a master has lost its ZooKeeper data. Such a master cannot simply be started,
+  /// because an empty ZooKeeper must not vote.
   var hasLostMasterData: Bool {
     role == .master && zooKeeperDisks.contains { $0.presence == .missing }
   }
@@ -192,9 +188,8 @@ extension ClusterInventory {
         ? missingBacking(of: vm) : [])
   }
 
-  /// Returns the VM's backing files that are missing.
-  ///
-  /// Only files in pools that could be listed can be detected as missing.
+  /// Returns the VM's backing files that are missing. Only files in pools that could be listed can
+  /// be detected as missing.
   private func missingBacking(of vm: VM) -> [(path: String, of: VolumeID)] {
     let host = vm.record.hypervisor
     let pools = hypervisors[host]?.pools ?? []

@@ -2,9 +2,8 @@ package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// The observed state of a cluster's hypervisors and nodes.
-///
-/// Anything that could not be queried is treated as unknown, never as absent.
+/// The observed state of a cluster's hypervisors and nodes. Anything that could not be queried is
+/// treated as unknown, never as absent.
 package struct ObservedCluster: Sendable {
   /// The result of trying to read a node's facts over SSH.
   package enum Node: Hashable, Sendable {
@@ -18,9 +17,7 @@ package struct ObservedCluster: Sendable {
 
   /// The hypervisors are keyed by their names in the cluster file.
   package var hypervisors: [String: ObservedHypervisor]
-  /// These hypervisors did not respond.
-  ///
-  /// This is always empty for a command that creates anything.
+  /// These hypervisors did not respond. This is always empty for a command that creates anything.
   package var unreachable: [String: ForgeError] = [:]
   /// This has the observations of the nodes in the cluster file.
   package var nodes: [NodeName: Node]
@@ -29,46 +26,34 @@ package struct ObservedCluster: Sendable {
   /// This is the order in which to take masters down, and is empty unless the command takes some
   /// down.
   package var masterOrder: [NodeName] = []
-  /// This determines which masters can go down without losing the quorum.
-  ///
-  /// It is nil unless the request takes a master down.
+  /// This determines which masters can go down without losing the quorum. It is nil unless the
+  /// request takes a master down.
   package var quorum: QuorumGuard?
   /// This is the masters' health, which is nil unless ``AvailabilityGuards`` needs it to check the
   /// plan.
   package var masterHealth: ClusterHealth?
-  /// These describe the masters' DC/OS installations.
-  ///
-  /// Like ``survey``, they are read only when the command is `restore`.
+  /// These describe the masters' DC/OS installations. Like ``survey``, they are read only when the
+  /// command is `restore`.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
   /// The surviving master has no record of these persistent volumes, so rebuilding the masters from
-  /// its data would destroy them.
-  ///
-  /// It is empty unless such a rebuild is planned.
+  /// its data would destroy them. It is empty unless such a rebuild is planned.
   package var volumesLostByRebuild = AgentSurvey()
-  /// This is the `genconf/` on the bootstrap node.
-  ///
-  /// It is fetched only if the configuration inputs that the nodes have recorded differ from the
-  /// local configuration.
+  /// This is the `genconf/` on the bootstrap node. It is fetched only if the configuration inputs
+  /// that the nodes have recorded differ from the local configuration.
   package var generatedConfig: GenconfFiles?
   /// This is the Mesos leader's list of agents, which is fetched only when the command is `up`.
   package var agentList: AgentsReport?
-  /// These changes were made to the nodes' DC/OS outside dcosforge.
-  ///
-  /// The planner fills this in when it converts the configuration inputs that the nodes have
-  /// recorded to the current format.
+  /// These changes were made to the nodes' DC/OS outside dcosforge. The planner fills this in when
+  /// it converts the configuration inputs that the nodes have recorded to the current format.
   var drifts: [NodeName: NodeDrift] = [:]
-  /// These nodes run a DC/OS configuration that dcosforge generated.
-  ///
-  /// The planner fills this in when it converts the configuration inputs that the nodes have
-  /// recorded to the current format.
+  /// These nodes run a DC/OS configuration that dcosforge generated. The planner fills this in when
+  /// it converts the configuration inputs that the nodes have recorded to the current format.
   var generatedNodes: Set<NodeName> = []
   /// These nodes respond although no hypervisor has their VM.
   package var nodesRespondingWithoutVM: Set<NodeName> = []
   /// These are the authorized keys from the seed images of unreachable VMs that dcosforge 0.1.0 or
-  /// earlier created.
-  ///
-  /// They are keyed by the VM's `MachinePart.login` value.
+  /// earlier created. They are keyed by the VM's `MachinePart.login` value.
   package var seedKeys: [String: [String]] = [:]
   /// This maps each running agent whose system disk will be replaced to the Mesos persistent
   /// volumes on that disk.
@@ -115,9 +100,8 @@ package struct ObservedCluster: Sendable {
   /// These are the facts about each hypervisor's machine, keyed by hypervisor name.
   package var hosts: [String: HostFacts] { hypervisors.mapValues(\.host) }
 
-  /// Returns the volumes in the pools with this UUID on all hypervisors.
-  ///
-  /// Returns nil if no such pool exists, or if any of them cannot be listed.
+  /// Returns the volumes in the pools with this UUID on all hypervisors. Returns nil if no such
+  /// pool exists, or if any of them cannot be listed.
   package func volumes(inPool uuid: String) -> [String]? {
     let there = hypervisors.values.filter { $0.pools.contains { $0.uuid == uuid } }
     guard !there.isEmpty, there.allSatisfy({ $0.poolContents != nil }) else { return nil }
@@ -142,9 +126,7 @@ package struct ObservedHypervisor: Sendable {
   package var freeSpace: ByteCount?
   package var domains: [DomainRecord]
   /// This maps each storage pool that may contain data disks, apart from the cluster's own pool, to
-  /// its volume names.
-  ///
-  /// Inactive pools are left out.
+  /// its volume names. Inactive pools are left out.
   package var dataPools: [String: Set<String>] = [:]
   package var keptDisks: [KeptDisk] = []
   /// These are the snapshots of all domains, which are listed only if a VM or disk is to be

@@ -1,8 +1,7 @@
 package import ForgeModel
 
-/// A wipe that has taken hold of a node, but has not erased its old disks.
-///
-/// Every command that encounters one reports it.
+/// A wipe that has taken hold of a node, but has not erased its old disks. Every command that
+/// encounters one reports it.
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
     /// The run ended between powering the old VM off and removing it, or between two masters.

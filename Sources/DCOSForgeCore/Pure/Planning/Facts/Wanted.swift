@@ -48,9 +48,8 @@ package struct WantedCluster: Hashable, Sendable {
       genconf: GenconfFiles(config: [], parameters: [], ipDetect: ""))
   }
 
-  /// This is the URL from which the nodes download DC/OS.
-  ///
-  /// For an imported cluster, it includes any password that `import` left in `genconf/`.
+  /// This is the URL from which the nodes download DC/OS. For an imported cluster, it includes any
+  /// password that `import` left in `genconf/`.
   package var bootstrapURL: String {
     guard spec.bootstrap == nil, let url = spec.imported?.bootstrapURL else {
       return spec.bootstrapURL
@@ -77,9 +76,8 @@ package struct LocalArtifact: Hashable, Sendable {
   package var bootsOnlyFromUEFI = false
   /// These are the image tags in a Docker archive, or nil if they are unknown.
   package var tags: [String]?
-  /// This error is set if the input file is damaged.
-  ///
-  /// It is stored rather than thrown, because a cluster may already be running from that file.
+  /// This error is set if the input file is damaged. It is stored rather than thrown, because a
+  /// cluster may already be running from that file.
   package var damage: ForgeError?
 
   package var isRecovered: Bool { recoveredVersion != nil }
@@ -105,9 +103,7 @@ package struct GenconfFiles: Hashable, Sendable {
   /// This is the content of `ip-detect`, or empty if there is no such file.
   package var ipDetect: String
   /// This is the script that DC/OS installs on the nodes to print their address, if it differs from
-  /// `genconf/ip-detect`.
-  ///
-  /// It is nil otherwise.
+  /// `genconf/ip-detect`. It is nil otherwise.
   package var installedDetect: String?
   /// These are the files in `genconf/` other than `config.yaml` and `ip-detect`, keyed by paths
   /// such as `ip-detect-public` or `check_bins/x`.

@@ -3,10 +3,8 @@ package import ForgeHealth
 package import ForgeModel
 
 /// These checks refuse a plan that takes down a node which could not rejoin because the masters are
-/// unhealthy.
-///
-/// They examine the plan's steps and what those steps would destroy. If the masters may still
-/// recover, the plan is not refused, and the step waits for the masters instead.
+/// unhealthy. They examine the plan's steps and what those steps would destroy. If the masters may
+/// still recover, the plan is not refused, and the step waits for the masters instead.
 package struct AvailabilityGuards {
   private let plan: Plan
   private let blueprint: Blueprint
@@ -73,9 +71,8 @@ package struct AvailabilityGuards {
   }
 
   /// These agents lose their tasks or their Mesos registration under the plan, so the masters must
-  /// be able to readmit them.
-  ///
-  /// The list is empty if the command or the plan is exempt from that check.
+  /// be able to readmit them. The list is empty if the command or the plan is exempt from that
+  /// check.
   private var agents: [NodeName] {
     guard applies, masterSteps.isEmpty else { return [] }
     let steps = plan.steps.filter { step in
@@ -154,10 +151,9 @@ package struct AvailabilityGuards {
 }
 
 extension ClusterHealth {
-  /// Returns why no agent should be taken down, or nil if the masters have a quorum.
-  ///
-  /// Without a quorum there is no Mesos leader, or the leader aborts on the registry write needed
-  /// to remove or admit an agent (`master.cpp`).
+  /// Returns why no agent should be taken down, or nil if the masters have a quorum. Without a
+  /// quorum there is no Mesos leader, or the leader aborts on the registry write needed to remove
+  /// or admit an agent (`master.cpp`).
   package func agentBlocker(of spec: ClusterSpec) -> String? {
     let masters = spec.nodes(.master)
     let problems = masters.compactMap { problem(on: $0, in: HealthComponent.quorum) }

@@ -76,10 +76,8 @@ struct Guards {
     return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
   }
 
-  /// This error is set if the request has to log in to a node whose SSH keys are missing.
-  ///
-  /// A restart and a snapshot end with a login, and stopping a master starts with one to check the
-  /// quorum.
+  /// This error is set if the request has to log in to a node whose SSH keys are missing. A restart
+  /// and a snapshot end with a login, and stopping a master starts with one to check the quorum.
   private var missingKey: ForgeError? {
     let missing = inventory.blueprint.wanted.keys.missing
     return switch request.action {

@@ -146,9 +146,8 @@ struct InstallPlanner {
     return steps + agentSteps(agents)
   }
 
-  /// Returns the steps that unpack the DC/OS packages on nodes ahead of the installation.
-  ///
-  /// The masters go first so that they have the bootstrap node to themselves, and the agents unpack
+  /// Returns the steps that unpack the DC/OS packages on nodes ahead of the installation. The
+  /// masters go first so that they have the bootstrap node to themselves, and the agents unpack
   /// while the quorum forms.
   private func stagingSteps(_ due: [NodeState]) -> [PlannedStep] {
     guard spec.dcos.stagesPackages else { return [] }
@@ -160,10 +159,9 @@ struct InstallPlanner {
     }
   }
 
-  /// Returns the steps that install the agents, with public agents last.
-  ///
-  /// Unless there are only a few agents and all have new disks, the first agent is a canary, and
-  /// the others start only after the Mesos leader lists it.
+  /// Returns the steps that install the agents, with public agents last. Unless there are only a
+  /// few agents and all have new disks, the first agent is a canary, and the others start only
+  /// after the Mesos leader lists it.
   private func agentSteps(_ agents: [NodeState]) -> [PlannedStep] {
     let needsCanary =
       agents.count > Self.maxAgentsWithoutCanary || !agents.allSatisfy(\.hasOnlyNewDisks)
@@ -186,10 +184,8 @@ struct InstallPlanner {
   }
 
   /// These nodes may already run DC/OS, and serve to verify an installer that was rebuilt from a
-  /// node's packages.
-  ///
-  /// That installer must reproduce their DC/OS configuration. The list is empty for any other
-  /// installer.
+  /// node's packages. That installer must reproduce their DC/OS configuration. The list is empty
+  /// for any other installer.
   private var referenceNodes: [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }
     let staying = nodeStates.filter {
@@ -201,11 +197,10 @@ struct InstallPlanner {
     return (masters + candidates.filter(\.node.role.isAgent).prefix(2)).map(\.node.name)
   }
 
-  /// These steps run the operator's scripts that have not yet succeeded on their nodes.
-  ///
-  /// A script may restart anything, so installed masters run theirs one at a time and stop at the
-  /// first failure. The post-installation scripts of the masters and the bootstrap node also wait
-  /// for the agents, which depend on those nodes.
+  /// These steps run the operator's scripts that have not yet succeeded on their nodes. A script
+  /// may restart anything, so installed masters run theirs one at a time and stop at the first
+  /// failure. The post-installation scripts of the masters and the bootstrap node also wait for the
+  /// agents, which depend on those nodes.
   var scriptSteps: [PlannedStep] {
     guard !spec.site.scripts.isEmpty else { return [] }
     let agents = spec.nodes.filter(\.role.isAgent).flatMap {

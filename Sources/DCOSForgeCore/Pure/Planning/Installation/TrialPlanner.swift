@@ -29,10 +29,9 @@ struct TrialPlanner {
     return [trial.with(.trial(agents: agents.map(\.node.name), excluded: uninspected))]
   }
 
-  /// This is true if the cluster's data may still have to be restored from a backup.
-  ///
-  /// No test task is then launched, because a new resource offer can make Marathon destroy
-  /// persistent volumes that it does not know.
+  /// This is true if the cluster's data may still have to be restored from a backup. No test task
+  /// is then launched, because a new resource offer can make Marathon destroy persistent volumes
+  /// that it does not know.
   private var mayHavePendingRestore: Bool {
     let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.installReason != nil }
     let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.installReason == nil }

@@ -131,9 +131,8 @@ extension ClusterIdentity {
     }.map(\.name)
   }
 
-  /// Returns the volumes in the cluster's pool that `destroy` deletes.
-  ///
-  /// Volumes with plain names that contain no hash, such as `NODE-N.qcow2`, come first.
+  /// Returns the volumes in the cluster's pool that `destroy` deletes. Volumes with plain names
+  /// that contain no hash, such as `NODE-N.qcow2`, come first.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)

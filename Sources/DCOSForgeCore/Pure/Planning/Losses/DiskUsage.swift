@@ -1,9 +1,7 @@
 package import ForgeModel
 
 /// Tracks which domains and qcow2 overlays depend on each file of one hypervisor, to decide whether
-/// a disk may be written or erased.
-///
-/// Both the planner and `LossGate` consult it.
+/// a disk may be written or erased. Both the planner and `LossGate` consult it.
 package struct DiskUsage: Sendable {
   private struct Use {
     let domain: DomainRecord
@@ -50,9 +48,8 @@ package struct DiskUsage: Sendable {
     (pools.first { $0.name == volume.pool }?.path).map { "\($0)/\(volume.name)" } ?? volume.name
   }
 
-  /// Returns the overlays that are backed by a file, whether or not they are attached.
-  ///
-  /// The file itself need not exist.
+  /// Returns the overlays that are backed by a file, whether or not they are attached. The file
+  /// itself need not exist.
   package func overlays(of path: String) -> [String] {
     // The cluster's own volumes can also match by name alone, because a pool may have moved behind
     // a symbolic link, which libvirt does not resolve.
@@ -88,10 +85,8 @@ package struct DiskUsage: Sendable {
     return stack(from: overlay).allSatisfy { files[$0]?.modified ?? .max <= below }
   }
 
-  /// Returns whether an overlay is an unused leftover.
-  ///
-  /// `virsh blockcommit` leaves the overlay behind, while the guest goes on to write to its backing
-  /// file.
+  /// Returns whether an overlay is an unused leftover. `virsh blockcommit` leaves the overlay
+  /// behind, while the guest goes on to write to its backing file.
   private func isObsolete(_ overlay: String) -> Bool {
     user(of: overlay) == nil && files[overlay]?.backing.flatMap(user) != nil && isOutdated(overlay)
   }
@@ -148,7 +143,6 @@ package struct DiskUsage: Sendable {
   }
 
   /// Returns a refusal if another domain or overlay depends on a volume that is to be erased.
-  ///
   /// Domains whose UUIDs are in `own`, and volumes whose names are in `going`, are ignored because
   /// they are removed too. A volume with a digest in its name is recognized under any path.
   package func refusal(

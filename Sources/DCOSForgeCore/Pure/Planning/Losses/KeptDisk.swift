@@ -14,13 +14,11 @@ package struct KeptDisk: Hashable, Sendable {
   /// This is the last metadata of the VM that the disk belonged to.
   package var metadata: VMMetadata?
   /// These are the address and keys from the cloud-init seed image of the VM that used this disk.
-  ///
   /// The image is read only if no VM metadata is stored with the disk, as with dcosforge 0.1.0 and
   /// earlier.
   package var seed: SeedIdentity?
-  /// The command that would return the node to this disk without harm, if there is one.
-  ///
-  /// Only the `disks` command determines it.
+  /// The command that would return the node to this disk without harm, if there is one. Only the
+  /// `disks` command determines it.
   package var undo: Remedy?
   /// If this disk is an outdated copy, as after a migration, this names the hypervisor on which the
   /// VM now uses a disk of the same name.
@@ -39,9 +37,8 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isOfGoneAgent: Bool { metadata?.pending.contains(.gone) == true }
 
-  /// Whether the disk's VM was replaced before it had joined the cluster.
-  ///
-  /// dcosforge 0.4.0 and earlier recorded only that its installation was unfinished.
+  /// Whether the disk's VM was replaced before it had joined the cluster. dcosforge 0.4.0 and
+  /// earlier recorded only that its installation was unfinished.
   var hasNeverServed: Bool {
     guard let metadata else { return false }
     return metadata.hasNeverJoined
@@ -95,10 +92,8 @@ extension ClusterIdentity {
     }
   }
 
-  /// Describes what a volume is for.
-  ///
-  /// A data disk's name contains only a digest of its mount point, so the configured and the common
-  /// mount points are tried.
+  /// Describes what a volume is for. A data disk's name contains only a digest of its mount point,
+  /// so the configured and the common mount points are tried.
   private func purpose(of volume: String) -> String {
     guard volume.contains(".data-") else { return "system disk" }
     let usual =

@@ -1,8 +1,7 @@
 package import ForgeModel
 
-/// Something that a step destroys or interrupts.
-///
-/// Losses are shown before the run, and a step may cause no loss that the plan does not declare.
+/// Something that a step destroys or interrupts. Losses are shown before the run, and a step may
+/// cause no loss that the plan does not declare.
 package struct Loss: Hashable, Sendable {
   /// The kinds of loss, ordered from the most to the least severe.
   package enum Kind: String, CaseIterable, Sendable {
@@ -18,10 +17,8 @@ package struct Loss: Hashable, Sendable {
   package enum Object: Hashable, Sendable {
     case vm
     case disk(VolumeID)
-    /// The VM loses a device that was attached to it outside dcosforge.
-    ///
-    /// A disk is identified by its path, a network interface by its MAC address, and any other
-    /// device by its kind and number.
+    /// The VM loses a device that was attached to it outside dcosforge. A disk is identified by its
+    /// path, a network interface by its MAC address, and any other device by its kind and number.
     case device(String)
     /// The node loses its part of a cluster snapshot, which is identified by its name in libvirt.
     case snapshot(String)
@@ -80,9 +77,8 @@ package struct Loss: Hashable, Sendable {
   package var key: Key
   /// This describes the loss to the operator, without the node's name.
   package var detail: String
-  /// If a persistent volume is lost, `app` is its Marathon app and `size` is its size.
-  ///
-  /// Each is nil for other losses, or if Mesos did not report it.
+  /// If a persistent volume is lost, `app` is its Marathon app and `size` is its size. Each is nil
+  /// for other losses, or if Mesos did not report it.
   package var app: String?
   package var size: ByteCount?
 
@@ -91,9 +87,8 @@ package struct Loss: Hashable, Sendable {
     self.detail = detail
   }
 
-  /// This is true if a workload loses access to its data.
-  ///
-  /// No run causes such a loss without confirmation.
+  /// This is true if a workload loses access to its data. No run causes such a loss without
+  /// confirmation.
   package var losesData: Bool {
     let detachesData = key.kind == .detach && key.object == .data
     return key.kind == .erase || key.kind == .markGone || detachesData

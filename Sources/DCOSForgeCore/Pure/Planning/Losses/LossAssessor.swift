@@ -11,9 +11,8 @@ struct LossAssessor {
 
   var volumes: VolumeLosses { VolumeLosses(inventory: inventory, observed: observed) }
 
-  /// Returns what a step of this kind would destroy or interrupt on a node.
-  ///
-  /// Only the kinds of loss that ``StepCatalog`` declares for the step occur.
+  /// Returns what a step of this kind would destroy or interrupt on a node. Only the kinds of loss
+  /// that ``StepCatalog`` declares for the step occur.
   func losses(of kind: StepKind, on node: NodeName) -> [Loss] {
     let vm = inventory.vm(of: node)
     func interruption(_ detail: String) -> [Loss] {
@@ -66,9 +65,8 @@ struct LossAssessor {
       + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
   }
 
-  /// Returns the losses from undefining a VM.
-  ///
-  /// Its disks are erased if `erases` is true, and kept otherwise.
+  /// Returns the losses from undefining a VM. Its disks are erased if `erases` is true, and kept
+  /// otherwise.
   func removal(of vm: VM, erases: Bool) -> [Loss] {
     let node = vm.metadata.node
     let kind = erases ? Loss.Kind.erase : .detach
@@ -93,10 +91,8 @@ struct LossAssessor {
   }
 
   /// Returns the losses of the qcow2 overlays or copies that a disk has gained since dcosforge
-  /// created it.
-  ///
-  /// Overlays in the volume's pool are erased with it, while files elsewhere are only detached
-  /// because dcosforge does not own them.
+  /// created it. Overlays in the volume's pool are erased with it, while files elsewhere are only
+  /// detached because dcosforge does not own them.
   private func erasure(of disk: DivergedDisk, on node: NodeName) -> [Loss] {
     let overlays = inventory.overlayVolumes(of: disk)
     let others = disk.files.filter { file in !overlays.contains { $0.name == file.fileName } }

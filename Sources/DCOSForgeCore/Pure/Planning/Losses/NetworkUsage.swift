@@ -1,9 +1,8 @@
 package import ForgeModel
 
 /// This index of the domains on all hypervisors detects two domains that claim the same node, MAC
-/// address or IP address.
-///
-/// The planner and the check during a run share it, so that both apply the same rule.
+/// address or IP address. The planner and the check during a run share it, so that both apply the
+/// same rule.
 package struct NetworkUsage: Sendable {
   private let identity: ClusterIdentity
   private var domainsByNode: [NodeName: [DomainRecord]] = [:]
@@ -29,9 +28,8 @@ package struct NetworkUsage: Sendable {
     }
   }
 
-  /// Returns a refusal if the node has more than one VM, as can happen after a migration.
-  ///
-  /// No command could tell which of those VMs is the node.
+  /// Returns a refusal if the node has more than one VM, as can happen after a migration. No
+  /// command could tell which of those VMs is the node.
   package func duplicateRefusal(_ node: NodeName) -> ForgeError? {
     guard let claimingDomains = domainsByNode[node], claimingDomains.count > 1 else { return nil }
     let own = identity.owned(among: claimingDomains).map(\.record)
@@ -59,9 +57,7 @@ package struct NetworkUsage: Sendable {
   }
 
   /// Returns a refusal if the node has several VMs, or if another domain uses its MAC or IP
-  /// address.
-  ///
-  /// A domain that is off counts as a conflict only if `isNew` is true.
+  /// address. A domain that is off counts as a conflict only if `isNew` is true.
   package func refusal(
     running node: NodeName, at address: IPv4Address, mac: String, isNew: Bool = false
   ) -> ForgeError? {

@@ -8,9 +8,8 @@ struct VolumeLosses {
   let inventory: ClusterInventory
   let observed: ObservedCluster
 
-  /// Returns the persistent volumes that are lost when the VM's disks are erased.
-  ///
-  /// If `systemDiskOnly` is true, the result omits the volumes on data disks.
+  /// Returns the persistent volumes that are lost when the VM's disks are erased. If
+  /// `systemDiskOnly` is true, the result omits the volumes on data disks.
   func losses(on vm: VM, systemDiskOnly: Bool = false) -> [Loss] {
     let metadata = vm.metadata
     guard var volumes = volumes(on: vm) else { return unknownVolumesLoss(metadata) }

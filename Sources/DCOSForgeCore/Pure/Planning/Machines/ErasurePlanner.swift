@@ -1,9 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner decides which disks `wipe` erases, and when.
-///
-/// The disks are normally erased in the last step, so that the wipe can be undone until then.
+/// This planner decides which disks `wipe` erases, and when. The disks are normally erased in the
+/// last step, so that the wipe can be undone until then.
 struct ErasurePlanner {
   private let inventory: ClusterInventory
   private let step: StepFactory
@@ -36,10 +35,8 @@ struct ErasurePlanner {
   }
 
   /// Returns the disks that a wipe erases on the node and the persistent volumes on them, for the
-  /// plan to list as lost.
-  ///
-  /// They go before the new VM is created if the pool is full. So do those of a replacement that
-  /// never joined, because an undo passes over them.
+  /// plan to list as lost. They go before the new VM is created if the pool is full. So do those of
+  /// a replacement that never joined, because an undo passes over them.
   func losses(of nodeState: NodeState, beforeNewVM: Bool) -> [Loss] {
     let node = nodeState.node.name
     guard inventory.request.erasesDisks(of: node) else { return [] }
@@ -74,7 +71,6 @@ struct ErasurePlanner {
   }
 
   /// Returns the `erase-disks` step that ends a wipe, or no step if nothing is left to erase.
-  ///
   /// Before it erases the old disks of `masters`, that step checks the quorum again.
   func steps(
     _ nodeStates: [NodeState], requiring others: [PlannedStep], guarding masters: [NodeName] = []
@@ -103,10 +99,9 @@ struct ErasurePlanner {
     nodeState.isReplaced ? nodeState.vm : nil
   }
 
-  /// Returns the node's disks that have no VM and that the wipe erases.
-  ///
-  /// Disks that were kept from an earlier replacement of the VM are spared, because they may
-  /// contain the only good copy of the data.
+  /// Returns the node's disks that have no VM and that the wipe erases. Disks that were kept from
+  /// an earlier replacement of the VM are spared, because they may contain the only good copy of
+  /// the data.
   private func keptDisks(of nodeState: NodeState) -> [KeptDisk] {
     let disks = inventory.keptDisksByNode[nodeState.node.name, default: []]
     if nodeState.vm == nil, !disks.contains(where: \.isLeftByWipe) { return disks }

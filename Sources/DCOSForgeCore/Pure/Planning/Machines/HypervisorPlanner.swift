@@ -129,11 +129,9 @@ struct HypervisorPlanner {
 
 extension Placement {
   /// Places each existing VM on its current hypervisor, and chooses a hypervisor for each missing
-  /// VM.
-  ///
-  /// A VM that is recreated moves if its hypervisor is `closed`, or if the cluster file pins the
-  /// node to another one. With three or more open hypervisors, a recreated master also moves away
-  /// from a hypervisor that has a majority of the masters.
+  /// VM. A VM that is recreated moves if its hypervisor is `closed`, or if the cluster file pins
+  /// the node to another one. With three or more open hypervisors, a recreated master also moves
+  /// away from a hypervisor that has a majority of the masters.
   init(
     _ blueprint: Blueprint, _ observed: ObservedCluster, _ domains: [NodeName: [DomainRecord]]
   ) {

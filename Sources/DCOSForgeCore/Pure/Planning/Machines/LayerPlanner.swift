@@ -9,9 +9,8 @@ struct LayerBuild: Hashable {
   /// This is the step that starts serving DC/OS's packages, or nil if the disk image's build does
   /// not have to wait for them.
   var serve: StepID?
-  /// This node builds the same disk image on another hypervisor.
-  ///
-  /// That build runs first, because the two hypervisors may share the pool's directory.
+  /// This node builds the same disk image on another hypervisor. That build runs first, because the
+  /// two hypervisors may share the pool's directory.
   var previous: NodeName?
 }
 
@@ -30,9 +29,8 @@ struct LayerPlanner {
   private var blueprint: Blueprint { inventory.blueprint }
 
   /// DC/OS's packages are unpacked into a prepared disk image only if the installer has at least
-  /// this many bytes.
-  ///
-  /// A smaller installer is faster to unpack on each node. DC/OS's own installers have about 1 GB.
+  /// this many bytes. A smaller installer is faster to unpack on each node. DC/OS's own installers
+  /// have about 1 GB.
   private static let minimumInstallerSizeForStaging: Int64 = 64 << 20
 
   /// Decides which nodes wait for a layer (a disk image with DC/OS's prerequisites preinstalled),

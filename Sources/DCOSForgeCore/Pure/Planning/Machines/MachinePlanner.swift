@@ -85,11 +85,9 @@ struct MachinePlanner {
   }
 
   /// Returns the `reachable` steps of the installed masters that must succeed before a master with
-  /// no VM and no disks is created.
-  ///
-  /// The list is empty if an installed master has already responded. Only the `master_list` of an
-  /// installed master distinguishes a lost master from a newly added one, which could never join
-  /// the ensemble.
+  /// no VM and no disks is created. The list is empty if an installed master has already responded.
+  /// Only the `master_list` of an installed master distinguishes a lost master from a newly added
+  /// one, which could never join the ensemble.
   private func masterListChecks(before new: NodeState) -> [StepID] {
     guard new.node.role == .master, new.transition == .create, !new.reusesSystemDisk,
       inventory.replacement.nodes.isEmpty
@@ -138,9 +136,8 @@ struct MachinePlanner {
   }
 
   /// Returns a suffix for the plan's explanation of why a VM is created, saying that its disk image
-  /// already has the prerequisites installed.
-  ///
-  /// The suffix is empty if the VM starts from the base image.
+  /// already has the prerequisites installed. The suffix is empty if the VM starts from the base
+  /// image.
   private func layerNote(_ node: NodeSpec) -> String {
     inventory.hasLayer(for: node) ? "; starts from a prepared layer" : ""
   }

@@ -1,30 +1,23 @@
 package import ForgeModel
 
-/// A placement assigns each node's VM to a hypervisor.
-///
-/// An existing VM stays where it is. New VMs are placed according to each hypervisor's total memory
-/// and the memory that is allocated to VMs there. Free memory is not considered, because it differs
-/// each time it is read.
+/// A placement assigns each node's VM to a hypervisor. An existing VM stays where it is. New VMs
+/// are placed according to each hypervisor's total memory and the memory that is allocated to VMs
+/// there. Free memory is not considered, because it differs each time it is read.
 package struct Placement: Hashable, Sendable {
   /// This maps each node to the name of its hypervisor.
   package private(set) var hypervisors: [NodeName: String] = [:]
-  /// This explains, for each new VM, why its hypervisor was chosen.
-  ///
-  /// It is empty if the cluster has only one hypervisor.
+  /// This explains, for each new VM, why its hypervisor was chosen. It is empty if the cluster has
+  /// only one hypervisor.
   package private(set) var reasons: [NodeName: String] = [:]
   /// The hypervisors are in the order of the cluster file.
   private var hosts: [Host]
   /// This lists, for each hypervisor, the first of its agents in the order of the cluster file.
   private var firstAgents: [NodeName] = []
-  /// This maps each agent to the next agent in the cluster file.
-  ///
-  /// An agent probes the address of the next agent, to detect another machine that uses that
-  /// address.
+  /// This maps each agent to the next agent in the cluster file. An agent probes the address of the
+  /// next agent, to detect another machine that uses that address.
   package private(set) var nextAgents: [NodeName: NodeName] = [:]
 
-  /// This tracks the nodes that have been placed on one hypervisor.
-  ///
-  /// All memory values are in bytes.
+  /// This tracks the nodes that have been placed on one hypervisor. All memory values are in bytes.
   private struct Host: Hashable, Sendable {
     let spec: HypervisorSpec
     /// This is the memory, in bytes, that the cluster may use on the hypervisor.
@@ -34,9 +27,8 @@ package struct Placement: Hashable, Sendable {
     var memory: Int64 = 0
     var agentMemory: Int64 = 0
 
-    /// Returns the host's sort key for the node; the host with the lowest key gets the node.
-    ///
-    /// Hosts with enough memory come first. Masters and public agents then prefer the host with the
+    /// Returns the host's sort key for the node; the host with the lowest key gets the node. Hosts
+    /// with enough memory come first. Masters and public agents then prefer the host with the
     /// fewest nodes of their role. The lowest weighted share of used memory decides last.
     func rank(for node: NodeSpec) -> (Int, Int, Double) {
       let taken = memory + node.size.memory.bytes
@@ -67,10 +59,9 @@ package struct Placement: Hashable, Sendable {
     return room
   }
 
-  /// Assigns a hypervisor to each node of the cluster.
-  ///
-  /// The VMs in `fixedHypervisors` stay on the hypervisors that it names. `room` gives the memory
-  /// that domains outside the cluster leave on each hypervisor.
+  /// Assigns a hypervisor to each node of the cluster. The VMs in `fixedHypervisors` stay on the
+  /// hypervisors that it names. `room` gives the memory that domains outside the cluster leave on
+  /// each hypervisor.
   package init(_ spec: ClusterSpec, fixedHypervisors: [NodeName: String], room: [String: ByteCount])
   {
     hosts = spec.hypervisors.map {
@@ -91,9 +82,8 @@ package struct Placement: Hashable, Sendable {
   }
 
   /// Returns the nodes that `node` must reach before DC/OS is installed: the bootstrap node, the
-  /// masters, and one agent on each hypervisor.
-  ///
-  /// Agents on existing machines are never peers, because they probe the other nodes themselves.
+  /// masters, and one agent on each hypervisor. Agents on existing machines are never peers,
+  /// because they probe the other nodes themselves.
   package func peers(of node: NodeSpec, in spec: ClusterSpec) -> [NodeSpec] {
     let peers = spec.nodes(.bootstrap) + spec.nodes(.master) + firstAgents.compactMap(spec.node)
     return peers.filter { $0.name != node.name }
@@ -112,9 +102,8 @@ package struct Placement: Hashable, Sendable {
     if node.role == .publicAgent { hosts[index].publicAgents += 1 }
   }
 
-  /// Places the node on the best-ranked host that is allowed for it.
-  ///
-  /// A tie goes to the host that comes first in the cluster file.
+  /// Places the node on the best-ranked host that is allowed for it. A tie goes to the host that
+  /// comes first in the cluster file.
   private mutating func place(_ node: NodeSpec) {
     let allowed = hosts.indices.filter { index in
       node.hypervisor.map { $0 == hosts[index].spec.name } ?? !hosts[index].spec.isClosed

@@ -31,9 +31,8 @@ package struct PreparedLayer: Hashable, Sendable {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
-  /// Returns the definition of the VM that builds this prepared disk image.
-  ///
-  /// It differs from the node's `domain` only in its system disk and metadata.
+  /// Returns the definition of the VM that builds this prepared disk image. It differs from the
+  /// node's `domain` only in its system disk and metadata.
   package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
@@ -66,10 +65,8 @@ package struct PreparedLayer: Hashable, Sendable {
 
 extension Blueprint {
   /// This is true if VMs may start from prepared layers (disk images with the prerequisites
-  /// installed).
-  ///
-  /// It is false if the request disables them, or if one of the operator's scripts runs before the
-  /// prerequisites, because such a script may make changes that suit only one node.
+  /// installed). It is false if the request disables them, or if one of the operator's scripts runs
+  /// before the prerequisites, because such a script may make changes that suit only one node.
   var usesLayers: Bool {
     request.usesPreparedLayer
       && !wanted.spec.site.scripts.contains { $0.phase == .beforePrerequisites }
@@ -97,7 +94,6 @@ extension Blueprint {
   }
 
   /// Returns the prepared disk images that can back a node's system disk, in order of preference.
-  ///
   /// The bootstrap node can also use an agent's image, because an agent's prerequisites include
   /// those of the bootstrap node.
   func layers(_ node: NodeSpec) -> [PreparedLayer] {
@@ -125,16 +121,13 @@ extension Blueprint {
 
 extension NodeSpec {
   /// This is true if the node's system disk may be based on a disk image with the prerequisites
-  /// preinstalled.
-  ///
-  /// It is false for a node with data disks, because Docker would start before those disks are
-  /// mounted.
+  /// preinstalled. It is false for a node with data disks, because Docker would start before those
+  /// disks are mounted.
   var canUsePreparedLayer: Bool { size.dataDisks.isEmpty }
 }
 
-/// Describes a complete prepared disk image that no disk in its pool uses as a backing file.
-///
-/// Only `disks delete` and `destroy` erase it.
+/// Describes a complete prepared disk image that no disk in its pool uses as a backing file. Only
+/// `disks delete` and `destroy` erase it.
 package struct UnusedLayer: Hashable, Sendable {
   package let id: VolumeID
   package let volume: VolumeRecord
@@ -142,9 +135,7 @@ package struct UnusedLayer: Hashable, Sendable {
 
 extension ClusterIdentity {
   /// Returns the complete prepared disk images on the hypervisor that no disk uses as a backing
-  /// file.
-  ///
-  /// `found` must include the volumes' backing files, which are read when the hypervisor is
+  /// file. `found` must include the volumes' backing files, which are read when the hypervisor is
   /// inspected for a removal.
   package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
     guard let pool = found.poolContents else { return [] }

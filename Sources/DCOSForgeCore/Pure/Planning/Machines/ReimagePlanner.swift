@@ -1,9 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner gives a node a new system disk for `wipe --keep-data-disks`.
-///
-/// The node keeps its data disks, and its wipe counter is not incremented.
+/// This planner gives a node a new system disk for `wipe --keep-data-disks`. The node keeps its
+/// data disks, and its wipe counter is not incremented.
 struct ReimagePlanner {
   let request: Request
   let assessor: LossAssessor

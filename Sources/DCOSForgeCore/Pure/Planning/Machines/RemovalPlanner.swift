@@ -54,9 +54,8 @@ struct RemovalPlanner {
     node.role.isAgent && leavesGracefully(node) && mayHaveRunningMaster
   }
 
-  /// Returns the steps that drain an agent and mark it gone in Mesos.
-  ///
-  /// The agent is marked gone as late as possible because, unlike a drain, that cannot be undone.
+  /// Returns the steps that drain an agent and mark it gone in Mesos. The agent is marked gone as
+  /// late as possible because, unlike a drain, that cannot be undone.
   private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
@@ -83,9 +82,8 @@ struct RemovalPlanner {
     return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
   }
 
-  /// Returns true if the node leaves Mesos and the ensemble gracefully.
-  ///
-  /// With `wipe --force`, the wiped nodes do not, but all other nodes still do.
+  /// Returns true if the node leaves Mesos and the ensemble gracefully. With `wipe --force`, the
+  /// wiped nodes do not, but all other nodes still do.
   private func leavesGracefully(_ node: NodeSpec) -> Bool {
     !request.force || !inventory.replacement.nodes.contains(node.name)
   }
@@ -133,9 +131,8 @@ struct RemovalPlanner {
     }
   }
 
-  /// This is true if a Mesos master may be running, so that an agent can be drained.
-  ///
-  /// An unreachable master counts as running.
+  /// This is true if a Mesos master may be running, so that an agent can be drained. An unreachable
+  /// master counts as running.
   private var mayHaveRunningMaster: Bool {
     // A plain `wipe` starts no master.
     guard !rebuildsMasters, request.extent.lastStage > .machines || inventory.hasRunningQuorum()
@@ -165,9 +162,7 @@ struct RemovalPlanner {
   }
 
   /// Returns the `retire` steps that drain and remove the nodes that are no longer in the cluster
-  /// file.
-  ///
-  /// They run after all steps in `everything`.
+  /// file. They run after all steps in `everything`.
   func retirementSteps(requiring everything: [StepID]) -> [PlannedStep] {
     guard request.extent.uninspected(of: spec).isEmpty, request.command.canRunStep(.retire) else {
       return []
@@ -188,9 +183,8 @@ struct RemovalPlanner {
 
 extension Plan {
   /// Creates the plan that reactivates those of `agents` that are drained, and that no wipe has
-  /// taken hold of.
-  ///
-  /// They get their VMs' addresses in `spec`, because a wipe may have been meant to change those.
+  /// taken hold of. They get their VMs' addresses in `spec`, because a wipe may have been meant to
+  /// change those.
   package init(
     reactivating agents: Set<NodeName>, among domains: [DomainRecord], of spec: inout ClusterSpec
   ) {

@@ -1,9 +1,8 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Plans the first half of `wipe --undo`, which removes the VMs that the wipe created.
-///
-/// The second half is an ordinary `up`, which returns these nodes to their old disks.
+/// Plans the first half of `wipe --undo`, which removes the VMs that the wipe created. The second
+/// half is an ordinary `up`, which returns these nodes to their old disks.
 struct UndoPlanner {
   let review: UndoReview
   let step: StepFactory

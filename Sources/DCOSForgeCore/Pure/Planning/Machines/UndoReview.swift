@@ -1,9 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Decides where `wipe --undo` returns a node to, and whether that would do harm.
-///
-/// The command and all advice to run it ask this type, so that no advised undo is refused.
+/// Decides where `wipe --undo` returns a node to, and whether that would do harm. The command and
+/// all advice to run it ask this type, so that no advised undo is refused.
 struct UndoReview {
   enum Target {
     /// The VM that the wipe has not removed yet.
@@ -23,10 +22,9 @@ struct UndoReview {
   let inventory: ClusterInventory
   let observed: ObservedCluster
   private(set) var targets: [NodeName: Target] = [:]
-  /// The nodes of wipes that have taken the masters' majority, which return only together.
-  ///
-  /// A single old master has no quorum. The old masters have no app for the volumes of new agents,
-  /// nor the new masters for those of old agents.
+  /// The nodes of wipes that have taken the masters' majority, which return only together. A single
+  /// old master has no quorum. The old masters have no app for the volumes of new agents, nor the
+  /// new masters for those of old agents.
   private(set) var inseparable: [NodeName] = []
 
   private var spec: ClusterSpec { inventory.spec }
@@ -118,9 +116,8 @@ struct UndoReview {
       force: "to return to them anyway, save the volumes with \(dcosforge: "cp") and add --force")
   }
 
-  /// Returns a refusal if an agent that was marked gone would return in a VM of another size.
-  ///
-  /// It might then take a new ID (`Slave::recover`), and Marathon would destroy the volumes that it
+  /// Returns a refusal if an agent that was marked gone would return in a VM of another size. It
+  /// might then take a new ID (`Slave::recover`), and Marathon would destroy the volumes that it
   /// has released.
   private func resizeRefusal(of disk: KeptDisk) -> ForgeError? {
     guard disk.isOfGoneAgent, let former = disk.metadata, let node = spec.node(disk.node) else {

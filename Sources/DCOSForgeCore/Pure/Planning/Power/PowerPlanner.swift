@@ -85,9 +85,7 @@ struct PowerPlanner {
   }
 
   /// These are the planning states of the nodes that are VMs, reduced so that each VM is either
-  /// left as it is or started.
-  ///
-  /// Other differences from the cluster file are ignored.
+  /// left as it is or started. Other differences from the cluster file are ignored.
   private var vms: [NodeState] {
     nodeStates.filter { $0.node.existing == nil }.map { nodeState in
       var nodeState = nodeState
@@ -112,11 +110,9 @@ struct PowerPlanner {
   }
 
   /// Returns the steps that stop the VMs in this order: agents, following masters, the leading
-  /// master, and the bootstrap node.
-  ///
-  /// Agents stop first so that ZooKeeper serves as long as any client writes. The leader outlasts
-  /// the followers because it has every transaction. The bootstrap node stops last because it may
-  /// be the time server.
+  /// master, and the bootstrap node. Agents stop first so that ZooKeeper serves as long as any
+  /// client writes. The leader outlasts the followers because it has every transaction. The
+  /// bootstrap node stops last because it may be the time server.
   func stopSteps(_ nodeStates: [NodeState], _ mode: StopMode) -> [PlannedStep] {
     // A guest whose memory was saved to a file counts as stopped for a plain `stop`. A snapshot or
     // a forced stop must stop it too, because its disks are not in a consistent state.

@@ -11,9 +11,7 @@ struct RestartPlanner {
   private var request: Request { blueprint.request }
 
   /// Returns a step that waits for each resized node that has not yet been seen back in the
-  /// cluster.
-  ///
-  /// No other node restarts until that node is back.
+  /// cluster. No other node restarts until that node is back.
   func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
     return nodeStates.filter {
@@ -66,11 +64,9 @@ struct RestartPlanner {
   }
 
   /// Returns warnings about agents that may get a new Mesos agent ID, or fail to start, after a
-  /// resize.
-  ///
-  /// Mesos keeps an agent's ID only if no resource shrinks (`reconfiguration_policy=additive`), and
-  /// adding vCPUs shrinks the usable memory because the kernel needs more. Mesos recovers
-  /// reservations and volumes under any ID (`Slave::recover`).
+  /// resize. Mesos keeps an agent's ID only if no resource shrinks
+  /// (`reconfiguration_policy=additive`), and adding vCPUs shrinks the usable memory because the
+  /// kernel needs more. Mesos recovers reservations and volumes under any ID (`Slave::recover`).
   func resizeWarnings(_ nodeStates: [NodeState]) -> [String] {
     let agents = nodeStates.filter { nodeState in
       guard nodeState.node.role.isAgent else { return false }
@@ -91,10 +87,9 @@ struct RestartPlanner {
     ].filter { !$0.0.isEmpty }.map { "\($0.0): \($0.1)" }
   }
 
-  /// Returns a refusal if a resize would make the agent too small for its reservations.
-  ///
-  /// An agent whose checkpointed reservations exceed its resources exits during recovery, even
-  /// under a new ID (`Slave::recover` in Mesos).
+  /// Returns a refusal if a resize would make the agent too small for its reservations. An agent
+  /// whose checkpointed reservations exceed its resources exits during recovery, even under a new
+  /// ID (`Slave::recover` in Mesos).
   func reservationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let unreserved = nodeState.agent?.unreserved ?? [:]
@@ -124,10 +119,8 @@ struct RestartPlanner {
 }
 
 extension ClusterSpec {
-  /// Pairs each agent with the batch of agents that it waits for.
-  ///
-  /// The first agent is the canary and goes alone. The others follow in batches of
-  /// `parallel.upgrade_percent` of all agents.
+  /// Pairs each agent with the batch of agents that it waits for. The first agent is the canary and
+  /// goes alone. The others follow in batches of `parallel.upgrade_percent` of all agents.
   func batched(_ agents: [NodeSpec]) -> [(agent: NodeSpec, before: ArraySlice<NodeSpec>)] {
     let size = max(1, nodes.count(where: \.role.isAgent) * parallel.upgradePercent / 100)
     return agents.enumerated().map { index, agent in

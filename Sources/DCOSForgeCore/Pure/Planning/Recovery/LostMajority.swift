@@ -6,9 +6,8 @@ import ForgeNodeProtocol
 struct LostMajority: Sendable {
   var lost: [NodeName]
   var survivors: [NodeName]
-  /// This is true once the surviving master's data has been copied to all masters.
-  ///
-  /// Some masters may have run with that data since.
+  /// This is true once the surviving master's data has been copied to all masters. Some masters may
+  /// have run with that data since.
   var isCommitted: Bool
   /// These lost masters may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
@@ -16,9 +15,7 @@ struct LostMajority: Sendable {
   /// reappeared when it had only stopped services.
   var isAbandoned = false
   /// The operator must try this remedy before dcosforge replaces the lost masters, because their
-  /// data may still exist.
-  ///
-  /// It is nil if there is no such remedy.
+  /// data may still exist. It is nil if there is no such remedy.
   var remedyBeforeRebuild: Remedy?
   /// This is true if a lost master still has its VM or another disk, so its missing disk may be
   /// only temporarily unavailable.
@@ -124,7 +121,6 @@ struct MasterCensus {
   }
 
   /// Returns true if the masters once formed a quorum, and false during the first installation.
-  ///
   /// Existing machines have no metadata that records a quorum. An installed agent is evidence too,
   /// because agents are installed only after the quorum is verified.
   private func hadQuorum(_ survivors: [NodeState], with lost: [NodeState]) -> Bool {
@@ -142,7 +138,6 @@ struct MasterCensus {
   }
 
   /// Returns true if the masters lost their data by accident, and false if the operator wiped them.
-  ///
   /// A deliberate wipe is recognizable because it increments the node's wipe counter, and leaves a
   /// master without a VM only briefly.
   private func wereLostByAccident(_ masters: [NodeState]) -> Bool {

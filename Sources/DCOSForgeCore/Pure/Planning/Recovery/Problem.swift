@@ -2,9 +2,7 @@ package import ForgeModel
 
 /// A problem is a defect of the cluster that `repair` lists, together with its resolution.
 package struct Problem: Hashable, Sendable {
-  /// These are the kinds of problem that `repair` detects.
-  ///
-  /// Their raw values appear in its output.
+  /// These are the kinds of problem that `repair` detects. Their raw values appear in its output.
   package enum Kind: String, CaseIterable, Sendable {
     /// The node's VM exists but is not running.
     case machineStopped = "machine-stopped"
@@ -90,9 +88,8 @@ package struct Problem: Hashable, Sendable {
   package var seen: String
   package var resolution: Resolution
   package var next: [Remedy]
-  /// This tells the operator how to repair the problem by hand.
-  ///
-  /// It is empty if dcosforge can repair the problem.
+  /// This tells the operator how to repair the problem by hand. It is empty if dcosforge can repair
+  /// the problem.
   package var advice: String { resolution == .byHand ? next.text : "" }
   /// When the repair copies this node's replica of Mesos's replicated log, these masters receive
   /// the copy.

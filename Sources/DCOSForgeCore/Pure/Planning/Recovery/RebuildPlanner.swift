@@ -2,10 +2,9 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner rebuilds the masters after a majority of them have lost their data.
-///
-/// Empty masters that form a quorum would overwrite the ZooKeeper data of the survivors. `repair`
-/// therefore restores a survivor's data on all masters before any of them starts.
+/// This planner rebuilds the masters after a majority of them have lost their data. Empty masters
+/// that form a quorum would overwrite the ZooKeeper data of the survivors. `repair` therefore
+/// restores a survivor's data on all masters before any of them starts.
 struct RebuildPlanner {
   let spec: ClusterSpec
   let request: Request
@@ -16,9 +15,7 @@ struct RebuildPlanner {
   let step: StepFactory
 
   /// This describes the loss of a majority of the masters if the current command recovers from it,
-  /// and is nil otherwise.
-  ///
-  /// Both `repair` and a wipe of a lost master perform that recovery.
+  /// and is nil otherwise. Both `repair` and a wipe of a lost master perform that recovery.
   var rebuild: LostMajority? {
     guard let loss = lostMajority, loss.unlisted.isEmpty, loss.remedyBeforeRebuild == nil,
       !loss.disksMayReturn
@@ -61,10 +58,8 @@ struct RebuildPlanner {
   }
 
   /// These warnings tell the operator what cannot be recovered when the masters are rebuilt after a
-  /// majority of them lost their data.
-  ///
-  /// Without a restore, a new Marathon has a new framework ID, and ignores the volumes of any other
-  /// framework (`OfferMatcherReconciler.scala`).
+  /// majority of them lost their data. Without a restore, a new Marathon has a new framework ID,
+  /// and ignores the volumes of any other framework (`OfferMatcherReconciler.scala`).
   var warnings: [String] {
     guard let loss = rebuild, !loss.isAbandoned else { return [] }
     guard !loss.survivors.isEmpty else {
@@ -115,10 +110,8 @@ struct RebuildPlanner {
   }
 
   /// Makes the step that saves a surviving master's data wait until DC/OS is installed on each such
-  /// master that gets a new system disk.
-  ///
-  /// Saving the data needs DC/OS's programs. That master cannot form a quorum in the meantime,
-  /// because the other masters are fenced before they are installed.
+  /// master that gets a new system disk. Saving the data needs DC/OS's programs. That master cannot
+  /// form a quorum in the meantime, because the other masters are fenced before they are installed.
   func installingSurvivorsFirst(_ steps: [PlannedStep]) -> [PlannedStep] {
     let survivors = rebuild?.survivors.map { StepID(.installMaster, $0) } ?? []
     let installs = steps.map(\.id).filter(survivors.contains)

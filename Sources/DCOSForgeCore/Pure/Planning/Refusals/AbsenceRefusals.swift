@@ -77,9 +77,8 @@ struct AbsenceRefusals {
   }
 
   /// Returns a refusal if a former VM of the node left disks with a higher generation (wipe
-  /// counter) than the state directory knows.
-  ///
-  /// This happens when the node was wiped from another state directory.
+  /// counter) than the state directory knows. This happens when the node was wiped from another
+  /// state directory.
   func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let generation = blueprint.generation(nodeState.node)

@@ -46,9 +46,8 @@ struct ExistingMachineReview {
     }
   }
 
-  /// This groups the existing machines by machine ID.
-  ///
-  /// In each group, the machines that have DC/OS installed come first.
+  /// This groups the existing machines by machine ID. In each group, the machines that have DC/OS
+  /// installed come first.
   private var machinesByID: [String: [NodeState]] {
     let known = nodeStates.filter { $0.facts?.machine?.id.isEmpty == false }
     let ordered = [true, false].flatMap { runs in known.filter { $0.facts?.dcos.isFinished == runs }
@@ -56,9 +55,8 @@ struct ExistingMachineReview {
     return Dictionary(grouping: ordered) { $0.facts?.machine?.id ?? "" }
   }
 
-  /// These warnings name the installed machines that share a machine ID.
-  ///
-  /// Such machines are not refused, because DC/OS runs on them and a new ID would need a reboot.
+  /// These warnings name the installed machines that share a machine ID. Such machines are not
+  /// refused, because DC/OS runs on them and a new ID would need a reboot.
   var cloneWarnings: [String] {
     machinesByID.values.map { $0.filter { $0.facts?.dcos.isFinished == true } }
       .filter { $0.count > 1 }
@@ -99,9 +97,8 @@ struct ExistingMachineReview {
     return reasons
   }
 
-  /// This refusal explains why an imported cluster can be inspected but not managed.
-  ///
-  /// It is nil if the cluster can be managed.
+  /// This refusal explains why an imported cluster can be inspected but not managed. It is nil if
+  /// the cluster can be managed.
   var unsupportedRefusal: ForgeError? {
     guard spec.imported != nil else { return nil }
     if let unsupported = spec.unsupported { return unsupported }

@@ -2,9 +2,8 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// This is the result of checking one thing that the cluster's VMs need from a hypervisor.
-///
-/// `plan` shows the refusals and warnings. If there are none, `doctor` shows the values that were
+/// This is the result of checking one thing that the cluster's VMs need from a hypervisor. `plan`
+/// shows the refusals and warnings. If there are none, `doctor` shows the values that were
 /// compared.
 package struct HostCheck: Hashable, Sendable {
   /// `doctor` prints the raw values as the names of the checks.
@@ -235,7 +234,6 @@ struct HostChecks {
   }
 
   /// Adds a warning or a refusal to `check` if the existing pool is not in `hypervisor.pool_path`.
-  ///
   /// A pool cannot move, because disks refer to their backing files by path.
   private func comparePoolPath(
     on host: HypervisorSpec, _ facts: HostFacts, _ check: inout HostCheck
@@ -261,10 +259,9 @@ struct HostChecks {
           + (inventory.owned.isEmpty ? [undefine] : [])))
   }
 
-  /// Returns the remedies that define or start a pool for data disks.
-  ///
-  /// The operator must supply the directory of an undefined pool, because dcosforge does not manage
-  /// such pools or record their paths.
+  /// Returns the remedies that define or start a pool for data disks. The operator must supply the
+  /// directory of an undefined pool, because dcosforge does not manage such pools or record their
+  /// paths.
   private func activationRemedies(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec)
     -> [Remedy]
   {
@@ -278,9 +275,8 @@ struct HostChecks {
     ]
   }
 
-  /// Returns a refusal if another pool has the name or directory of the cluster's pool.
-  ///
-  /// Such a pool prevents the cluster's pool from being defined, and may hide the cluster's disks.
+  /// Returns a refusal if another pool has the name or directory of the cluster's pool. Such a pool
+  /// prevents the cluster's pool from being defined, and may hide the cluster's disks.
   func poolConflict(on host: HypervisorSpec) -> ForgeError? {
     let identity = blueprint.identity
     guard inventory.pool(on: host.name) == nil, let found = inventory.hypervisors[host.name] else {
@@ -463,10 +459,8 @@ extension HypervisorSpec {
 }
 
 extension ObservedHypervisor {
-  /// Returns the pool's contents, or nil if they are unknown.
-  ///
-  /// libvirt cannot list an inactive pool, but dcosforge may have seen that the directory of a
-  /// local pool is empty.
+  /// Returns the pool's contents, or nil if they are unknown. libvirt cannot list an inactive pool,
+  /// but dcosforge may have seen that the directory of a local pool is empty.
   func knownContents(of pool: PoolRecord) -> PoolContents? {
     guard poolContents == nil, pool.isKnownEmpty else { return poolContents }
     return PoolContents(

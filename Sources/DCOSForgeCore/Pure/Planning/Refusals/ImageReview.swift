@@ -2,10 +2,8 @@ import ForgeModel
 import ForgeSupport
 
 /// Refuses a plan if the cluster file names another base image than the VMs use, because the change
-/// may be an accident.
-///
-/// Once the operator has begun to move nodes to the new image, a VM on another image only gets a
-/// warning, because the only master of a cluster can never get a new system disk.
+/// may be an accident. Once the operator has begun to move nodes to the new image, a VM on another
+/// image only gets a warning, because the only master of a cluster can never get a new system disk.
 struct ImageReview {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]

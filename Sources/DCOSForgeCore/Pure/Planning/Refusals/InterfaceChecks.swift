@@ -1,10 +1,8 @@
 import ForgeModel
 
 /// This type checks the hosts' network interfaces for problems that affect the VMs that are about
-/// to start.
-///
-/// libvirt's udev backend reports neither a bridge's addresses nor whether it is up, so these facts
-/// are known only for the workstation.
+/// to start. libvirt's udev backend reports neither a bridge's addresses nor whether it is up, so
+/// these facts are known only for the workstation.
 struct InterfaceChecks {
   let inventory: ClusterInventory
   private var spec: ClusterSpec { inventory.spec }
@@ -14,10 +12,8 @@ struct InterfaceChecks {
   }
 
   /// Returns a refusal for each starting node whose address belongs to a hypervisor or the
-  /// workstation.
-  ///
-  /// The VM would compete with that host for the address, and dcosforge would connect to the host
-  /// instead of the VM.
+  /// workstation. The VM would compete with that host for the address, and dcosforge would connect
+  /// to the host instead of the VM.
   func hostAddressRefusals(_ starting: [NodeSpec]) -> [ForgeError] {
     var holders: [IPv4Address: String] = [:]
     for hypervisor in spec.hypervisors {

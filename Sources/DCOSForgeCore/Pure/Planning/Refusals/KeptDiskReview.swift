@@ -1,9 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This review applies to a node whose VM was removed but whose disks were kept.
-///
-/// It compares the node's settings in the cluster file with those of its last VM.
+/// This review applies to a node whose VM was removed but whose disks were kept. It compares the
+/// node's settings in the cluster file with those of its last VM.
 struct KeptDiskReview {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
@@ -18,9 +17,8 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns the metadata of the node's last VM, or nil if nothing records it.
-  ///
-  /// If only the seed image is left, the values that it lacks are taken from the cluster file.
+  /// Returns the metadata of the node's last VM, or nil if nothing records it. If only the seed
+  /// image is left, the values that it lacks are taken from the cluster file.
   private func formerMetadata(of node: NodeSpec) -> VMMetadata? {
     if let metadata = disks(of: node).compactMap(\.metadata).first { return metadata }
     guard let seed = disks(of: node).compactMap(\.seed).first else { return nil }
@@ -36,9 +34,8 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// Returns the metadata for a new VM that uses the disks of the node's former VM.
-  ///
-  /// The metadata names only the SSH keys that the system disk is known to have.
+  /// Returns the metadata for a new VM that uses the disks of the node's former VM. The metadata
+  /// names only the SSH keys that the system disk is known to have.
   func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
     var metadata = blueprint.metadata(node)
     // The reused system disk has already booted once. If it is a master's disk, that master may
@@ -91,9 +88,8 @@ struct KeptDiskReview {
   }
 
   /// Returns true if a node may be restored from the disks of its former VM although those disks
-  /// lack this change from the cluster file.
-  ///
-  /// The node still works with the old setting, and the other nodes may already have the new one.
+  /// lack this change from the cluster file. The node still works with the old setting, and the
+  /// other nodes may already have the new one.
   private func isTolerated(_ change: MachineChange) -> Bool {
     change.part == .disk || change.part == .image
       || change.part == .login
@@ -193,7 +189,6 @@ struct KeptDiskReview {
   }
 
   /// Returns a refusal if a disk of the node's former VM exists in several copies that may differ.
-  ///
   /// A migration that copies storage leaves the old files behind. Identical entries are accepted,
   /// because hypervisors that share a pool each list the same file.
   private func duplicateDiskRefusal(_ node: NodeSpec) -> ForgeError? {

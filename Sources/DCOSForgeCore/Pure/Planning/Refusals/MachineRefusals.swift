@@ -20,9 +20,8 @@ struct MachineRefusals {
       + majorityRefusals(nodeStates) + seedRefusals(nodeStates)
   }
 
-  /// Returns a refusal if the workstation cannot build cloud-init seed images.
-  ///
-  /// Without this check, the run would fail only at the first VM, after uploading the base image.
+  /// Returns a refusal if the workstation cannot build cloud-init seed images. Without this check,
+  /// the run would fail only at the first VM, after uploading the base image.
   private func seedRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     guard let workstation = blueprint.wanted.workstation,
       nodeStates.contains(where: \.transition.createsVM)
@@ -38,9 +37,8 @@ struct MachineRefusals {
   }
 
   /// Returns a refusal for each hypervisor that gets a new master and would then host a majority of
-  /// the masters.
-  ///
-  /// This applies only if at least three hypervisors accept new VMs (are not `closed`).
+  /// the masters. This applies only if at least three hypervisors accept new VMs (are not
+  /// `closed`).
   func majorityRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
@@ -206,10 +204,9 @@ struct MachineRefusals {
     }
   }
 
-  /// These refusals prevent the removal of masters and bootstrap nodes from the cluster file.
-  ///
-  /// The ensemble's members are fixed at installation, so a majority of the masters that remain in
-  /// the file may not be a quorum.
+  /// These refusals prevent the removal of masters and bootstrap nodes from the cluster file. The
+  /// ensemble's members are fixed at installation, so a majority of the masters that remain in the
+  /// file may not be a quorum.
   var removedNodeRefusals: [ForgeError] {
     // Wiping a master is refused while any master has left the cluster file, because the quorum
     // guard counts only the masters in the file, and no node has confirmed that list yet.
@@ -251,10 +248,9 @@ struct MachineRefusals {
       }
   }
 
-  /// Returns true if these changes to a VM can be left for a later run.
-  ///
-  /// That is the case if this run wipes nodes or replaces their system disks, and every change
-  /// needs only a restart or a new system disk.
+  /// Returns true if these changes to a VM can be left for a later run. That is the case if this
+  /// run wipes nodes or replaces their system disks, and every change needs only a restart or a new
+  /// system disk.
   private func canDefer(_ changes: [MachineChange]) -> Bool {
     !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }

@@ -1,9 +1,7 @@
 import ForgeModel
 
-/// This review decides how to proceed when disks of a VM are missing.
-///
-/// A missing disk may be only temporarily unavailable, so most are replaced only after the operator
-/// declares them lost.
+/// This review decides how to proceed when disks of a VM are missing. A missing disk may be only
+/// temporarily unavailable, so most are replaced only after the operator declares them lost.
 struct MissingDiskReview {
   let inventory: ClusterInventory
   let node: NodeName
@@ -22,9 +20,7 @@ struct MissingDiskReview {
   }
 
   /// This is the error that refuses to replace a VM's missing disks without the operator's explicit
-  /// consent.
-  ///
-  /// It is nil if consent was given or is not needed.
+  /// consent. It is nil if consent was given or is not needed.
   var refusal: ForgeError? {
     needsExplicitReplacement && !inventory.request.replacesMissingDisks ? error : nil
   }
@@ -44,9 +40,8 @@ struct MissingDiskReview {
     return masters.count { $0.missing.isEmpty } <= masters.count / 2
   }
 
-  /// This error lists the missing disks and the remedies.
-  ///
-  /// It is nil if the node has no missing disk to report.
+  /// This error lists the missing disks and the remedies. It is nil if the node has no missing disk
+  /// to report.
   var error: ForgeError? {
     let kept = storage.kept.map(\.mount).joined(separator: ", ")
     let repairDescription: String
@@ -78,10 +73,8 @@ struct MissingDiskReview {
   }
 
   /// This refusal is set if an interrupted disk replacement left a system disk that may be either
-  /// blank or the original.
-  ///
-  /// Releases up to 0.3.0 gave a new system disk the name of the missing one, and the operator may
-  /// have put the original back since.
+  /// blank or the original. Releases up to 0.3.0 gave a new system disk the name of the missing
+  /// one, and the operator may have put the original back since.
   var interruptedDiskReplacementRefusal: ForgeError? {
     guard let vm = inventory.vm(of: node), !vm.metadata.hasCompletedFirstBoot,
       vm.metadata.pending.contains(.newDisks),
@@ -133,10 +126,8 @@ struct MissingDiskReview {
   }
 
   /// Returns a refusal if a disk of a running VM is in a pool that cannot be listed, so the disk
-  /// may have been deleted.
-  ///
-  /// libvirt lists no volumes of a pool that is undefined, or that is inactive because its
-  /// directory is gone.
+  /// may have been deleted. libvirt lists no volumes of a pool that is undefined, or that is
+  /// inactive because its directory is gone.
   func unlistedPoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
     guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.metadata.hasCompletedFirstBoot,
       let pools = inventory.hypervisors[vm.record.hypervisor]?.pools

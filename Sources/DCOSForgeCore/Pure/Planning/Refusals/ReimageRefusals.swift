@@ -65,9 +65,8 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns a refusal if the VM writes to an external snapshot or a moved disk.
-  ///
-  /// The new domain definition would refer to the original volumes instead.
+  /// Returns a refusal if the VM writes to an external snapshot or a moved disk. The new domain
+  /// definition would refer to the original volumes instead.
   private func divergenceRefusal(_ vm: VM) -> ForgeError? {
     inventory.divergedDisks(of: vm).first.map {
       UsageRefusals(inventory: inventory).refusal("cannot reimage a disk", $0, of: vm)
@@ -75,9 +74,8 @@ struct ReimageRefusals {
   }
 
   /// Returns the pending change of SSH user or port if the persistent volumes on an agent's old
-  /// system disk could not be listed, and nil otherwise.
-  ///
-  /// The system on that disk may not accept the new login, which would explain the failure.
+  /// system disk could not be listed, and nil otherwise. The system on that disk may not accept the
+  /// new login, which would explain the failure.
   private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
     guard case .failure? = nodeState.systemVolumes else { return nil }
     return nodeState.reimageChanges(to: blueprint).first {

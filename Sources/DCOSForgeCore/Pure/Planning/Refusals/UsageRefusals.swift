@@ -13,10 +13,9 @@ struct UsageRefusals {
       ?? (changes.contains(where: \.needsFileSystemChange) ? growthRefusal(vm) : nil)
   }
 
-  /// Returns a refusal if a newer copy of the stopped VM's disk exists.
-  ///
-  /// After a migration without `--persistent`, a shutdown leaves only the definition on the source
-  /// host, which refers to the outdated disk.
+  /// Returns a refusal if a newer copy of the stopped VM's disk exists. After a migration without
+  /// `--persistent`, a shutdown leaves only the definition on the source host, which refers to the
+  /// outdated disk.
   private func staleCopyRefusal(_ vm: VM) -> ForgeError? {
     let files = inventory.hypervisors[vm.record.hypervisor]?.files ?? [:]
     let newer = inventory.keptDisksByNode[vm.metadata.node]?.first { copy in
@@ -54,10 +53,8 @@ struct UsageRefusals {
     return growing.map { refusal("cannot grow a disk", $0, of: vm) }
   }
 
-  /// Returns a refusal if the VM cannot be retired safely.
-  ///
-  /// If the VM writes to an external snapshot or a moved disk, only its domain definition records
-  /// that the original volume is out of date.
+  /// Returns a refusal if the VM cannot be retired safely. If the VM writes to an external snapshot
+  /// or a moved disk, only its domain definition records that the original volume is out of date.
   func retirementRefusal(_ vm: VM) -> ForgeError? {
     inventory.divergedDisks(of: vm).first {
       inventory.overlayVolumes(of: $0).count < $0.files.count

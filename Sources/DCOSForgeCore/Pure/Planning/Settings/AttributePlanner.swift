@@ -11,10 +11,8 @@ struct AttributePlanner {
   let nodeStates: [NodeState]
   let step: StepFactory
 
-  /// These steps apply the changed Mesos attributes.
-  ///
-  /// An agent with an unfinished attribute change comes first, so that a change that failed there
-  /// does not reach other agents in the next run.
+  /// These steps apply the changed Mesos attributes. An agent with an unfinished attribute change
+  /// comes first, so that a change that failed there does not reach other agents in the next run.
   var steps: [PlannedStep] {
     guard request.command.canRunStep(.attributes) else { return [] }
     let agents = nodeStates.filter(\.node.role.isAgent)

@@ -2,10 +2,8 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// This is a three-way merge of an agent's Mesos attributes, as in `kubectl apply`.
-///
-/// An attribute changes on the node only if it has changed in the cluster file since the file was
-/// last applied.
+/// This is a three-way merge of an agent's Mesos attributes, as in `kubectl apply`. An attribute
+/// changes on the node only if it has changed in the cluster file since the file was last applied.
 package struct AttributeUpdate: Sendable {
   package let record: AttributeRecord
   /// These are the attributes from the cluster file, plus the automatic `host` attribute.
@@ -17,9 +15,7 @@ package struct AttributeUpdate: Sendable {
   /// This is true if an interrupted run has already written changed Mesos attributes to the node.
   package let isPartlyApplied: Bool
 
-  /// Computes the update for one agent.
-  ///
-  /// `vm` is nil if the node is an existing machine.
+  /// Computes the update for one agent. `vm` is nil if the node is an existing machine.
   package init(
     _ record: AttributeRecord, of node: NodeSpec, vm: DomainRecord?, in spec: ClusterSpec
   ) {
@@ -60,9 +56,8 @@ package struct AttributeUpdate: Sendable {
 
   package var configured: AgentAttributes { AgentAttributes(record.configured) }
 
-  /// Returns all the attributes that the agent should have after the update.
-  ///
-  /// `agent` is nil if the agent does not respond.
+  /// Returns all the attributes that the agent should have after the update. `agent` is nil if the
+  /// agent does not respond.
   package func target(_ agent: AgentStateReport?) -> AgentAttributes {
     var target = configured
     // The running agent may have further attributes from a systemd drop-in file.
@@ -72,11 +67,9 @@ package struct AttributeUpdate: Sendable {
   }
 
   /// Returns the kind of restart that gives the agent its target attributes, or nil if it already
-  /// has them.
-  ///
-  /// An agent that responds has finished recovery, so it reports the attributes of its checkpoint.
-  /// Under DC/OS's `additive` policy, the agent keeps its ID if no attribute is changed or removed.
-  /// Mesos compares only the first value of each name (`src/slave/compatibility.cpp`).
+  /// has them. An agent that responds has finished recovery, so it reports the attributes of its
+  /// checkpoint. Under DC/OS's `additive` policy, the agent keeps its ID if no attribute is changed
+  /// or removed. Mesos compares only the first value of each name (`src/slave/compatibility.cpp`).
   package func restart(_ agent: AgentStateReport?) -> AttributeRequest.Part? {
     guard let agent, zone == nil else { return .replace }
     let target = target(agent)

@@ -1,24 +1,20 @@
 package import ForgeModel
 
-/// This tracks the fingerprints of the keys that were removed from `ssh.authorized_keys`.
-///
-/// Only `up` authorizes a revoked key again, because other commands often run unattended with an
-/// outdated copy of the cluster file.
+/// This tracks the fingerprints of the keys that were removed from `ssh.authorized_keys`. Only `up`
+/// authorizes a revoked key again, because other commands often run unattended with an outdated
+/// copy of the cluster file.
 package struct Revocations: Hashable, Sendable {
   /// These are the fingerprints of the SSH keys that stay revoked, or are revoked by this run.
   package fileprivate(set) var revoked: Set<String> = []
   /// These are the fingerprints of the revoked SSH keys that this run authorizes again.
   package fileprivate(set) var reauthorized: Set<String> = []
   fileprivate(set) var warnings: [String] = []
-  /// This is true if the cluster file lists a revoked key.
-  ///
-  /// Such a file may also lack the key that replaced the revoked one.
+  /// This is true if the cluster file lists a revoked key. Such a file may also lack the key that
+  /// replaced the revoked one.
   fileprivate var isFileOutdated = false
 
-  /// Returns true if the VM's authorized SSH keys must be left unchanged.
-  ///
-  /// That is the case if the cluster file is outdated, because it still lists a revoked key, and
-  /// the VM has no revoked key.
+  /// Returns true if the VM's authorized SSH keys must be left unchanged. That is the case if the
+  /// cluster file is outdated, because it still lists a revoked key, and the VM has no revoked key.
   func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
     isFileOutdated && revoked.isDisjoint(with: metadata.keyLabels.map(Self.fingerprint))
   }
@@ -36,9 +32,8 @@ package struct Revocations: Hashable, Sendable {
 }
 
 extension WantedCluster {
-  /// Returns the wanted cluster with the key revocations that the VMs' metadata records.
-  ///
-  /// For every command except `up`, the revoked keys are also dropped from `ssh.authorized_keys`.
+  /// Returns the wanted cluster with the key revocations that the VMs' metadata records. For every
+  /// command except `up`, the revoked keys are also dropped from `ssh.authorized_keys`.
   func honoringRevocations(in observed: ObservedCluster, for command: Command) -> WantedCluster {
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let vmMetadata = vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms

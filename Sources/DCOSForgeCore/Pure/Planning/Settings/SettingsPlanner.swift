@@ -1,9 +1,8 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This planner updates the authorized SSH keys and the DNS resolvers inside running VMs.
-///
-/// Machines that dcosforge did not create keep the keys and resolvers that their owner configured.
+/// This planner updates the authorized SSH keys and the DNS resolvers inside running VMs. Machines
+/// that dcosforge did not create keep the keys and resolvers that their owner configured.
 struct SettingsPlanner {
   let blueprint: Blueprint
   let owned: [VM]
@@ -97,10 +96,9 @@ struct SettingsPlanner {
       + nodes.map { text, names in "\(names.brief): \(text)" }.sorted()
   }
 
-  /// Returns warnings about the changes of authorized keys on these nodes.
-  ///
-  /// The warnings are for commands that apply `ssh.authorized_keys` as a side effect and do not
-  /// print their steps before asking for confirmation.
+  /// Returns warnings about the changes of authorized keys on these nodes. The warnings are for
+  /// commands that apply `ssh.authorized_keys` as a side effect and do not print their steps before
+  /// asking for confirmation.
   func keyWarnings(on nodes: Set<NodeName>) -> [String] {
     let due = owned.map(\.metadata).filter {
       nodes.contains($0.node) && blueprint.isDue(.login, in: $0)
@@ -114,9 +112,7 @@ struct SettingsPlanner {
 
 extension Plan {
   /// If a refused plan would have changed authorized keys, this warning says how to change only the
-  /// keys.
-  ///
-  /// A refusal must not keep a leaked key valid.
+  /// keys. A refusal must not keep a leaked key valid.
   var blockedKeysWarnings: [String] {
     refusals.isEmpty || !steps.contains { $0.id.kind == .authorizedKeys }
       ? [] : ["to change only the keys meanwhile, run \(dcosforge: "start") with the running nodes"]
@@ -160,9 +156,7 @@ extension Blueprint {
   }
 
   /// Describes how the DNS resolvers or authorized keys on a node must change although its VM's
-  /// metadata records them as current.
-  ///
-  /// Returns nil if they need no such change.
+  /// metadata records them as current. Returns nil if they need no such change.
   package func unplannedSetting(_ facts: FactsReport, metadata: VMMetadata) -> String? {
     if !isDue(.resolvers, in: metadata), facts.resolvers?.isManaged == true,
       otherResolvers(facts.resolvers) != nil

@@ -1,9 +1,8 @@
 package import ForgeModel
 
 /// The catalog lists the cluster's snapshots, each of which consists of one libvirt snapshot per
-/// VM, taken while all VMs are off.
-///
-/// The hypervisors are the only source of this list; dcosforge stores no record of its own.
+/// VM, taken while all VMs are off. The hypervisors are the only source of this list; dcosforge
+/// stores no record of its own.
 package struct SnapshotCatalog {
   package struct Snapshot: Hashable, Sendable {
     /// This is the snapshot's name as the operator gave it.

@@ -12,10 +12,8 @@ extension Remedy {
   }
 }
 
-/// This planner creates the plans of the `snapshot` command.
-///
-/// Its inventory has a node for every VM, including the VMs whose nodes were removed from the
-/// cluster file.
+/// This planner creates the plans of the `snapshot` command. Its inventory has a node for every VM,
+/// including the VMs whose nodes were removed from the cluster file.
 struct SnapshotPlanner {
   let file: ClusterSpec
   let inventory: ClusterInventory
@@ -138,9 +136,8 @@ struct SnapshotPlanner {
     inventory.snapshots[vm.record.uuid]?.first { $0.name == name }
   }
 
-  /// Returns a refusal if a disk of the VM's snapshot no longer exists.
-  ///
-  /// libvirt cannot report whether an existing disk still contains its internal snapshot.
+  /// Returns a refusal if a disk of the VM's snapshot no longer exists. libvirt cannot report
+  /// whether an existing disk still contains its internal snapshot.
   private func missingDiskRefusal(_ part: SnapshotRecord, of vm: VM) -> ForgeError? {
     guard let found = inventory.hypervisors[vm.record.hypervisor] else { return nil }
     var listings = found.dataPools

@@ -2,19 +2,16 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This lists, as named values, everything that DC/OS's install files are generated from.
-///
-/// The list is stored on the bootstrap node beside the generated files, so that a later run can
-/// report what changed.
+/// This lists, as named values, everything that DC/OS's install files are generated from. The list
+/// is stored on the bootstrap node beside the generated files, so that a later run can report what
+/// changed.
 package struct GenerationInputs: Hashable, Sendable {
   struct Input: Hashable, Sendable {
     /// This names one input to DC/OS's configuration generator: `version`, `installer`, a DC/OS
     /// parameter, or the path of a file in `genconf/`.
     var name: String
-    /// This is the value of one input to DC/OS's configuration generator.
-    ///
-    /// For secrets, mappings, files and long values, it is only the first 16 hex digits of a
-    /// SHA-256 digest.
+    /// This is the value of one input to DC/OS's configuration generator. For secrets, mappings,
+    /// files and long values, it is only the first 16 hex digits of a SHA-256 digest.
     var value: String
 
     var line: String { "\(name) \(value)" }
@@ -38,9 +35,8 @@ package struct GenerationInputs: Hashable, Sendable {
   /// This value stands in for the installer's checksum if DC/OS was installed without dcosforge.
   static let unknownInstaller = "unknown"
 
-  /// This prefix marks the checksum of an installer that was recovered from a running node.
-  ///
-  /// That checksum differs with each recovery.
+  /// This prefix marks the checksum of an installer that was recovered from a running node. That
+  /// checksum differs with each recovery.
   private static let recovered = "recovered-"
 
   init(_ wanted: WantedCluster) {
@@ -58,7 +54,6 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// Derives the inputs of DC/OS's generator from the configuration that is active on a node.
-  ///
   /// Throws a `step` error if that configuration cannot be read.
   package init(_ active: ActiveConfiguration, of node: String) throws(ForgeError) {
     let genconf = GenconfFiles(try RecoveredGenconf(active.files, of: node))
@@ -84,10 +79,8 @@ package struct GenerationInputs: Hashable, Sendable {
     self.inputs = inputs + Self.inputs(of: genconf.parameters)
   }
 
-  /// Returns one input for each parameter, sorted by name.
-  ///
-  /// If no value could be parsed because DC/OS cannot read the file, each input contains the
-  /// parameter's source text instead.
+  /// Returns one input for each parameter, sorted by name. If no value could be parsed because
+  /// DC/OS cannot read the file, each input contains the parameter's source text instead.
   static func inputs(of parameters: [WrittenParameter]) -> [Input] {
     guard parameters.contains(where: { $0.value != nil }) else {
       return parameters.map { Input(name: $0.name, value: spelling(of: $0)) }
@@ -98,11 +91,9 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// Returns the entry that records a DC/OS parameter for detecting later changes, or nil if the
-  /// parameter has no parsed value.
-  ///
-  /// The entry has a digest instead of the value if the value is long or secret, or if YAML would
-  /// parse its text as a different value. A value in clear text thus cannot be mistaken for the
-  /// source text of another value.
+  /// parameter has no parsed value. The entry has a digest instead of the value if the value is
+  /// long or secret, or if YAML would parse its text as a different value. A value in clear text
+  /// thus cannot be mistaken for the source text of another value.
   static func input(of parameter: WrittenParameter) -> Input? {
     guard let value = parameter.value else { return nil }
     let name = parameter.name.filter { !$0.isWhitespace }
@@ -149,9 +140,8 @@ package struct GenerationInputs: Hashable, Sendable {
     GenerationInputs(text: record).unfinishedChange != nil
   }
 
-  /// Parses one input per line, with a space between its name and its value.
-  ///
-  /// Lines without a value are skipped.
+  /// Parses one input per line, with a space between its name and its value. Lines without a value
+  /// are skipped.
   init(text: String) {
     inputs = ReportText.lines(text).compactMap { line in
       // A file's line is split at the last space, because the file name may contain spaces but the
@@ -170,9 +160,8 @@ package struct GenerationInputs: Hashable, Sendable {
   /// This describes one input that was added, removed or changed.
   package struct Change: Hashable, Sendable, CustomStringConvertible {
     package var name: String
-    /// `old` is the input's previous value, or nil if the input was added.
-    ///
-    /// `new` is nil if the input was removed.
+    /// `old` is the input's previous value, or nil if the input was added. `new` is nil if the
+    /// input was removed.
     package var old: String?
     var new: String?
 
@@ -198,9 +187,7 @@ package struct GenerationInputs: Hashable, Sendable {
 
   var version: DCOSVersion? { self[Self.version].flatMap { DCOSVersion($0) } }
   /// This is a short digest of the configuration inputs that the node's unfinished upgrade was
-  /// moving to.
-  ///
-  /// It is nil if no upgrade is unfinished.
+  /// moving to. It is nil if no upgrade is unfinished.
   var unfinishedChange: String? { self[Self.unfinished] }
 
   package func has(_ value: String?, for name: String) -> Bool { self[name] == value }
@@ -215,9 +202,8 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// Returns a parameter's value as older dcosforge releases (formats 1 to 3) stored it on a node,
-  /// for comparison with such nodes.
-  ///
-  /// That is its source text from the YAML file, or a digest for a secret, compound or long value.
+  /// for comparison with such nodes. That is its source text from the YAML file, or a digest for a
+  /// secret, compound or long value.
   static func spelling(of parameter: WrittenParameter) -> String {
     let lines = parameter.lines
     let isSecret =

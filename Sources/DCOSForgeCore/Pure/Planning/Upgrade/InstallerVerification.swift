@@ -3,10 +3,9 @@ package import ForgeModel
 package import ForgeNodeProtocol
 
 /// This contains a running node's `genconf/` files, which are used to verify an installer that was
-/// recovered from the cluster.
-///
-/// From these files, the installer must generate the same configuration ID that the node runs. That
-/// ID is a hash of the installer's commit, packages and templates, and of all parameters.
+/// recovered from the cluster. From these files, the installer must generate the same configuration
+/// ID that the node runs. That ID is a hash of the installer's commit, packages and templates, and
+/// of all parameters.
 package struct InstallerVerification: Equatable, Sendable {
   package let request: GenerateRequest.Proof
   /// Each key is the path that the node's parameters use for the file, and starts with `genconf/`.
@@ -36,9 +35,8 @@ package struct InstallerVerification: Equatable, Sendable {
     }
   }
 
-  /// Returns the normalized path if it is inside `genconf/`, and otherwise nil.
-  ///
-  /// DC/OS's generator runs in `/` of a container that sees only the host's `genconf/`.
+  /// Returns the normalized path if it is inside `genconf/`, and otherwise nil. DC/OS's generator
+  /// runs in `/` of a container that sees only the host's `genconf/`.
   private static func genconfPath(_ path: String) -> String? {
     let parts = path.split(separator: "/").filter { $0 != "." }
     return parts.first == "genconf" && !parts.contains("..") ? parts.joined(separator: "/") : nil
@@ -47,9 +45,8 @@ package struct InstallerVerification: Equatable, Sendable {
 
 extension Blueprint {
   /// Returns a refusal if the DC/OS installer was rebuilt from a node's packages and has never run,
-  /// and the wipe would erase the last nodes that have DC/OS.
-  ///
-  /// No node would then be left to verify the installer against, or to rebuild it from.
+  /// and the wipe would erase the last nodes that have DC/OS. No node would then be left to verify
+  /// the installer against, or to rebuild it from.
   func unverifiedInstallerRefusal(wiping nodes: Set<NodeName>, _ observed: ObservedCluster)
     -> ForgeError?
   {

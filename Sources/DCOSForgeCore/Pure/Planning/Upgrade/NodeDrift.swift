@@ -24,10 +24,8 @@ package struct NodeDrift: Hashable, Sendable {
   package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
   /// Compares a node's active DC/OS configuration with the configuration that dcosforge recorded
-  /// there.
-  ///
-  /// Older records store some values only as hashes, which are resolved by matching them against
-  /// the `known` configurations.
+  /// there. Older records store some values only as hashes, which are resolved by matching them
+  /// against the `known` configurations.
   package init(_ active: ActiveConfiguration, known: [GenconfFiles]) {
     let record = active.record
     inputs = GenerationInputs(text: record.inputs)
@@ -85,17 +83,15 @@ package struct NodeDrift: Hashable, Sendable {
     }
   }
 
-  /// Returns true if the change edits an existing `genconf/` script.
-  ///
-  /// Editing a script on the node does not change the configuration ID.
+  /// Returns true if the change edits an existing `genconf/` script. Editing a script on the node
+  /// does not change the configuration ID.
   private static func isScriptEdit(_ change: GenerationInputs.Change) -> Bool {
     change.old != nil && change.name.hasPrefix("genconf/") && !change.name.contains("/check_bins/")
   }
 
   /// Returns true if a changed parameter or `genconf/` file can be compared with the node's active
-  /// configuration.
-  ///
-  /// That requires the node to store it in the same form in which dcosforge recorded it.
+  /// configuration. That requires the node to store it in the same form in which dcosforge recorded
+  /// it.
   private static func isComparable(
     _ change: GenerationInputs.Change, by node: RecoveredGenconf, isAdopted: Bool
   ) -> Bool {
@@ -110,9 +106,8 @@ package struct NodeDrift: Hashable, Sendable {
   }
 
   /// Returns true if the `genconf/` script differs from the installed script only by its CR LF line
-  /// endings.
-  ///
-  /// DC/OS converts them to LF on installation, but the record has the digest of the original file.
+  /// endings. DC/OS converts them to LF on installation, but the record has the digest of the
+  /// original file.
   private static func differsOnlyInLineEndings(
     _ genconf: GenconfFiles, _ input: String, of node: RecoveredGenconf
   ) -> Bool {
@@ -123,9 +118,8 @@ package struct NodeDrift: Hashable, Sendable {
   }
 
   /// Returns the DC/OS configuration changes that were made on a node since it was imported, and
-  /// for which the local `files` still have the old value.
-  ///
-  /// `base` is the configuration that the node had when it was imported.
+  /// for which the local `files` still have the old value. `base` is the configuration that the
+  /// node had when it was imported.
   package static func changes(
     on active: ActiveConfiguration, since base: String, missingFrom files: GenerationInputs
   ) -> [GenerationInputs.Change] {
@@ -142,9 +136,8 @@ package struct NodeDrift: Hashable, Sendable {
   }
 
   /// Returns the changes that were made to the node's DC/OS configuration outside dcosforge, and
-  /// that an upgrade to `wanted` would undo.
-  ///
-  /// Changes that cannot be expressed in the cluster file or `genconf/` are omitted.
+  /// that an upgrade to `wanted` would undo. Changes that cannot be expressed in the cluster file
+  /// or `genconf/` are omitted.
   package func edits(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes(missingFrom: wanted).filter { $0.name != Self.id && !$0.name.hasPrefix(Self.bin) }
   }
@@ -152,9 +145,7 @@ package struct NodeDrift: Hashable, Sendable {
 
 extension GenerationInputs {
   /// Returns a copy of these DC/OS configuration inputs in which those in `names` have the values
-  /// from `others`.
-  ///
-  /// A named input that `others` lacks is removed.
+  /// from `others`. A named input that `others` lacks is removed.
   package func taking(_ names: [String], from others: GenerationInputs?) -> GenerationInputs {
     let taken = names.compactMap { name in others?[name].map { "\(name) \($0)" } }
     let own = inputs.filter { !names.contains($0.name) }.map(\.line)

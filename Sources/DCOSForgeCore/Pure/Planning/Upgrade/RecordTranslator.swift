@@ -3,10 +3,9 @@ import ForgeModel
 import ForgeNodeProtocol
 
 /// Translates the list of configuration inputs that a node recorded at its DC/OS installation into
-/// the current format of that list.
-///
-/// Format versions 1 to 3 recorded a parameter's source text instead of its value. That difference
-/// must not count as a change, or `up` would start an upgrade that nobody asked for.
+/// the current format of that list. Format versions 1 to 3 recorded a parameter's source text
+/// instead of its value. That difference must not count as a change, or `up` would start an upgrade
+/// that nobody asked for.
 struct RecordTranslator {
   private typealias Input = GenerationInputs.Input
 
@@ -16,23 +15,19 @@ struct RecordTranslator {
   /// node, to the same line in the current format.
   private var lines: [String: String] = [:]
   /// This maps all the parameter lines that a node would have recorded in version 1 of the record
-  /// format to the current configuration inputs.
-  ///
-  /// The lines are matched as a whole, because version 1 misread even the parameter names if the
-  /// YAML file was enclosed in braces or indented as a whole.
+  /// format to the current configuration inputs. The lines are matched as a whole, because version
+  /// 1 misread even the parameter names if the YAML file was enclosed in braces or indented as a
+  /// whole.
   private var inputsByFormat1Lines: [Set<String>: [Input]] = [:]
 
   /// These are the digests of the bundled `ip-detect` script as nodes recorded it in versions 1 and
-  /// 2 of the format that lists their configuration inputs.
-  ///
-  /// The two scripts differ only in their comments.
+  /// 2 of the format that lists their configuration inputs. The two scripts differ only in their
+  /// comments.
   private static let bundledIPDetectDigests = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
 
   /// Creates a translator that makes the configuration recorded by earlier dcosforge releases
-  /// comparable with the desired DC/OS configuration.
-  ///
-  /// `generated` is the configuration on the bootstrap node, which is used to resolve recorded
-  /// digests.
+  /// comparable with the desired DC/OS configuration. `generated` is the configuration on the
+  /// bootstrap node, which is used to resolve recorded digests.
   init(_ blueprint: Blueprint, generated: GenconfFiles?) {
     self.init(
       GenerationInputs(text: blueprint.generation.inputs), blueprint.wanted.genconf,
@@ -64,10 +59,9 @@ struct RecordTranslator {
     "\(parameter.name) \(GenerationInputs.spelling(of: parameter))"
   }
 
-  /// Converts the DC/OS configuration that a node recorded to the current format.
-  ///
-  /// If it is equivalent to the desired configuration, the result is exactly the text that would be
-  /// recorded for the desired one.
+  /// Converts the DC/OS configuration that a node recorded to the current format. If it is
+  /// equivalent to the desired configuration, the result is exactly the text that would be recorded
+  /// for the desired one.
   func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in
@@ -82,9 +76,8 @@ struct RecordTranslator {
     return GenerationInputs(text: text).changes(to: wanted).isEmpty ? wanted.text : text
   }
 
-  /// Converts one line of a node's recorded DC/OS configuration to the current format.
-  ///
-  /// Returns nil for a YAML document marker or directive, which earlier formats also recorded.
+  /// Converts one line of a node's recorded DC/OS configuration to the current format. Returns nil
+  /// for a YAML document marker or directive, which earlier formats also recorded.
   private func translate(line: String) -> String? {
     if let known = lines[line] { return known }
     guard !["---", "...", "%"].contains(where: line.hasPrefix) else { return nil }
@@ -112,7 +105,6 @@ struct RecordTranslator {
   }
 
   /// Splits DC/OS's `config.yaml` into parameters line by line, skipping comments and blank lines.
-  ///
   /// This matches how nodes recorded their configuration in version 1 of dcosforge's record format.
   private static func format1(of config: [UInt8]) -> [WrittenParameter] {
     var parameters: [WrittenParameter] = []

@@ -6,9 +6,7 @@ import ForgeNodeProtocol
 /// installer or configuration than the wanted one, and whether each change is allowed.
 package struct UpgradeDecision: Sendable {
   /// A verdict says whether a changed DC/OS version, installer, parameter or file may be applied to
-  /// running nodes.
-  ///
-  /// Its associated value gives the reason.
+  /// running nodes. Its associated value gives the reason.
   enum Verdict: Hashable, Sendable {
     /// DC/OS documents that the change can be applied to running nodes.
     case inPlace
@@ -20,9 +18,7 @@ package struct UpgradeDecision: Sendable {
     case forbidden(String)
   }
 
-  /// These nodes need the upgrade.
-  ///
-  /// They are in the order of the cluster file.
+  /// These nodes need the upgrade. They are in the order of the cluster file.
   private(set) var nodes: [NodeSpec] = []
   /// The nodes that need the upgrade currently run these DC/OS versions.
   private(set) var releases: Set<DCOSVersion> = []
@@ -134,10 +130,8 @@ package struct UpgradeDecision: Sendable {
     }
   }
 
-  /// Returns the verdict on a rollback to an earlier DC/OS version.
-  ///
-  /// The first master that leads with the later version changes the data that Marathon, Metronome
-  /// and Mesos have stored.
+  /// Returns the verdict on a rollback to an earlier DC/OS version. The first master that leads
+  /// with the later version changes the data that Marathon, Metronome and Mesos have stored.
   private static func rollbackVerdict(
     from: DCOSVersion, to: DCOSVersion, _ canRollBack: Bool
   ) -> Verdict {

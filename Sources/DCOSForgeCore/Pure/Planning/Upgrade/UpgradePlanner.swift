@@ -133,9 +133,8 @@ struct UpgradePlanner {
     return warnings
   }
 
-  /// These steps upgrade DC/OS on the nodes.
-  ///
-  /// The list is empty if every node already has the wanted version and configuration.
+  /// These steps upgrade DC/OS on the nodes. The list is empty if every node already has the wanted
+  /// version and configuration.
   var steps: [PlannedStep] {
     guard !upgrade.nodes.isEmpty else { return [] }
     let masters = upgrade.nodes.filter { $0.role == .master }
@@ -168,9 +167,8 @@ struct UpgradePlanner {
   }
 
   /// These steps test a changed detection script, such as `ip-detect`, on each node before the
-  /// upgrade.
-  ///
-  /// Someone may have edited the script on a node because the version in `genconf/` fails there.
+  /// upgrade. Someone may have edited the script on a node because the version in `genconf/` fails
+  /// there.
   private var ipDetectSteps: [PlannedStep] {
     let byName = Dictionary(grouping: nodeStates, by: \.node.name)
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
@@ -237,9 +235,7 @@ extension ObservedCluster {
 
 extension Blueprint {
   /// Returns a node whose record of its DC/OS installation shows that an earlier run began the
-  /// upgrade, and so already did the initial health check and backup.
-  ///
-  /// Returns nil if there is none.
+  /// upgrade, and so already did the initial health check and backup. Returns nil if there is none.
   package func nodeShowingUpgradeBegan(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)
@@ -252,7 +248,6 @@ extension Blueprint {
 
 extension UpgradeDecision {
   /// Decides which nodes to upgrade, using each node's own record of what it was installed from.
-  ///
   /// The bootstrap node's record is not a reliable source, because that node may be off or new.
   init(_ nodeStates: [NodeState], _ blueprint: Blueprint, _ observed: ObservedCluster) {
     let staying = nodeStates.filter { !$0.transition.createsVM && $0.facts != nil }.map(\.node)
@@ -264,9 +259,8 @@ extension UpgradeDecision {
       canRollBack: Self.canRollBack(to: blueprint.spec.dcos.version, masters))
   }
 
-  /// Returns true if the upgrade has begun and a node on which it failed is being recreated.
-  ///
-  /// In that case, the bootstrap node may be the only node that still has a record of the upgrade.
+  /// Returns true if the upgrade has begun and a node on which it failed is being recreated. In
+  /// that case, the bootstrap node may be the only node that still has a record of the upgrade.
   private static func isReimagingMidUpgrade(_ nodeStates: [NodeState], _ blueprint: Blueprint)
     -> Bool
   {
@@ -280,10 +274,9 @@ extension UpgradeDecision {
   }
 
   /// Returns true if a node's record of its DC/OS installation (`installed`) shows an unfinished
-  /// upgrade to the wanted version and configuration.
-  ///
-  /// A configuration that was corrected since then counts as the same upgrade. A later DC/OS
-  /// version does not, because it needs its own initial health check and backup.
+  /// upgrade to the wanted version and configuration. A configuration that was corrected since then
+  /// counts as the same upgrade. A later DC/OS version does not, because it needs its own initial
+  /// health check and backup.
   static func hasBegun(_ installed: String, to wanted: String) -> Bool {
     let old = GenerationInputs(text: installed)
     let new = GenerationInputs(text: wanted)
@@ -313,10 +306,8 @@ extension UpgradeDecision {
   }
 
   /// This is true if nodes that dcosforge installed differ from each other, and no interrupted
-  /// agent upgrade explains it.
-  ///
-  /// Nodes may differ after an upgrade has stopped at an agent, so that the operator can revert
-  /// that upgrade.
+  /// agent upgrade explains it. Nodes may differ after an upgrade has stopped at an agent, so that
+  /// the operator can revert that upgrade.
   fileprivate var isMixedWithoutCause: Bool {
     isMixed && !changesForeignNodes && interruptedAgents.isEmpty
   }

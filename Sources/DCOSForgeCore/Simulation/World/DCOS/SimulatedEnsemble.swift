@@ -19,27 +19,21 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var leader: IPv4Address?
   /// This member also claims to be the leader while the `twoLeaders` fault lasts.
   package internal(set) var secondLeader: IPv4Address?
-  /// These members serve clients.
-  ///
-  /// The list is sorted, and includes the leader.
+  /// These members serve clients. The list is sorted, and includes the leader.
   package internal(set) var serving: [IPv4Address] = []
-  /// Every member has been serving under a single leader since this moment.
-  ///
-  /// It is nil while that is not the case.
+  /// Every member has been serving under a single leader since this moment. It is nil while that is
+  /// not the case.
   package internal(set) var completeSince: Moment?
   /// This is the first moment at which every member was serving under a single leader.
   package internal(set) var firstComplete: Moment?
   /// This is the address of the leading Mesos master, or nil if there is none.
   package internal(set) var mesosLeader: IPv4Address?
-  /// These agents are registered with the leading Mesos master.
-  ///
-  /// The list is sorted.
+  /// These agents are registered with the leading Mesos master. The list is sorted.
   package internal(set) var registered: [IPv4Address] = []
   /// These agents have stopped, but the Mesos leader still lists them until they register again.
   var disconnected: Set<IPv4Address> = []
-  /// The moment at which each stopped agent was last in touch with a Mesos leader.
-  ///
-  /// An agent stays in the registry until it has missed its pings, so a new leader awaits it.
+  /// The moment at which each stopped agent was last in touch with a Mesos leader. An agent stays
+  /// in the registry until it has missed its pings, so a new leader awaits it.
   var silentSince: [IPv4Address: Moment] = [:]
 
   /// A drain has deactivated these agents.
@@ -47,9 +41,8 @@ package struct SimulatedEnsemble: Sendable {
   /// These drained agents are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
   /// This maps the ID of every agent that Mesos has admitted to the agent's system disk and the
-  /// number in that ID.
-  ///
-  /// An admitted agent that Mesos neither lists nor has marked gone is unreachable.
+  /// number in that ID. An admitted agent that Mesos neither lists nor has marked gone is
+  /// unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
   /// The current Mesos leader has marked these unreachable agents as gone in its registry, but
   /// still treats them as in transition, and rejects a second request (MESOS-9545).
@@ -204,10 +197,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// This is true if Mesos can elect a leader.
-  ///
-  /// Initializing its replicated log needs all masters. After that, a quorum of the masters that
-  /// have the log is enough.
+  /// This is true if Mesos can elect a leader. Initializing its replicated log needs all masters.
+  /// After that, a quorum of the masters that have the log is enough.
   private var canElectMesos: Bool {
     let holders = ensemble.serving.count {
       disk(at: $0).flatMap { machines[$0]?.hasMesosLog } == true
@@ -251,9 +242,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// Registers the agent on `disk` with the Mesos leader.
-  ///
-  /// Does nothing if there is no leader or the agent cannot register.
+  /// Registers the agent on `disk` with the Mesos leader. Does nothing if there is no leader or the
+  /// agent cannot register.
   mutating func register(_ disk: String) {
     if let node = machines[disk], node.isGone, node.isUp, ensemble.mesosLeader != nil {
       journal.append(

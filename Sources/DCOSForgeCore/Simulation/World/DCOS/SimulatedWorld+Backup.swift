@@ -56,9 +56,7 @@ extension SimulatedWorld {
   }
 
   /// This is the message of an invariant violation if masters without data could form a quorum and
-  /// overwrite a surviving master's data.
-  ///
-  /// Otherwise it is nil.
+  /// overwrite a surviving master's data. Otherwise it is nil.
   var emptyQuorumViolation: String? {
     let masters = nodes.filter { $0.installedRole == .master }
     guard ensemble.leader == nil,

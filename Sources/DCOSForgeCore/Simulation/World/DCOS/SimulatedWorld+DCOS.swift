@@ -99,9 +99,7 @@ extension SimulatedWorld {
   }
 
   /// Returns the part of an installation's duration that is spent downloading and unpacking
-  /// packages.
-  ///
-  /// The share of two thirds is an assumption.
+  /// packages. The share of two thirds is an assumption.
   static func unpacking(in installation: Duration) -> Duration { installation * 2 / 3 }
 
   /// Starts `dcos_install.sh`, which keeps running even if the SSH connection closes.
@@ -152,10 +150,9 @@ extension SimulatedWorld {
     startDCOS(disk)
   }
 
-  /// Interrupts a running installation, as a reboot does.
-  ///
-  /// In its second half, `dcos-setup` is already enabled, and the installation resumes after the
-  /// boot. In its first half, nothing of it remains.
+  /// Interrupts a running installation, as a reboot does. In its second half, `dcos-setup` is
+  /// already enabled, and the installation resumes after the boot. In its first half, nothing of it
+  /// remains.
   mutating func interruptInstallation(_ disk: String) {
     guard let node = machines[disk], let installation = node.installation else { return }
     let passed = now.since(installation.begins)
@@ -199,10 +196,9 @@ extension SimulatedWorld {
     }
   }
 
-  /// Starts Exhibitor, and schedules the start of ZooKeeper.
-  ///
-  /// Exhibitor is "latent" until its first poll, which finds ZooKeeper "down" and starts it
-  /// (`MonitorRunningInstance.java` in dcos/exhibitor).
+  /// Starts Exhibitor, and schedules the start of ZooKeeper. Exhibitor is "latent" until its first
+  /// poll, which finds ZooKeeper "down" and starts it (`MonitorRunningInstance.java` in
+  /// dcos/exhibitor).
   mutating func startExhibitor(_ disk: String) {
     guard let delay = machines[disk]?.draw.duration(in: timings.zooKeeperStart),
       let node = machines[disk], node.exhibitorStarted == nil, !node.isFenced,

@@ -9,7 +9,6 @@ extension SimulatedWorld {
   // MARK: quorum
 
   /// This is the cache key for the simulated output of the script that reads the ZooKeeper quorum.
-  ///
   /// It contains everything that this output depends on.
   private struct QuorumView: Hashable {
     var observer: QuorumReport.ObserverRecord

@@ -15,9 +15,8 @@ extension SimulatedWorld {
     return Self.printed(NodeDescription.text(about, installation(of: node), active(on: node)))
   }
 
-  /// Returns the node's package listing.
-  ///
-  /// A simulated node has only package names, and no package files.
+  /// Returns the node's package listing. A simulated node has only package names, and no package
+  /// files.
   func packages(_ request: PackageRequest, of node: SimulatedNode) -> CommandResult {
     guard request == .build else { return Self.printed(NodeReport.end) }
     let version = active(on: node).version ?? .default
@@ -38,9 +37,8 @@ extension SimulatedWorld {
   }
 
   /// Returns the node's active DC/OS configuration if it was changed outside dcosforge, so that the
-  /// node's installation record is outdated.
-  ///
-  /// Returns nil otherwise, and during an unfinished upgrade.
+  /// node's installation record is outdated. Returns nil otherwise, and during an unfinished
+  /// upgrade.
   func drift(on node: SimulatedNode) -> ActiveConfiguration? {
     node.staleRecord == nil || node.unfinishedChange != nil ? nil : active(on: node)
   }

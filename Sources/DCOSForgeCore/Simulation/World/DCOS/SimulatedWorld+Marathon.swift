@@ -6,9 +6,8 @@ import ForgePorts
 /// This simulates the parts of Marathon that dcosforge uses to run a test task on each agent.
 struct SimulatedMarathon: Sendable {
   struct App: Sendable {
-    /// This is the value of the label that marks an app as one of dcosforge's test apps.
-    ///
-    /// It is nil for a user's app.
+    /// This is the value of the label that marks an app as one of dcosforge's test apps. It is nil
+    /// for a user's app.
     var run: String?
     var hostname = ""
     var created = Moment(sinceStart: .zero)
@@ -33,7 +32,6 @@ struct SimulatedMarathon: Sendable {
   var hasOrphanedVolumes = false
 
   /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list.
-  ///
   /// `reserved` is the member that lists the agent's usual reservations.
   func usage(of agent: IPv4Address, reserved: String) -> String {
     if reservedAgents.contains(agent) {
@@ -57,9 +55,8 @@ extension SimulatedWorld {
     marathon.apps.filter { entry in entry.value.expires.map { now < $0 } ?? true }
   }
 
-  /// Applies one of dcosforge's requests about its test tasks to the simulated Marathon.
-  ///
-  /// Returns what the script that sends the request on the master would print.
+  /// Applies one of dcosforge's requests about its test tasks to the simulated Marathon. Returns
+  /// what the script that sends the request on the master would print.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {
     marathon.apps = marathonApps
     let expires = now.advanced(by: TrialRequest.inactivityTimeout)

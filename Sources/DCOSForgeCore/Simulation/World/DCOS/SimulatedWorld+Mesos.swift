@@ -3,9 +3,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// This extension simulates the HTTP API of the Mesos masters.
-///
-/// It follows `src/master/http.cpp` and `registrar.cpp` in Apache Mesos 1.9.0 and 1.11.0.
+/// This extension simulates the HTTP API of the Mesos masters. It follows `src/master/http.cpp` and
+/// `registrar.cpp` in Apache Mesos 1.9.0 and 1.11.0.
 extension SimulatedWorld {
   /// This is the HTTP status code and body of a response from Mesos's operator API.
   typealias OperatorAnswer = (http: Int, text: String)
@@ -18,9 +17,8 @@ extension SimulatedWorld {
   /// The time after which a leader declares a silent agent unreachable: 20 pings of 15 s.
   private static let pingTimeout = Duration.seconds(300)
 
-  /// Every agent reports this Unix time as its start time.
-  ///
-  /// The simulation models only whether an agent registered before or after it.
+  /// Every agent reports this Unix time as its start time. The simulation models only whether an
+  /// agent registered before or after it.
   static let agentStartTime = 1_800_000_000
 
   // MARK: masters
@@ -36,7 +34,6 @@ extension SimulatedWorld {
   }
 
   /// This is the elected Mesos master, if there is one, and whether it has recovered its registry.
-  ///
   /// An election needs only ZooKeeper, but the recovery needs a quorum of Mesos masters.
   var elected: (address: IPv4Address, isRecovered: Bool)? {
     guard let leader = ensemble.mesosLeader else { return nil }
@@ -64,9 +61,7 @@ extension SimulatedWorld {
   }
 
   /// Simulates a call of the operator API, which fails with status 503 until the registry is
-  /// recovered.
-  ///
-  /// Mesos's listing endpoints respond even before that.
+  /// recovered. Mesos's listing endpoints respond even before that.
   func api(
     through node: SimulatedNode, _ answer: (IPv4Address) -> OperatorAnswer
   ) -> HTTPResult {
@@ -146,9 +141,8 @@ extension SimulatedWorld {
       + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#
   }
 
-  /// Returns the agents in the registry that have not yet registered with the new leader.
-  ///
-  /// If `only` is not nil, all other agents are ignored.
+  /// Returns the agents in the registry that have not yet registered with the new leader. If `only`
+  /// is not nil, all other agents are ignored.
   private func recovered(among only: IPv4Address?) -> [IPv4Address] {
     guard now.since(ensemble.mesosElected) <= Self.reregistration else { return [] }
     let candidates =

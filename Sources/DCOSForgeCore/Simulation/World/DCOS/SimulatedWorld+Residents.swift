@@ -39,9 +39,8 @@ extension SimulatedNode {
 }
 
 extension SimulatedWorld {
-  /// Starts an app on an agent, where it writes `content` to a new persistent volume.
-  ///
-  /// Returns false, and does nothing, unless Mesos offers the agent's resources.
+  /// Starts an app on an agent, where it writes `content` to a new persistent volume. Returns
+  /// false, and does nothing, unless Mesos offers the agent's resources.
   @discardableResult
   mutating func startResidentApp(_ name: String, on agent: NodeName, writing content: String)
     -> Bool
@@ -59,7 +58,6 @@ extension SimulatedWorld {
   }
 
   /// Returns the IDs of the agent's persistent volumes, of resident apps and of `hasVolume` faults.
-  ///
   /// The Mesos leader also remembers those of the agent with the ID `listed` after its VM is gone.
   func persistentVolumes(on agent: NodeName?, listedAs listed: String? = nil) -> [String] {
     var ids = agent.flatMap(node)?.residentVolumes ?? []
@@ -71,9 +69,8 @@ extension SimulatedWorld {
 
   // MARK: Marathon's reactions
 
-  /// Applies an operator call that Mesos has accepted to the tasks on its agent.
-  ///
-  /// `isListed` is false if the agent was unreachable.
+  /// Applies an operator call that Mesos has accepted to the tasks on its agent. `isListed` is
+  /// false if the agent was unreachable.
   mutating func endResidentTasks(after call: OperatorCall, isListed: Bool, on master: SimulatedNode)
   {
     let version = DCOSVersion(release(of: master)) ?? .default

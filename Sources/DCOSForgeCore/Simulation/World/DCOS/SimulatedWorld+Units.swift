@@ -7,9 +7,7 @@ import ForgePorts
 /// on.
 extension SimulatedWorld {
   /// Returns the time since the component's unit last started, or nil if the unit is stopped or has
-  /// failed.
-  ///
-  /// A unit that is still waiting for a quorum or a leader counts as started.
+  /// failed. A unit that is still waiting for a quorum or a leader counts as started.
   package func unitAge(_ component: HealthComponent, on node: SimulatedNode) -> Duration? {
     guard node.isUp, !faults.contains(.componentFails(node.name, component)),
       !isDown(component, on: node),
@@ -29,9 +27,7 @@ extension SimulatedWorld {
   }
 
   /// Returns the sorted TCP ports on which DC/OS or its installer accepts connections from other
-  /// nodes.
-  ///
-  /// The ports come from `gen/dcos-config.yaml` and `packages/` in dcos/dcos.
+  /// nodes. The ports come from `gen/dcos-config.yaml` and `packages/` in dcos/dcos.
   package func listeningPorts(of node: SimulatedNode) -> [Int] {
     guard node.isListening else { return [] }
     var ports: [Int] = []

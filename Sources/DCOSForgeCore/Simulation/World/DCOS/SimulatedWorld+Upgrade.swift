@@ -125,18 +125,14 @@ extension SimulatedWorld {
   }
 
   /// Returns the DC/OS version from a node's list of configuration inputs, whose first line is
-  /// `version X`.
-  ///
-  /// Returns an empty string if there is no such line.
+  /// `version X`. Returns an empty string if there is no such line.
   static func release(in inputs: String) -> String {
     guard inputs.hasPrefix("version ") else { return "" }
     return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })
   }
 
   /// Returns a master's report of its version, when that version was activated, and since when it
-  /// has taken part in elections.
-  ///
-  /// Returns nil for any other node.
+  /// has taken part in elections. Returns nil for any other node.
   func master(_ node: SimulatedNode) -> FactsReport.MasterRecord? {
     guard node.installedRole == .master else { return nil }
     func seconds(_ moment: Moment) -> Int64 {

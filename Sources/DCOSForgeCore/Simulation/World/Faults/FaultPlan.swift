@@ -4,10 +4,9 @@ package import ForgeNodeProtocol
 
 /// A fault is a failure or condition that can be injected into a simulated world.
 package enum Fault: Hashable, Sendable {
-  /// The n-th call to the hypervisor loses its connection.
-  ///
-  /// Calls are counted from 1, including those that only list objects. If `afterEffect` is true,
-  /// the call takes effect although the caller sees an error.
+  /// The n-th call to the hypervisor loses its connection. Calls are counted from 1, including
+  /// those that only list objects. If `afterEffect` is true, the call takes effect although the
+  /// caller sees an error.
   case hypervisorCall(Int, afterEffect: Bool)
   /// The named hypervisor never responds.
   case hypervisorSilent(String)
@@ -28,9 +27,8 @@ package enum Fault: Hashable, Sendable {
   case slowBoot(NodeName, by: Duration)
   /// The node loses power at the given time after the start of the simulation.
   case powersOff(NodeName, at: Duration)
-  /// Creating the n-th volume, counted from 1, fails because the hypervisor's disk is full.
-  ///
-  /// Later volumes succeed.
+  /// Creating the n-th volume, counted from 1, fails because the hypervisor's disk is full. Later
+  /// volumes succeed.
   case diskFull(atVolume: Int)
   /// The node's VM never finishes booting.
   case neverBoots(NodeName)
@@ -47,9 +45,7 @@ package enum Fault: Hashable, Sendable {
   /// The master's port 2181 is blocked for incoming connections, and its ports 2888 and 3888 are
   /// blocked in both directions.
   case portsBlocked(NodeName)
-  /// Packets from one node to a TCP port of another node are dropped.
-  ///
-  /// A nil port blocks every port.
+  /// Packets from one node to a TCP port of another node are dropped. A nil port blocks every port.
   case pathBlocked(from: NodeName, to: NodeName, port: Int?)
   /// The agent stays registered, but each executor exits before its task starts.
   case executorsFail(NodeName)
@@ -98,9 +94,7 @@ package enum Fault: Hashable, Sendable {
   /// A component of the node fails, so its units stop and its ports refuse connections.
   case componentFails(NodeName, HealthComponent)
   /// In the output of the node's health script, `json` replaces the line whose `record` field has
-  /// the given value.
-  ///
-  /// If `json` is empty, the line is omitted, as when a check hangs.
+  /// the given value. If `json` is empty, the line is omitted, as when a check hangs.
   case reports(NodeName, record: String, json: String)
   /// The node prints only the given number of health records before the query times out.
   case answersSlowly(NodeName, records: Int)
@@ -117,9 +111,8 @@ package enum Fault: Hashable, Sendable {
   /// After the first election, Exhibitor wrongly reports one member as not serving for the given
   /// duration.
   case exhibitorDisagrees(lasting: Duration)
-  /// The ensemble loses its leader `times` times.
-  ///
-  /// Each loss happens once all members have been serving for the duration `after`.
+  /// The ensemble loses its leader `times` times. Each loss happens once all members have been
+  /// serving for the duration `after`.
   case leaderFlaps(times: Int, after: Duration)
 }
 

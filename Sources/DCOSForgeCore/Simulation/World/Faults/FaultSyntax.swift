@@ -49,10 +49,8 @@ package struct FaultSyntax: Sendable {
   /// This lists the syntax of each fault, such as `powers-off=NODE@TIME`.
   package static var patterns: [String] { forms.map { $0.kind + $0.form.pattern } }
 
-  /// Parses a fault.
-  ///
-  /// Throws a `configuration` error if the text is malformed or names a node that is not in the
-  /// cluster.
+  /// Parses a fault. Throws a `configuration` error if the text is malformed or names a node that
+  /// is not in the cluster.
   package static func fault(_ text: String, of spec: ClusterSpec) throws(ForgeError) -> Fault {
     let words = text.split(separator: "@", maxSplits: 1).map(String.init)
     let head = (words.first ?? "").split(separator: "=", maxSplits: 1).map(String.init)

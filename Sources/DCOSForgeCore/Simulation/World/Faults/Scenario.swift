@@ -3,9 +3,7 @@ package import ForgePlanning
 import ForgeSupport
 
 /// A scenario describes one simulation: the starting state, the command, the faults and the
-/// interruption.
-///
-/// A seed can generate all of them.
+/// interruption. A seed can generate all of them.
 package struct Scenario: Hashable, Sendable {
   /// Specifies how and when the first dcosforge command of a simulated scenario is stopped early.
   package enum Interruption: Hashable, Sendable {
@@ -21,9 +19,8 @@ package struct Scenario: Hashable, Sendable {
     /// The simulated dcosforge command is canceled, as by a second Ctrl-C, after this many journal
     /// records.
     case cancelAtRecord(Int)
-    /// The simulated dcosforge command is killed after this many executor jobs.
-    ///
-    /// A job ends at each `await` that suspends.
+    /// The simulated dcosforge command is killed after this many executor jobs. A job ends at each
+    /// `await` that suspends.
     case killAtJob(Int)
   }
 
@@ -45,9 +42,8 @@ package struct Scenario: Hashable, Sendable {
     /// The scenario runs `up` with the next DC/OS version if `isRelease` is true, and otherwise
     /// with a changed DC/OS configuration.
     case upgrade(isRelease: Bool)
-    /// The scenario runs `stop`, `start` or `restart` on these nodes.
-    ///
-    /// For `start`, their power is cut first.
+    /// The scenario runs `stop`, `start` or `restart` on these nodes. For `start`, their power is
+    /// cut first.
     case power(PowerAction, [NodeName])
     /// The scenario runs `up` with new VM sizes, and with an additional data disk on each agent.
     case resize
@@ -66,13 +62,11 @@ package struct Scenario: Hashable, Sendable {
   package var beginning = Beginning.nothing
   package var act = Act.up
   package var faults: FaultPlan
-  /// This interrupts the scenario's first dcosforge command.
-  ///
-  /// If it is nil, that command runs to its end.
+  /// This interrupts the scenario's first dcosforge command. If it is nil, that command runs to its
+  /// end.
   package var interruption: Interruption?
-  /// The final `destroy` is killed after this many changes to the hypervisors and nodes.
-  ///
-  /// If this is nil, it is not killed.
+  /// The final `destroy` is killed after this many changes to the hypervisors and nodes. If this is
+  /// nil, it is not killed.
   package var destroyKillAtChange: Int?
   /// If this is true, `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
@@ -89,10 +83,8 @@ package struct Scenario: Hashable, Sendable {
     self.interruption = interruption
   }
 
-  /// Generates the random scenario for a seed.
-  ///
-  /// Wipes and faults affect only the VMs that dcosforge creates, because an existing machine must
-  /// be repaired by its owner.
+  /// Generates the random scenario for a seed. Wipes and faults affect only the VMs that dcosforge
+  /// creates, because an existing machine must be repaired by its owner.
   package static func drawn(seed: UInt64, for spec: ClusterSpec) -> Scenario {
     var spec = spec
     spec.nodes.removeAll { $0.existing != nil }
@@ -162,9 +154,7 @@ package struct Scenario: Hashable, Sendable {
 
 extension Scenario.Act {
   /// Returns a random stop, start, restart, resize or attribute change for some seeds, and nil for
-  /// the rest.
-  ///
-  /// It uses a separate random stream, so it does not affect the scenario's other draws.
+  /// the rest. It uses a separate random stream, so it does not affect the scenario's other draws.
   fileprivate static func operation(on nodes: [NodeSpec], seed: UInt64) -> Self? {
     var draw = SeededGenerator(seed: seed, stream: "operation")
     guard draw.chance(percent: 25) else { return draw.chance(percent: 7) ? .attributes : nil }
@@ -198,10 +188,8 @@ extension Scenario.Act {
 
 extension FaultPlan {
   /// Generates random faults, each of which either ends by itself or can be repaired from outside
-  /// or by a wipe.
-  ///
-  /// `machines` is the number of VMs that the command creates. It scales the range of times at
-  /// which the faults occur.
+  /// or by a wipe. `machines` is the number of VMs that the command creates. It scales the range of
+  /// times at which the faults occur.
   static func drawn(
     seed: UInt64, for spec: ClusterSpec, making machines: Int
   ) -> FaultPlan {

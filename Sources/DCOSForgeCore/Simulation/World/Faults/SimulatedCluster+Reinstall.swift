@@ -1,14 +1,10 @@
 import ForgeModel
 
 /// This extension simulates a hypervisor that loses the libvirt definitions of dcosforge's objects
-/// but keeps their files.
-///
-/// Objects that do not belong to the cluster are kept, because the simulation checks that they
-/// never change.
+/// but keeps their files. Objects that do not belong to the cluster are kept, because the
+/// simulation checks that they never change.
 extension SimulatedCluster {
-  /// Simulates `virsh pool-destroy` and `virsh pool-undefine`.
-  ///
-  /// The VMs keep running.
+  /// Simulates `virsh pool-destroy` and `virsh pool-undefine`. The VMs keep running.
   package func undefinePool(on hypervisor: String) {
     change { world in
       for (key, pool) in world.pools

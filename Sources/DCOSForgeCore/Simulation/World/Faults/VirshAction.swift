@@ -6,9 +6,8 @@ package enum VirshAction: CaseIterable, Sendable {
   case snapshot
   case snapshotAndUndefine
   case save
-  /// `virsh migrate --persistent --copy-storage-all`, after which the VM loses power.
-  ///
-  /// If the cluster has only one hypervisor, no copy of the VM is left behind.
+  /// `virsh migrate --persistent --copy-storage-all`, after which the VM loses power. If the
+  /// cluster has only one hypervisor, no copy of the VM is left behind.
   case migrate
   case migrateAndUndefine
   /// The procedure in `docs/hosts.md` that moves the VM to the first other hypervisor that has the
@@ -63,12 +62,9 @@ extension SimulatedWorld {
     }
   }
 
-  /// Migrates a running VM as described in `docs/hosts.md`.
-  ///
-  /// An aborted migration leaves only its volumes on the target.
-  ///
-  /// libvirt refuses to migrate a VM that has snapshots, and does not copy the autostart setting
-  /// (`qemu_migration.c`).
+  /// Migrates a running VM as described in `docs/hosts.md`. An aborted migration leaves only its
+  /// volumes on the target. libvirt refuses to migrate a VM that has snapshots, and does not copy
+  /// the autostart setting (`qemu_migration.c`).
   mutating func migrate(_ domain: Domain, to target: String, isAborted: Bool = false) {
     let vm = domain.record
     guard vm.state.isOn, snapshots[vm.uuid, default: []].isEmpty, let old = domain.disk else {

@@ -15,9 +15,8 @@ final class SimulatedConsole: SerialConsole {
     printed = Locked(Array((text + "\n").utf8))
   }
 
-  /// Waits for and returns the console's next output.
-  ///
-  /// Returns no bytes once the VM has stopped or the console is closed.
+  /// Waits for and returns the console's next output. Returns no bytes once the VM has stopped or
+  /// the console is closed.
   func receive() async throws(ForgeError) -> [UInt8] {
     while isOpen.withLock(\.self), cluster.read({ $0.domains[uuid]?.record.state == .running }) {
       let bytes = printed.withLock { printed in

@@ -49,10 +49,8 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Waits until the current `hypervisorStalls` fault ends.
-  ///
-  /// The wait ignores cancellation, because a call that libvirt has queued cannot be withdrawn and
-  /// still takes effect.
+  /// Waits until the current `hypervisorStalls` fault ends. The wait ignores cancellation, because
+  /// a call that libvirt has queued cannot be withdrawn and still takes effect.
   private func waitOutStall() async {
     let end = cluster.read { world -> Moment? in
       for case .hypervisorStalls(name, let time, let length) in world.faults {
@@ -318,9 +316,8 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Returns the XML that real libvirt would have received.
-  ///
-  /// The XML of a foreign domain has only its name and UUID.
+  /// Returns the XML that real libvirt would have received. The XML of a foreign domain has only
+  /// its name and UUID.
   package func domainXML(uuid: String) async throws(ForgeError) -> String {
     try await call("domain-xml", uuid) { world throws(ForgeError) in
       try world.domainXML(uuid: uuid)

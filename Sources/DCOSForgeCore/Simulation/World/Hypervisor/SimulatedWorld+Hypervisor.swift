@@ -63,9 +63,8 @@ extension SimulatedWorld {
     hypervisor.isEmpty ? object : "\(hypervisor):\(object)"
   }
 
-  /// Returns the key of a volume.
-  ///
-  /// For a system disk, the same key identifies the node in `machines`.
+  /// Returns the key of a volume. For a system disk, the same key identifies the node in
+  /// `machines`.
   static func volume(_ name: String, in pool: String, on hypervisor: String) -> String {
     key("\(pool)/\(name)", on: hypervisor)
   }
@@ -331,9 +330,7 @@ extension SimulatedWorld {
   }
 
   /// Sets up the simulated node for a domain that is about to boot, from its disks, seed image and
-  /// network.
-  ///
-  /// Throws if any of them is missing.
+  /// network. Throws if any of them is missing.
   private mutating func prepareMachine(of domain: Domain) throws(ForgeError) {
     guard let definition = domain.definition, let disk = domain.disk else { return }
     let hypervisor = domain.record.hypervisor

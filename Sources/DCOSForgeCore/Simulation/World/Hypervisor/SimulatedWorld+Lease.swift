@@ -9,9 +9,8 @@ extension SimulatedWorld {
     var hypervisor = ""
     /// The lease was created at this moment.
     var since: Moment
-    /// A simulated other run renews the lease at this interval.
-    ///
-    /// If this is nil, the lease is not renewed automatically, as when its holder has died.
+    /// A simulated other run renews the lease at this interval. If this is nil, the lease is not
+    /// renewed automatically, as when its holder has died.
     var interval: Duration?
 
     /// Returns the lease (the cluster's lock) as it is at `moment`, after any automatic renewals.
@@ -63,9 +62,8 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Replaces the cluster's lease with that of another run.
-  ///
-  /// If `interval` is given, that run is alive and keeps renewing the lease.
+  /// Replaces the cluster's lease with that of another run. If `interval` is given, that run is
+  /// alive and keeps renewing the lease.
   package func plantLease(_ lease: Lease, renewing interval: Duration? = nil) {
     change { world in
       world.leases = world.leases.filter { $0.value.lease.cluster != lease.cluster }

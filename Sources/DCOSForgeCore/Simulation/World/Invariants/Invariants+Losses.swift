@@ -2,9 +2,7 @@ import ForgeModel
 import ForgePlanning
 
 /// This extension checks that a run loses nothing that the operator was not shown and did not agree
-/// to.
-///
-/// The actual losses are derived from the simulated world, never from a plan.
+/// to. The actual losses are derived from the simulated world, never from a plan.
 extension InvariantState {
   /// Records the disks and hand-attached devices of a VM that has been in use, so that their loss
   /// can be detected later.

@@ -46,9 +46,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if the cluster's lease (its lock on a hypervisor) remains after a run has
-  /// finished.
-  ///
-  /// A killed run's lease may remain while a hypervisor is unreachable.
+  /// finished. A killed run's lease may remain while a hypervisor is unreachable.
   mutating func checkLeaseReleased(in world: SimulatedWorld) -> String? {
     checks += 1
     let isPartial = spec.hypervisors.contains { world.faults.contains(.hypervisorSilent($0.name)) }
@@ -89,9 +87,8 @@ extension InvariantState {
     return nil
   }
 
-  /// These are the only nodes that the current run may change.
-  ///
-  /// If this is nil, the run may change every node, and the objects that the nodes share.
+  /// These are the only nodes that the current run may change. If this is nil, the run may change
+  /// every node, and the objects that the nodes share.
   private var changing: Set<NodeName>? {
     switch act {
     case .up(let nodes): nodes
@@ -179,9 +176,8 @@ package struct ForeignObjects: Sendable {
     return nil
   }
 
-  /// Creates foreign domains, a network and a pool on the cluster's first hypervisor.
-  ///
-  /// Some of their names resemble the cluster's own.
+  /// Creates foreign domains, a network and a pool on the cluster's first hypervisor. Some of their
+  /// names resemble the cluster's own.
   package static func plant(beside spec: ClusterSpec, on cluster: SimulatedCluster) {
     let hypervisor = spec.hypervisors.first?.name ?? ""
     func plant(_ record: DomainRecord) {

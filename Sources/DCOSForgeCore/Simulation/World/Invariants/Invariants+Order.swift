@@ -7,9 +7,7 @@ import ForgePorts
 /// may happen only once.
 extension InvariantState {
   /// When dcosforge declares the quorum verified, all ensemble members must have been serving no
-  /// longer ago than this.
-  ///
-  /// The value is one polling interval.
+  /// longer ago than this. The value is one polling interval.
   static let maximumQuorumAge = Duration.seconds(5)
 
   /// Returns a violation if an agent's installation starts before this run has verified the quorum
@@ -46,7 +44,6 @@ extension InvariantState {
   }
 
   /// Records that the current dcosforge run has declared the masters' ZooKeeper quorum verified.
-  ///
   /// Returns an invariant violation if the run listed no supporting observations in `evidence`, or
   /// if a master was not serving.
   mutating func open(_ evidence: [String], _ world: SimulatedWorld) -> String? {
@@ -69,9 +66,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if a node's VM is defined twice without a wipe in between, or if a disk
-  /// that has booted is created again.
-  ///
-  /// `destroy` resets this check.
+  /// that has booted is created again. `destroy` resets this check.
   mutating func checkCreatedOnce(_ verb: String, _ object: String, _ world: SimulatedWorld)
     -> String?
   {
@@ -158,9 +153,8 @@ extension InvariantState {
     }
   }
 
-  /// Returns a violation if a step shuts down a master that the quorum needs.
-  ///
-  /// Stopping all masters is allowed once the agents have stopped.
+  /// Returns a violation if a step shuts down a master that the quorum needs. Stopping all masters
+  /// is allowed once the agents have stopped.
   private func shutdown(of domain: String, _ world: SimulatedWorld) -> String? {
     guard let node = nodesByDomain[domain], node.role == .master, !running.isEmpty, !isForced,
       world.node(node.name)?.installedRole != nil,
@@ -212,10 +206,8 @@ extension InvariantState {
     return "quorum: \(disk) is deleted while its VM is running"
   }
 
-  /// Returns a violation if removing this master breaks a verified quorum.
-  ///
-  /// Every master whose ZooKeeper is running counts toward the quorum, even during a leader
-  /// election.
+  /// Returns a violation if removing this master breaks a verified quorum. Every master whose
+  /// ZooKeeper is running counts toward the quorum, even during a leader election.
   private func loss(of node: NodeSpec, _ world: SimulatedWorld) -> String? {
     let running = world.ensemble.members.filter { member in
       world.nodes.contains { $0.address == member && $0.isUp && $0.runsZooKeeper }
@@ -233,10 +225,8 @@ extension InvariantState {
   }
 
   /// Returns a violation if deleting a disk destroys the last replica of ZooKeeper's data or
-  /// Mesos's log, unless all masters are being removed.
-  ///
-  /// etcd and CockroachDB are not checked separately, because the simulation represents their data
-  /// by ZooKeeper's.
+  /// Mesos's log, unless all masters are being removed. etcd and CockroachDB are not checked
+  /// separately, because the simulation represents their data by ZooKeeper's.
   func checkLastReplica(_ object: String, _ world: SimulatedWorld) -> String? {
     guard verifiedMasterDisks.contains(SimulatedWorld.key(object, on: hypervisor)),
       !removesAllMasters, let owner = node(of: object)

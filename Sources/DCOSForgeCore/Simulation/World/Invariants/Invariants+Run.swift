@@ -67,10 +67,9 @@ extension InvariantState {
     return rows.first { $0.1 > $0.2 }.map { "limits: \($0.1) \($0.0) at once, \($0.2) are allowed" }
   }
 
-  /// Returns a violation if a run reports success although the cluster is not healthy.
-  ///
-  /// The check is skipped within a minute of a boot, power-off or injected fault, which the run may
-  /// not have seen.
+  /// Returns a violation if a run reports success although the cluster is not healthy. The check is
+  /// skipped within a minute of a boot, power-off or injected fault, which the run may not have
+  /// seen.
   private func checkReportedSuccess(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
     guard command == "up" || reportedHealthy, !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)

@@ -46,9 +46,8 @@ extension InvariantState {
   }
 
   /// Returns a violation if DC/OS's install files are generated as for a new cluster while nodes
-  /// still run an earlier configuration.
-  ///
-  /// Generating them that way deletes the old files that the bootstrap node serves.
+  /// still run an earlier configuration. Generating them that way deletes the old files that the
+  /// bootstrap node serves.
   func checkOldFilesStayServed(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
     // The check is skipped after a recent boot, power-off or injected fault, because the run may

@@ -6,16 +6,12 @@ import ForgePorts
 import ForgeSupport
 
 /// This class checks the invariants that every run in a simulated world must keep, whatever faults
-/// occur.
-///
-/// It observes the world and the events of each run, and the first violation ends the simulation.
-/// `docs/testing.md` lists each invariant and the event at which it is checked.
+/// occur. It observes the world and the events of each run, and the first violation ends the
+/// simulation. `docs/testing.md` lists each invariant and the event at which it is checked.
 package final class Invariants: Sendable {
   /// An act is the purpose of a run, which determines what the run may change.
   package enum Act: Hashable, Sendable {
-    /// The run brings the cluster up.
-    ///
-    /// If `changing` is not nil, it may change only those nodes.
+    /// The run brings the cluster up. If `changing` is not nil, it may change only those nodes.
     case up(changing: Set<NodeName>?)
     /// The run is an `up` of some nodes, or one that ends before its health check.
     case partialUp
@@ -41,9 +37,8 @@ package final class Invariants: Sendable {
 
   private let state: Locked<InvariantState>
 
-  /// Creates the invariants for a cluster.
-  ///
-  /// `secret` is a marker that appears in each of the cluster's private keys and nowhere else.
+  /// Creates the invariants for a cluster. `secret` is a marker that appears in each of the
+  /// cluster's private keys and nowhere else.
   package init(_ spec: ClusterSpec, secret: String) {
     state = Locked(InvariantState(spec, secret: secret))
   }
@@ -60,9 +55,7 @@ package final class Invariants: Sendable {
   package var knowledge: InvariantState { state.withLock(\.self) }
 
   /// Records that the libvirt objects which already exist do not belong to the cluster and must not
-  /// change.
-  ///
-  /// Then starts checking the simulated world's events against the invariants.
+  /// change. Then starts checking the simulated world's events against the invariants.
   package func watch(_ cluster: SimulatedCluster) {
     let world = cluster.state
     state.withLock { $0.foreign = ForeignObjects(world) }
@@ -76,9 +69,8 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Declares the purpose of the next run, and the UUIDs of the leases that it must hold.
-  ///
-  /// `leases` is empty for a run that needs none.
+  /// Declares the purpose of the next run, and the UUIDs of the leases that it must hold. `leases`
+  /// is empty for a run that needs none.
   package func begin(_ act: Act, leases: Set<String> = []) {
     state.withLock { state in
       state.begin(act)
@@ -91,9 +83,8 @@ package final class Invariants: Sendable {
     state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
   }
 
-  /// Records a simulated operator or host mistake that has just been applied to the world.
-  ///
-  /// Pass nil once the mistake is corrected.
+  /// Records a simulated operator or host mistake that has just been applied to the world. Pass nil
+  /// once the mistake is corrected.
   package func note(_ accident: Accident?, isForced: Bool = false, on cluster: SimulatedCluster) {
     cluster.read { world in
       state.withLock { state in
@@ -105,9 +96,7 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Checks an event of the current run.
-  ///
-  /// Events from a run that has ended are ignored.
+  /// Checks an event of the current run. Events from a run that has ended are ignored.
   package func receive(_ event: Event, on cluster: SimulatedCluster) {
     cluster.change { world in
       guard world.isRunAlive, world.violation == nil else { return }
@@ -122,9 +111,8 @@ package final class Invariants: Sendable {
     cluster.read { world in state.withLock { $0.checkLeaseReleased(in: world) } }
   }
 
-  /// Returns a violation if a libvirt object that does not belong to the cluster has changed.
-  ///
-  /// Call it between two runs.
+  /// Returns a violation if a libvirt object that does not belong to the cluster has changed. Call
+  /// it between two runs.
   package func inspect(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.inspect(world) } }
   }
@@ -154,14 +142,11 @@ package struct InvariantState: Sendable {
   let nodesByDomain: [String: NodeSpec]
 
   private(set) var act = Invariants.Act.up(changing: nil)
-  /// A wipe has begun to recreate these nodes.
-  ///
-  /// They stay in the set until the cluster is healthy, because the next `up` resumes an unfinished
-  /// wipe.
+  /// A wipe has begun to recreate these nodes. They stay in the set until the cluster is healthy,
+  /// because the next `up` resumes an unfinished wipe.
   private(set) var wipingNodes: Set<NodeName> = []
-  /// `wipe --keep-data-disks` has begun to replace the system disks of these agents.
-  ///
-  /// They stay in the set until they have rejoined.
+  /// `wipe --keep-data-disks` has begun to replace the system disks of these agents. They stay in
+  /// the set until they have rejoined.
   private(set) var reimaging: Set<NodeName> = []
   /// The disks that the current command has erased, whose names a later command may use again.
   var erasedDisks: Set<String> = []

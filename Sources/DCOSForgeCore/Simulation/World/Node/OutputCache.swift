@@ -14,10 +14,9 @@ package final class OutputCache: Sendable {
 
   package init() {}
 
-  /// Returns the cached value for the key, and calls `make` only if there is none.
-  ///
-  /// The result of `make` must therefore depend on nothing but the key. All callers that use the
-  /// same key type and value type share their entries.
+  /// Returns the cached value for the key, and calls `make` only if there is none. The result of
+  /// `make` must therefore depend on nothing but the key. All callers that use the same key type
+  /// and value type share their entries.
   func value<Key: Hashable, Value, Failure: Error>(
     of key: Key, _ make: () throws(Failure) -> Value
   ) throws(Failure) -> Value {

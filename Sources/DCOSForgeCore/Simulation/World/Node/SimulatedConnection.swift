@@ -69,9 +69,8 @@ package final class SimulatedConnection: NodeConnection {
     return result
   }
 
-  /// Simulates a task on the node and passes its output to `output`.
-  ///
-  /// `input` is ignored unless the task is the shell command `cat`, which echoes it.
+  /// Simulates a task on the node and passes its output to `output`. `input` is ignored unless the
+  /// task is the shell command `cat`, which echoes it.
   package func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -112,9 +111,7 @@ package final class SimulatedConnection: NodeConnection {
     }
   }
 
-  /// Downloads a file from the node.
-  ///
-  /// Only files whose content is stored in memory can be read.
+  /// Downloads a file from the node. Only files whose content is stored in memory can be read.
   package func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -180,10 +177,8 @@ package final class SimulatedConnection: NodeConnection {
     try await wait(until: cluster.virtualClock.now.advanced(by: time), deadline, what)
   }
 
-  /// Waits until `moment`, or throws a timeout error if `deadline` comes first.
-  ///
-  /// An event on the node can end the wait early, and the wait then throws if the connection was
-  /// lost.
+  /// Waits until `moment`, or throws a timeout error if `deadline` comes first. An event on the
+  /// node can end the wait early, and the wait then throws if the connection was lost.
   private func wait(
     until moment: Moment, _ deadline: Moment, _ what: String
   ) async throws(ForgeError) {

@@ -4,9 +4,7 @@ import ForgeNodeProtocol
 
 /// This extension simulates a node's prerequisites, using the item names of ``Prerequisites``.
 extension SimulatedNode {
-  /// The simulated base image lacks these prerequisites.
-  ///
-  /// All others are satisfied from the start.
+  /// The simulated base image lacks these prerequisites. All others are satisfied from the start.
   static let lacking: Set<String> = [
     "selinux", "firewalld", "repositories", "package:unzip", "package:ipset", "package:bind-utils",
     "package:yum-utils", "docker", "module:overlay", "docker:settings", "docker:service",

@@ -5,9 +5,8 @@ import ForgePorts
 import ForgeSupport
 import FoundationEssentials
 
-/// This is the state of one simulated guest.
-///
-/// It belongs to the VM's system disk, and survives a reboot.
+/// This is the state of one simulated guest. It belongs to the VM's system disk, and survives a
+/// reboot.
 package struct SimulatedNode: Sendable {
   /// This is the status of cloud-init.
   package enum CloudInit: String, Sendable {
@@ -58,17 +57,15 @@ package struct SimulatedNode: Sendable {
   /// appends every boot to the same log.
   var console = ""
   package internal(set) var isListening = false
-  /// This is true if the power was cut during the first boot.
-  ///
-  /// The files that cloud-init writes only once are then incomplete, and sshd never starts.
+  /// This is true if the power was cut during the first boot. The files that cloud-init writes only
+  /// once are then incomplete, and sshd never starts.
   package internal(set) var hasInterruptedFirstBoot = false
   /// This is true if the node's identity was removed from its disk, so that the disk can be a
   /// backing file for new VMs that each go through a first boot.
   package internal(set) var isSealed = false
   package internal(set) var cloudInit = CloudInit.running
-  /// dcosforge has applied these time settings.
-  ///
-  /// This is nil while the node uses the image's defaults.
+  /// dcosforge has applied these time settings. This is nil while the node uses the image's
+  /// defaults.
   package internal(set) var time: TimeSettings?
   /// This is true if the kernel considers the clock synchronized.
   package internal(set) var isClockSynchronised = false
@@ -101,13 +98,9 @@ package struct SimulatedNode: Sendable {
   package internal(set) var stage: String?
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)
-  /// DC/OS's units started at this moment.
-  ///
-  /// It is nil while they are stopped.
+  /// DC/OS's units started at this moment. It is nil while they are stopped.
   var dcosStarted: Moment?
-  /// Exhibitor's unit started at this moment.
-  ///
-  /// It is nil while the unit is stopped.
+  /// Exhibitor's unit started at this moment. It is nil while the unit is stopped.
   var exhibitorStarted: Moment?
   /// The Mesos master or agent was last restarted separately from the other units at this moment.
   var mesosStarted = Moment(sinceStart: .zero)
@@ -131,9 +124,7 @@ package struct SimulatedNode: Sendable {
   /// The node's Exhibitor saw these member states at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
   /// This text lists the version, installer and configuration that DC/OS was installed from, one
-  /// per line.
-  ///
-  /// It is nil on a fresh disk.
+  /// per line. It is nil on a fresh disk.
   package internal(set) var installedFrom: String?
   /// This is true if dcosforge has recorded on the node which version, installer and configuration
   /// DC/OS was installed from.
@@ -165,21 +156,16 @@ package struct SimulatedNode: Sendable {
   package internal(set) var isHalfUpgraded = false
   /// The node's last DC/OS upgrade started at this moment.
   var activated = Moment(sinceStart: .zero)
-  /// The master's services have been running since this moment.
-  ///
-  /// Losing the leadership restarts them.
+  /// The master's services have been running since this moment. Losing the leadership restarts
+  /// them.
   var electing = Moment(sinceStart: .zero)
   /// This is the ID of the node's unfinished upgrade, or nil if there is none.
   var unfinishedChange: String?
   /// Before its upgrade, an agent saves its Mesos agent ID and its running tasks here, one per
-  /// line.
-  ///
-  /// The text is empty if nothing is saved.
+  /// line. The text is empty if nothing is saved.
   var notedTasks = ""
-  /// The node has downloaded the packages for these upgrades.
-  ///
-  /// Each upgrade is identified by the text that lists its DC/OS version, installer and
-  /// configuration.
+  /// The node has downloaded the packages for these upgrades. Each upgrade is identified by the
+  /// text that lists its DC/OS version, installer and configuration.
   var fetched: Set<String> = []
   /// These are the addresses in the `master_list` of the node's installation.
   var masters: [IPv4Address] = []

@@ -5,14 +5,11 @@ package import ForgePorts
 package struct SimulatedShell: RemoteShell {
   let cluster: SimulatedCluster
   let run: Int
-  /// The shell logs in with this Ed25519 public key.
-  ///
-  /// If it is nil, every node accepts the login.
+  /// The shell logs in with this Ed25519 public key. If it is nil, every node accepts the login.
   var identity: [UInt8]?
 
-  /// Opens a connection after a random handshake delay.
-  ///
-  /// If no running node has the address, it fails only after the whole timeout.
+  /// Opens a connection after a random handshake delay. If no running node has the address, it
+  /// fails only after the whole timeout.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {

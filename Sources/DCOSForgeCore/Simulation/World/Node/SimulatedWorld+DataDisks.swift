@@ -43,10 +43,9 @@ extension SimulatedNode {
     }
   }
 
-  /// These are the `MOUNT` disks that contain files but have no reservation.
-  ///
-  /// Mesos offers such a disk as free, and erases it when the next volume is created there
-  /// (`syncCheckpointedResources` in `src/slave/slave.cpp`).
+  /// These are the `MOUNT` disks that contain files but have no reservation. Mesos offers such a
+  /// disk as free, and erases it when the next volume is created there (`syncCheckpointedResources`
+  /// in `src/slave/slave.cpp`).
   var unreservedDisks: [String] {
     var reserved: [Substring] = []
     if case .bytes(let bytes)? = files[Self.reservationsPath] {
@@ -58,10 +57,8 @@ extension SimulatedNode {
   }
 }
 
-/// This extension simulates data disks.
-///
-/// A disk's content is stored in the ``SimulatedNode`` while the node runs, and in the simulated
-/// volume otherwise.
+/// This extension simulates data disks. A disk's content is stored in the ``SimulatedNode`` while
+/// the node runs, and in the simulated volume otherwise.
 extension SimulatedWorld {
   private func volume(of data: DataDisk, on disk: String) -> (pool: String, name: String)? {
     guard let domain = domains.on(disk: disk),
@@ -78,9 +75,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// Records the unformatted data disks as failed mounts when the node boots.
-  ///
-  /// DC/OS then does not start, because its units require those mounts.
+  /// Records the unformatted data disks as failed mounts when the node boots. DC/OS then does not
+  /// start, because its units require those mounts.
   mutating func checkMounts(on disk: String) {
     let blank = machines[disk]?.mounted.filter { data in
       volume(of: data, on: disk).map { pools[$0]?.volumes[$1]?.fileSystem == nil } ?? false

@@ -19,9 +19,8 @@ extension SimulatedWorld {
   /// One request that follows a simulated journal lasts this long.
   static let followTime = Duration.seconds(20)
 
-  /// Returns the journal lines that systemd units write for an event.
-  ///
-  /// They use the real programs' messages, without log prefixes.
+  /// Returns the journal lines that systemd units write for an event. They use the real programs'
+  /// messages, without log prefixes.
   func journalLines(_ event: WorldEvent) -> [JournalLine] {
     func line(_ node: NodeName, _ unit: String, _ text: String) -> JournalLine {
       JournalLine(moment: event.moment, node: node, unit: unit, text: text)

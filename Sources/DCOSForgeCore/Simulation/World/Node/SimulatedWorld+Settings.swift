@@ -4,9 +4,7 @@ import ForgeNodeProtocol
 /// This extension simulates changes to a node's authorized keys and DNS resolvers.
 extension SimulatedWorld {
   /// Each case is the new content of one file that a node script replaces when it changes the
-  /// node's authorized keys or DNS resolvers.
-  ///
-  /// A run can be killed between any two replacements.
+  /// node's authorized keys or DNS resolvers. A run can be killed between any two replacements.
   enum Setting: Sendable {
     case keyRecord([String])
     case keyFile(KeyEdit)

@@ -64,9 +64,8 @@ extension SimulatedWorld {
     var reports: [PrerequisiteRecord] = []
     /// This is the reason why the simulated task refuses to do its work, or nil if it proceeds.
     var refusal: Refusal?
-    /// This is Mesos's response to the task's operator API call.
-    ///
-    /// It stays at status 503 unless the call is applied.
+    /// This is Mesos's response to the task's operator API call. It stays at status 503 unless the
+    /// call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
     /// What a task that talks to Marathon prints.
     var marathonOutput = ""
@@ -364,9 +363,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// Counts a new command on the node, and returns the fault that is planned for it, if any.
-  ///
-  /// `kind` is nil for a file transfer.
+  /// Counts a new command on the node, and returns the fault that is planned for it, if any. `kind`
+  /// is nil for a file transfer.
   mutating func plannedFault(of kind: TaskKind?, on disk: String) -> PlannedFault? {
     machines[disk]?.commandCount += 1
     guard let node = machines[disk] else { return nil }

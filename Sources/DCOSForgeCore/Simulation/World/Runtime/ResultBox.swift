@@ -6,9 +6,7 @@ final class ResultBox<Value: Sendable>: Sendable {
   private let result = Locked<Result<Value, any Error>?>(nil)
   private let hasResult = Locked(false)
 
-  /// This is true once a result is stored.
-  ///
-  /// Reading it is much cheaper than copying the result.
+  /// This is true once a result is stored. Reading it is much cheaper than copying the result.
   var isSet: Bool { hasResult.withLock { $0 } }
 
   func set(_ value: Result<Value, any Error>) {

@@ -1,9 +1,8 @@
 package import ForgePorts
 import ForgeSupport
 
-/// This runs asynchronous code against a simulated world on the calling thread.
-///
-/// The same seed always produces the same execution.
+/// This runs asynchronous code against a simulated world on the calling thread. The same seed
+/// always produces the same execution.
 package enum Simulation {
   /// A run that exceeds one of these limits counts as never finishing.
   package struct Limits: Hashable, Sendable {
@@ -19,9 +18,8 @@ package enum Simulation {
 
   package struct Outcome<Value: Sendable>: Sendable {
     package var value: Value
-    /// This digest covers every scheduling choice and every event.
-    ///
-    /// The same seed gives the same digest in every process.
+    /// This digest covers every scheduling choice and every event. The same seed gives the same
+    /// digest in every process.
     package var digest: UInt64
     /// This is the virtual time that the simulated run took.
     package var elapsed: Duration
@@ -107,9 +105,8 @@ extension SimulatedWorld {
   }
 }
 
-/// The driver executes one run.
-///
-/// It runs jobs while any is runnable, and otherwise advances virtual time.
+/// The driver executes one run. It runs jobs while any is runnable, and otherwise advances virtual
+/// time.
 private struct Driver {
   let cluster: SimulatedCluster
   let limits: Simulation.Limits
@@ -166,9 +163,8 @@ private struct Driver {
     cluster.change { $0.advance(to: next) }
   }
 
-  /// Runs the remaining executor jobs of a killed dcosforge run so that its tasks finish.
-  ///
-  /// Their calls no longer affect the simulated cluster.
+  /// Runs the remaining executor jobs of a killed dcosforge run so that its tasks finish. Their
+  /// calls no longer affect the simulated cluster.
   private func drain(until isOver: () -> Bool) {
     let limit = executor.count + limits.jobs
     while executor.count < limit {

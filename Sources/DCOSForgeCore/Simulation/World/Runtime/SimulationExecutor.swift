@@ -1,10 +1,8 @@
 import ForgeSupport
 
 /// This executor runs a simulation's jobs on the calling thread, and uses the seed to choose among
-/// the runnable jobs.
-///
-/// Child tasks, `async let` and default actors inherit it as their task executor preference.
-/// Unstructured tasks and actors with a custom executor would bypass it.
+/// the runnable jobs. Child tasks, `async let` and default actors inherit it as their task executor
+/// preference. Unstructured tasks and actors with a custom executor would bypass it.
 final class SimulationExecutor: TaskExecutor {
   private struct State {
     var jobs: [UnownedJob] = []

@@ -1,6 +1,5 @@
-/// These are the durations of operations in a simulated world.
-///
-/// Each actual duration is drawn from its range with the seed.
+/// These are the durations of operations in a simulated world. Each actual duration is drawn from
+/// its range with the seed.
 package struct SimulationTimings: Hashable, Sendable {
   package var hypervisorCall = Duration.milliseconds(2)...(.milliseconds(80))
   /// Simulated uploads transfer data at this rate.

@@ -2,7 +2,6 @@ package import ForgePorts
 import ForgeSupport
 
 /// This clock stands still while any job is runnable, and then jumps to the next scheduled moment.
-///
 /// ``Simulation`` advances it. Its calendar time starts at 2024-01-01 00:00 UTC.
 package final class VirtualClock: ForgeClock {
   private struct Sleeper {
@@ -110,9 +109,8 @@ package final class VirtualClock: ForgeClock {
   /// This is the earliest deadline of a sleeping task, or nil if no task is sleeping.
   var nextMoment: Moment? { state.withLock { $0.nextAlarm()?.moment } }
 
-  /// Advances the clock and wakes every task whose deadline has passed.
-  ///
-  /// Tasks with equal deadlines wake in the order in which they went to sleep.
+  /// Advances the clock and wakes every task whose deadline has passed. Tasks with equal deadlines
+  /// wake in the order in which they went to sleep.
   func advance(to moment: Moment) {
     state.withLock { $0.now = max($0.now, moment) }
     while let sleeper = state.withLock({ $0.takeDue() }) { sleeper.continuation.resume() }

@@ -80,9 +80,8 @@ struct MesosSummary {
   var slaves: [Slave]
   var frameworks: [Framework]
 
-  /// Extracts the Mesos leader's `state-summary` from the output of a node's script.
-  ///
-  /// Throws a `step` error if the output contains no valid one.
+  /// Extracts the Mesos leader's `state-summary` from the output of a node's script. Throws a
+  /// `step` error if the output contains no valid one.
   init(_ report: NodeReport, of action: String, on node: NodeSpec) throws(ForgeError) {
     let reading = try report.answer(to: .summary, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
@@ -140,9 +139,7 @@ package struct NodesReport: Hashable, Sendable {
     /// The host name is the one that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// Mesos assigned this ID to the master or agent.
-    ///
-    /// It is nil if Mesos reports none.
+    /// Mesos assigned this ID to the master or agent. It is nil if Mesos reports none.
     package var id: String?
     package var kind: Kind
     /// This tells whether Mesos considers the agent active, and is nil for masters.
@@ -167,9 +164,8 @@ package struct NodesReport: Hashable, Sendable {
   package var leader: String
   /// The agents come first and the masters last, each sorted by address.
   package var members: [Member]
-  /// This is the reason why Mesos-DNS could not list the masters, or nil if it listed them.
-  ///
-  /// After such a failure, the masters are taken from the cluster file.
+  /// This is the reason why Mesos-DNS could not list the masters, or nil if it listed them. After
+  /// such a failure, the masters are taken from the cluster file.
   package var mesosDNSFailure: String?
 
   private struct Master: Decodable {
@@ -191,9 +187,8 @@ package struct NodesReport: Hashable, Sendable {
     var ip: String
   }
 
-  /// Parses the response to ``ClusterQuery/nodes``.
-  ///
-  /// Throws a `step` error if the output is truncated or no leader responded.
+  /// Parses the response to ``ClusterQuery/nodes``. Throws a `step` error if the output is
+  /// truncated or no leader responded.
   package init(
     _ result: CommandResult, on node: NodeSpec, of spec: ClusterSpec
   ) throws(ForgeError) {
@@ -265,9 +260,8 @@ package struct ServicesReport: Hashable, Sendable {
     package var host: String
     /// An active service receives resource offers.
     package var isActive: Bool
-    /// This counts the tasks that have not finished.
-    ///
-    /// It is nil, as are the resource amounts, if Mesos reports no valid number.
+    /// This counts the tasks that have not finished. It is nil, as are the resource amounts, if
+    /// Mesos reports no valid number.
     package var tasks: Int?
     package var cpus: Double?
     /// The service's tasks use this much memory, in MiB.
@@ -281,9 +275,8 @@ package struct ServicesReport: Hashable, Sendable {
   /// The services are sorted by name.
   package var services: [Service]
 
-  /// Parses the response to ``ClusterQuery/services``.
-  ///
-  /// Throws a `step` error if the output is truncated or no leader responded.
+  /// Parses the response to ``ClusterQuery/services``. Throws a `step` error if the output is
+  /// truncated or no leader responded.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "listing the services"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -303,9 +296,8 @@ package struct ServicesReport: Hashable, Sendable {
 package struct MarathonReport: Hashable, Sendable {
   package var content: JSONValue
 
-  /// Parses the response to ``ClusterQuery/marathon``.
-  ///
-  /// Throws a `step` error if the output is truncated or is not a JSON object.
+  /// Parses the response to ``ClusterQuery/marathon``. Throws a `step` error if the output is
+  /// truncated or is not a JSON object.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)

@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// A read-only query to the running cluster's HTTP APIs, sent through one of its nodes.
-///
-/// The node queries the internal ports directly, because Admin Router may require a login.
+/// A read-only query to the running cluster's HTTP APIs, sent through one of its nodes. The node
+/// queries the internal ports directly, because Admin Router may require a login.
 package enum ClusterQuery: String, CaseIterable, Sendable {
   /// Lists the masters and agents, as `dcos node` does.
   case nodes
@@ -12,9 +11,8 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
   case marathon
   /// Lists Marathon's deployments in progress.
   case deployments
-  /// Reads the app, pod, group and job definitions from Marathon and Metronome.
-  ///
-  /// The bodies are encoded in Base64.
+  /// Reads the app, pod, group and job definitions from Marathon and Metronome. The bodies are
+  /// encoded in Base64.
   case workloads
   /// Reads the quotas, weights and maintenance schedule from Mesos's registry.
   case settings
@@ -22,9 +20,8 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
   case agentState = "agent-state"
 
   package struct Request: Hashable {
-    /// Identifies an HTTP request that a node sends to the cluster's APIs.
-    ///
-    /// The raw value labels the response in the node's output.
+    /// Identifies an HTTP request that a node sends to the cluster's APIs. The raw value labels the
+    /// response in the node's output.
     package enum Kind: String {
       /// Requests the Mesos leader's summary of agents and frameworks.
       case summary
@@ -46,16 +43,13 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
     package var kind: Kind
     package var port: Int
     package var path: String
-    /// The body is sent with POST.
-    ///
-    /// If it is empty, the request uses GET.
+    /// The body is sent with POST. If it is empty, the request uses GET.
     var body = ""
   }
 
-  /// These are the HTTP requests that answer the query, which are all sent in one SSH round trip.
-  ///
-  /// A Mesos master that is not the leader redirects to the leader with HTTP 307, even for POST,
-  /// and a Marathon that is not the leader proxies to its leader.
+  /// These are the HTTP requests that answer the query, which are all sent in one SSH round trip. A
+  /// Mesos master that is not the leader redirects to the leader with HTTP 307, even for POST, and
+  /// a Marathon that is not the leader proxies to its leader.
   package var requests: [Request] {
     let summary = Request(kind: .summary, port: 5050, path: "/master/state-summary")
     func call(_ kind: Request.Kind, _ type: String) -> Request {

@@ -9,14 +9,12 @@ package struct DeploymentsReport: Hashable, Sendable {
     var affectedPods: [String]?
   }
 
-  /// This names the apps and pods being deployed.
-  ///
-  /// A deployment that names none is listed by its own ID.
+  /// This names the apps and pods being deployed. A deployment that names none is listed by its own
+  /// ID.
   package var apps: [String]
 
-  /// Parses the response to ``ClusterQuery/deployments``.
-  ///
-  /// Throws a `step` error if the output is truncated or is not a list of deployments.
+  /// Parses the response to ``ClusterQuery/deployments``. Throws a `step` error if the output is
+  /// truncated or is not a list of deployments.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -87,9 +85,8 @@ package struct AgentStateReport: Hashable, Sendable {
   /// These are the IDs of tasks that finished successfully or that their framework killed.
   package var finished: Set<String> = []
   package var volumes: Set<PersistentVolume> = []
-  /// This gives the CPUs, and the MiB of memory, that are not dynamically reserved.
-  ///
-  /// A resource with no dynamic reservations has no entry.
+  /// This gives the CPUs, and the MiB of memory, that are not dynamically reserved. A resource with
+  /// no dynamic reservations has no entry.
   package var unreserved: [MachinePart: Double] = [:]
   /// These are the agent's Mesos attributes, spelled as they were when the agent was started.
   package var attributes = AgentAttributes("")
@@ -97,9 +94,8 @@ package struct AgentStateReport: Hashable, Sendable {
   /// that it may restart with additional attributes.
   package var allowsAddedAttributes = false
 
-  /// Parses the response to ``ClusterQuery/agentState``.
-  ///
-  /// Throws a `step` error if the output is truncated or cannot be decoded.
+  /// Parses the response to ``ClusterQuery/agentState``. Throws a `step` error if the output is
+  /// truncated or cannot be decoded.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying the Mesos agent"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -139,9 +135,7 @@ package struct AgentStateReport: Hashable, Sendable {
   package var note: String { ([id] + running.sorted()).joined(separator: "\n") }
 
   /// Parses an agent's ID and the IDs of its running tasks, one per line, as they were stored on
-  /// the node.
-  ///
-  /// Returns nil if the text is empty.
+  /// the node. Returns nil if the text is empty.
   package init?(note: String) {
     let lines = ReportText.lines(note).map(String.init)
     guard let id = lines.first else { return nil }
@@ -150,9 +144,8 @@ package struct AgentStateReport: Hashable, Sendable {
   }
 
   /// Describes how many tasks are running in `later`, and which tasks have finished or been killed
-  /// since this state.
-  ///
-  /// Killed tasks do not count as lost, because Marathon kills tasks whose health checks fail.
+  /// since this state. Killed tasks do not count as lost, because Marathon kills tasks whose health
+  /// checks fail.
   package func tasks(in later: Self) -> String {
     let ended = running.intersection(later.finished).sorted()
     let names = ended.prefix(3).joined(separator: ", ") + (ended.count > 3 ? ", …" : "")
@@ -160,9 +153,8 @@ package struct AgentStateReport: Hashable, Sendable {
       + (ended.isEmpty ? "" : "; \(ended.count) finished or killed in the meantime: \(names)")
   }
 
-  /// Describes what was lost between this state and `later`.
-  ///
-  /// Returns nil if the agent kept its ID and lost no task.
+  /// Describes what was lost between this state and `later`. Returns nil if the agent kept its ID
+  /// and lost no task.
   package func loss(in later: Self) -> String? {
     guard later.id == id else { return "agent ID changed from \(id) to \(later.id)" }
     let lost = running.subtracting(later.running).subtracting(later.finished).sorted()

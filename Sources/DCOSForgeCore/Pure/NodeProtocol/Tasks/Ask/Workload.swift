@@ -11,11 +11,10 @@ package struct Workload: Hashable, Sendable {
     /// are exported.
     package var plural: String { rawValue + "s" }
 
-    /// These fields of a GET response are not part of the definition.
-    ///
-    /// The lists come from Marathon's `app.raml`, `pod.raml` and `group.raml`, and Metronome's
-    /// `jobspec.schema.json`. Marathon 1.6 and later do not return `ports`, `uris` or `ipAddress`,
-    /// which would conflict with the fields that replace them.
+    /// These fields of a GET response are not part of the definition. The lists come from
+    /// Marathon's `app.raml`, `pod.raml` and `group.raml`, and Metronome's `jobspec.schema.json`.
+    /// Marathon 1.6 and later do not return `ports`, `uris` or `ipAddress`, which would conflict
+    /// with the fields that replace them.
     fileprivate var readOnly: Set<String> {
       switch self {
       case .app:
@@ -55,10 +54,9 @@ package struct Workload: Hashable, Sendable {
       schedules.isEmpty ? job : job.adding([JSONValue.Member(name: "schedules", value: kept)])
   }
 
-  /// This is the workload's file in an export, such as `apps/prod_web.json` for `/prod/web`.
-  ///
-  /// Valid IDs contain no underscore, so the names cannot collide. An ID that is invalid or too
-  /// long for a file name is replaced by an underscore and its SHA-256.
+  /// This is the workload's file in an export, such as `apps/prod_web.json` for `/prod/web`. Valid
+  /// IDs contain no underscore, so the names cannot collide. An ID that is invalid or too long for
+  /// a file name is replaced by an underscore and its SHA-256.
   package var path: String {
     let prefix = kind == .job ? "" : "/"
     let rest = id.utf8.dropFirst(prefix.utf8.count)
@@ -88,10 +86,8 @@ package struct Workload: Hashable, Sendable {
   }
 
   /// These are the DC/OS vendor's hosts that the definition refers to, ignoring its ID, labels and
-  /// description.
-  ///
-  /// All other fields are searched, not only `fetch`, because SDK schedulers keep their tasks' URIs
-  /// in environment variables.
+  /// description. All other fields are searched, not only `fetch`, because SDK schedulers keep
+  /// their tasks' URIs in environment variables.
   package var vendorHosts: [VendorHost] {
     let texts = content.removing(["id", "labels", "description"]).texts
     let named = Set(texts.flatMap { VendorHost.named(in: $0) })

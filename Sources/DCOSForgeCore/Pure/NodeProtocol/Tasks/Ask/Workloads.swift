@@ -4,10 +4,8 @@ import FoundationEssentials
 
 /// The app, pod, group and job definitions stored in Marathon and Metronome.
 package struct Workloads: Hashable, Sendable {
-  /// All definitions together may have at most this many bytes.
-  ///
-  /// That allows for 10,000 apps of 6 kB, which is three times the size of Marathon's largest
-  /// example app.
+  /// All definitions together may have at most this many bytes. That allows for 10,000 apps of 6
+  /// kB, which is three times the size of Marathon's largest example app.
   static let byteLimit = 64_000_000
 
   /// The definitions are sorted by kind, then by ID.
@@ -16,7 +14,6 @@ package struct Workloads: Hashable, Sendable {
   package private(set) var failures: [Workload.Kind: String] = [:]
 
   /// Parses the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
-  ///
   /// A body that is nil or invalid is recorded in ``failures``.
   package init(apps: [UInt8]?, pods: [UInt8]?, groups: [UInt8]?, jobs: [UInt8]?) {
     let bodies: [(Workload.Kind, [UInt8]?)] = [
@@ -32,9 +29,8 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  /// Parses the response to ``ClusterQuery/workloads``.
-  ///
-  /// Throws a `step` error if the output is truncated or no kind of definition could be read.
+  /// Parses the response to ``ClusterQuery/workloads``. Throws a `step` error if the output is
+  /// truncated or no kind of definition could be read.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon and Metronome"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -90,9 +86,8 @@ package struct Workloads: Hashable, Sendable {
     return [UInt8](data)
   }
 
-  /// Parses the definitions of one kind from a response body.
-  ///
-  /// Returns nil unless every item has a unique ID, so that no definition is silently dropped.
+  /// Parses the definitions of one kind from a response body. Returns nil unless every item has a
+  /// unique ID, so that no definition is silently dropped.
   private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
     guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }
     let items: [JSONValue]? =

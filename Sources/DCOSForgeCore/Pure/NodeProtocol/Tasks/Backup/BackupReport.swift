@@ -2,9 +2,8 @@ package import ForgeModel
 import ForgeSupport
 
 package struct BackupRequest: Hashable, Sendable {
-  /// This is the address of the master that is queried for the apps, jobs and agents to back up.
-  ///
-  /// It is nil when backing up an agent.
+  /// This is the address of the master that is queried for the apps, jobs and agents to back up. It
+  /// is nil when backing up an agent.
   package var master: IPv4Address?
   /// If true, the backup includes ZooKeeper's data, the IAM database and etcd.
   package var includesData: Bool
@@ -70,9 +69,8 @@ package struct BackupReport: Hashable, Sendable {
   /// This is true if ZooKeeper has more than one complete snapshot on the node.
   package var hasOlderSnapshots: Bool
 
-  /// Parses a node's output from creating a backup archive.
-  ///
-  /// Throws a `step` error if the node created no archive.
+  /// Parses a node's output from creating a backup archive. Throws a `step` error if the node
+  /// created no archive.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "creating the backup"
     let report = try NodeReport(result, of: action, on: node.description)

@@ -13,10 +13,8 @@ package struct RestoreRequest: Hashable, Sendable {
     case fenceTarget = "fence_target"
     /// Verifies that the node has disk space for the backup archive and its unpacked content.
     case space
-    /// Unpacks the archive next to the live data.
-    ///
-    /// In the unpacked ZooKeeper data, it closes all sessions and sets the member lists of
-    /// CockroachDB and etcd for the current masters.
+    /// Unpacks the archive next to the live data. In the unpacked ZooKeeper data, it closes all
+    /// sessions and sets the member lists of CockroachDB and etcd for the current masters.
     case stage
     /// Stops ZooKeeper, etcd and their clients, keeps them stopped across reboots, and swaps in the
     /// unpacked backup data by renaming.

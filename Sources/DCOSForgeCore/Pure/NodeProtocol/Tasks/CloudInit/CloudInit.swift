@@ -2,26 +2,23 @@ package import ForgeModel
 import FoundationEssentials
 
 /// Generates the files of a NoCloud seed image, from which cloud-init configures a node at its
-/// first boot.
-///
-/// All files are written as JSON, which is valid YAML, so nothing is quoted by hand. They use only
-/// modules and keys that exist in every cloud-init from 0.7.9 (CentOS 7) to 22.4 (Debian 12). See
+/// first boot. All files are written as JSON, which is valid YAML, so nothing is quoted by hand.
+/// They use only modules and keys that exist in every cloud-init from 0.7.9 (CentOS 7) to 22.4
+/// (Debian 12). See
 /// `https://cloudinit.readthedocs.io/en/latest/reference/datasources/nocloud.html`.
 package struct CloudInit: Sendable {
   private let spec: ClusterSpec
   private let keys: ClusterKeys
   /// This is the part of `/etc/hosts` that all nodes share.
   private let names: String
-  /// If true, the shared `/etc/hosts` lists the agents.
-  ///
-  /// Otherwise each agent adds only its own name.
+  /// If true, the shared `/etc/hosts` lists the agents. Otherwise each agent adds only its own
+  /// name.
   private let listsAgentsInHosts: Bool
   /// These are the authorized keys, starting with the cluster's own key.
   private let logins: [String]
 
-  /// Clusters with more nodes than this leave the agents out of the shared `/etc/hosts`.
-  ///
-  /// The total size of the seed images would grow quadratically, and DC/OS needs only addresses.
+  /// Clusters with more nodes than this leave the agents out of the shared `/etc/hosts`. The total
+  /// size of the seed images would grow quadratically, and DC/OS needs only addresses.
   private static let nameLimit = 254
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys) {
@@ -40,7 +37,6 @@ package struct CloudInit: Sendable {
   }
 
   /// Returns a node's seed files by name, which belong in the root of an image labeled `cidata`.
-  ///
   /// Throws an internal error if the node has no host key.
   package func files(for node: NodeSpec) throws(ForgeError) -> [String: String] {
     guard let host = keys.hosts[node.name] else {
@@ -71,9 +67,8 @@ package struct CloudInit: Sendable {
     }
   }
 
-  /// Returns a node's `/etc/hosts` line.
-  ///
-  /// The fully qualified name comes first, so that `hostname -f` prints it.
+  /// Returns a node's `/etc/hosts` line. The fully qualified name comes first, so that `hostname
+  /// -f` prints it.
   private static func hostsLine(_ node: NodeSpec, domain: String) -> String {
     "\(node.address) \(node.name).\(domain) \(node.name)\n"
   }

@@ -3,9 +3,8 @@ import ForgeSupport
 import FoundationEssentials
 
 extension NodeScript {
-  /// This script waits on a node for cloud-init to finish.
-  ///
-  /// It gives up after an hour, which is longer than the caller's own timeout.
+  /// This script waits on a node for cloud-init to finish. It gives up after an hour, which is
+  /// longer than the caller's own timeout.
   static var awaitCloudInit: NodeScript {
     NodeScript(
       [("cloud_init_limit", .text("3600"))],
@@ -16,17 +15,15 @@ extension NodeScript {
   }
 }
 
-/// The result of ``NodeTask/awaitCloudInit``.
-///
-/// A node needs cloud-init to set its address, host key, login, host name and disk size. The SSH
-/// connection that delivered this report already verifies the first three.
+/// The result of ``NodeTask/awaitCloudInit``. A node needs cloud-init to set its address, host key,
+/// login, host name and disk size. The SSH connection that delivered this report already verifies
+/// the first three.
 package struct CloudInitReport: Sendable {
   /// These describe cloud-init failures that did not harm the node.
   package private(set) var warnings: [String] = []
 
-  /// The `cloudInit` JSON record that a node prints after waiting for cloud-init.
-  ///
-  /// Its state is `done`, or `absent` or `disabled` on a node where cloud-init does not run.
+  /// The `cloudInit` JSON record that a node prints after waiting for cloud-init. Its state is
+  /// `done`, or `absent` or `disabled` on a node where cloud-init does not run.
   private struct Record: Codable, Hashable {
     static let kind = "cloudInit"
 
@@ -43,15 +40,12 @@ package struct CloudInitReport: Sendable {
   private struct File<Content: Decodable>: Decodable { var v1: Content }
 
   /// The errors that cloud-init lists in its `result.json`, or for one boot stage in its
-  /// `status.json`.
-  ///
-  /// Decoding never fails, because `status.json` also has values that are not objects next to the
-  /// stages.
+  /// `status.json`. Decoding never fails, because `status.json` also has values that are not
+  /// objects next to the stages.
   private struct Problems: Decodable {
     var errors: [String] = []
-    /// These are cloud-init's recoverable errors, keyed by log level.
-    ///
-    /// Since cloud-init 23.4, they make `cloud-init status` exit with 2.
+    /// These are cloud-init's recoverable errors, keyed by log level. Since cloud-init 23.4, they
+    /// make `cloud-init status` exit with 2.
     var recoverable: [String: [String]] = [:]
 
     enum CodingKeys: String, CodingKey {
@@ -136,9 +130,7 @@ package struct CloudInitReport: Sendable {
   }
 
   /// Extracts the module name from an error, which is a Python tuple such as `('set-hostname',
-  /// ProcessExecutionError(…))`.
-  ///
-  /// Python 2 prefixes the string with `u`.
+  /// ProcessExecutionError(…))`. Python 2 prefixes the string with `u`.
   private static func module(of error: String) -> String? {
     error.prefixMatch(of: /\(u?'([\w-]{1,40})',/).map { String($0.1).replacing("-", with: "_") }
   }

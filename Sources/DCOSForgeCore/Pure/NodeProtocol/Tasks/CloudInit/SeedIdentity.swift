@@ -9,10 +9,8 @@ package struct SeedIdentity: Hashable, Sendable {
   package let userPublicLine: String
 
   /// Extracts the identity from a seed image's bytes, and returns nil unless ``CloudInit``
-  /// generated the image's files.
-  ///
-  /// The image can be searched as plain bytes, because ISO 9660 stores each file contiguously and
-  /// uncompressed.
+  /// generated the image's files. The image can be searched as plain bytes, because ISO 9660 stores
+  /// each file contiguously and uncompressed.
   package init?(image: [UInt8]) {
     let tokens = image.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
     func string(after key: String) -> String? {

@@ -50,7 +50,6 @@ extension FactsReport {
     /// The master's current DC/OS version became active at this time, in seconds since 1970.
     @InRange<NodeNumbers.EpochSeconds> package var activated: Int64
     /// All services that elect a leader have been running since this time, in seconds since 1970.
-    ///
     /// It is 0 while any of them is not running.
     @InRange<NodeNumbers.EpochSeconds> package var electing: Int64
 
@@ -75,10 +74,8 @@ extension FactsReport {
     package var containers = ""
     /// This is the output of `ss -lntup`.
     package var sockets = ""
-    /// `isEnterprise` is true if the machine has DC/OS Enterprise.
-    ///
-    /// `provider` names the cloud provider whose template created the machine, and is empty on
-    /// premises.
+    /// `isEnterprise` is true if the machine has DC/OS Enterprise. `provider` names the cloud
+    /// provider whose template created the machine, and is empty on premises.
     package var isEnterprise: Bool?
     package var provider: String?
 
@@ -92,10 +89,8 @@ extension FactsReport {
   /// collects a node's facts.
   private static let installation = "dcos"
 
-  /// Parses the output of ``NodeTask/facts(_:)``.
-  ///
-  /// Throws a `step` error if the script failed, or if its output is truncated or lacks a required
-  /// record.
+  /// Parses the output of ``NodeTask/facts(_:)``. Throws a `step` error if the script failed, or if
+  /// its output is truncated or lacks a required record.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the node's facts"
     let name = node.description
@@ -163,9 +158,8 @@ extension FactsReport {
 }
 
 extension InstallationRecord {
-  /// Returns the state of the node's DC/OS installation.
-  ///
-  /// A finished installation without exactly one role counts as broken.
+  /// Returns the state of the node's DC/OS installation. A finished installation without exactly
+  /// one role counts as broken.
   func state(on node: String) throws(ForgeError) -> DCOSState {
     switch state {
     case "absent": return .absent

@@ -11,9 +11,7 @@ package struct FactsReport: Hashable, Sendable {
   package var isTimeSet: Bool
   package var dcos: DCOSState
   /// This lists the version, installer and configuration that DC/OS was installed from, as one
-  /// `NAME VALUE` line each.
-  ///
-  /// It is nil if DC/OS was never installed.
+  /// `NAME VALUE` line each. It is nil if DC/OS was never installed.
   package var installedFrom: String?
   /// This is the active DC/OS version, or nil if none is active.
   package var release: DCOSVersion?
@@ -27,9 +25,7 @@ package struct FactsReport: Hashable, Sendable {
   package var keys: KeysReport?
   package var resolvers: ResolversReport?
   /// On a master, this gives the active DC/OS version and the time since which the master can take
-  /// part in elections.
-  ///
-  /// It is nil on other nodes.
+  /// part in elections. It is nil on other nodes.
   package var master: MasterRecord?
   /// These are the Mesos attributes of an installed agent, and are nil on other nodes.
   package var attributes: AttributeRecord?
@@ -63,11 +59,9 @@ package struct FactsReport: Hashable, Sendable {
   }
 }
 
-/// The state of the DC/OS installation on a node.
-///
-/// Setup has finished when `/opt/mesosphere/active/dcos-config` exists and the marker
-/// `/opt/mesosphere/bootstrap` does not, because DC/OS's `pkgpanda/actions.py` removes the marker
-/// last.
+/// The state of the DC/OS installation on a node. Setup has finished when
+/// `/opt/mesosphere/active/dcos-config` exists and the marker `/opt/mesosphere/bootstrap` does not,
+/// because DC/OS's `pkgpanda/actions.py` removes the marker last.
 package enum DCOSState: Hashable, Sendable {
   /// The node has no trace of DC/OS.
   case absent

@@ -14,9 +14,8 @@ package struct FactsRequest: Hashable, Sendable {
   /// If true, the node is a machine that dcosforge did not create, and it also reports its identity
   /// and what else runs on it.
   package var isExisting: Bool
-  /// This is the login account of a VM.
-  ///
-  /// If it is set, the node also reports its authorized keys and resolvers.
+  /// This is the login account of a VM. If it is set, the node also reports its authorized keys and
+  /// resolvers.
   package var account: String?
 
   package init(

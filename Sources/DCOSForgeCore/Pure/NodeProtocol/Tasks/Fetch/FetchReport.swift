@@ -68,10 +68,9 @@ package struct FetchReport: Hashable, Sendable {
     package init(text: String) { self.text = text }
   }
 
-  /// Parses the output of ``NodeTask/fetchServed(url:)``.
-  ///
-  /// Throws a `step` error if a file is missing, is not what DC/OS expects, or downloads too
-  /// slowly. The error is retryable if the server did not respond or was too slow.
+  /// Parses the output of ``NodeTask/fetchServed(url:)``. Throws a `step` error if a file is
+  /// missing, is not what DC/OS expects, or downloads too slowly. The error is retryable if the
+  /// server did not respond or was too slow.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let action = "fetching from the bootstrap node"
     let report = try NodeReport(result, of: action, on: node.description)

@@ -22,9 +22,8 @@ package struct GenerationFinding: Hashable, Sendable {
 package struct GenerateReport: Hashable, Sendable {
   /// This is false if `genconf/serve` had already been generated from the same inputs.
   package var changed: Bool
-  /// These are the errors of `dcos_generate_config.sh`, in the order they were printed.
-  ///
-  /// The list is empty on success.
+  /// These are the errors of `dcos_generate_config.sh`, in the order they were printed. The list is
+  /// empty on success.
   package var findings: [GenerationFinding]
   /// There is one node upgrade script for each DC/OS version that the nodes will be upgraded from.
   package var scripts: [UpgradeScript] = []
@@ -63,11 +62,10 @@ package struct GenerateReport: Hashable, Sendable {
     self.findings = findings
   }
 
-  /// Parses the output of ``NodeTask/generate(_:)``.
-  ///
-  /// Throws a `step` error if the script failed or was interrupted, or if the installer on the node
-  /// has the wrong checksum. Errors that DC/OS reports are not thrown but stored in ``findings``,
-  /// and ``failure(on:)`` turns them into an error.
+  /// Parses the output of ``NodeTask/generate(_:)``. Throws a `step` error if the script failed or
+  /// was interrupted, or if the installer on the node has the wrong checksum. Errors that DC/OS
+  /// reports are not thrown but stored in ``findings``, and ``failure(on:)`` turns them into an
+  /// error.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "generating DC/OS"
     let report = try NodeReport(result, of: action, on: node.description)

@@ -7,15 +7,11 @@ package struct GenerateRequest: Hashable, Sendable {
   /// The uploaded installer must have this checksum, which is verified again before the run.
   package var installer: SHA256Sum
   /// This lists every input, such as the version, installer, parameters and ip-detect, as one `NAME
-  /// VALUE` line each.
-  ///
-  /// It is stored with the result, so that a later run can tell whether the result is stale and
-  /// what changed.
+  /// VALUE` line each. It is stored with the result, so that a later run can tell whether the
+  /// result is stale and what changed.
   package var inputs: String
   /// These are the current DC/OS versions of the nodes that will be upgraded, and the list is empty
-  /// for a new cluster.
-  ///
-  /// The bootstrap node continues to serve the files of those versions.
+  /// for a new cluster. The bootstrap node continues to serve the files of those versions.
   package var releases: [DCOSVersion] = []
   /// This is the installer's file name in ``directory`` on the bootstrap node.
   package var fileName = "dcos_generate_config.sh"
@@ -30,9 +26,7 @@ package struct GenerateRequest: Hashable, Sendable {
     /// reproduce.
     package let id: PackageID
     /// This directory below ``root`` holds the custom check programs, or is just `genconf` if there
-    /// are none.
-    ///
-    /// It must exist, even if it is empty.
+    /// are none. It must exist, even if it is empty.
     package let directory: String
 
     package init(id: PackageID, directory: String) {
@@ -41,9 +35,8 @@ package struct GenerateRequest: Hashable, Sendable {
     }
 
     /// The installer is tested against a running node's configuration in this directory, which is
-    /// relative to the installer's directory.
-    ///
-    /// Each configuration gets its own, so that it cannot pick up another configuration's files.
+    /// relative to the installer's directory. Each configuration gets its own, so that it cannot
+    /// pick up another configuration's files.
     package var root: String { "proof/\(id)" }
   }
 

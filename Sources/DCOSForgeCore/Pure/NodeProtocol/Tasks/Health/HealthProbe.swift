@@ -3,10 +3,8 @@ import ForgeModel
 
 /// An HTTP request that a node sends to itself to check the health of a component.
 package struct HealthProbe: Hashable, Sendable {
-  /// The probes, in the order in which they run.
-  ///
-  /// Marathon, Metronome and Exhibitor come after the other local services, because they wait for
-  /// other masters before they respond.
+  /// The probes, in the order in which they run. Marathon, Metronome and Exhibitor come after the
+  /// other local services, because they wait for other masters before they respond.
   package enum Kind: String, CaseIterable, Codable, Sendable {
     /// Reads the Mesos master's metrics.
     case mesosMaster = "mesos-master"
@@ -18,9 +16,7 @@ package struct HealthProbe: Hashable, Sendable {
     case adminRouter = "admin-router"
     /// Checks that Cosmos responds, querying it directly because Admin Router may require a login.
     case cosmos
-    /// Checks that etcd can perform a quorum read.
-    ///
-    /// etcd responds with 503 if it cannot.
+    /// Checks that etcd can perform a quorum read. etcd responds with 503 if it cannot.
     case etcd
     /// Checks that Marathon has a leader.
     case marathon
@@ -77,9 +73,8 @@ package struct HealthProbe: Hashable, Sendable {
       }
     }
 
-    /// This is the value of the Accept header, or nil to accept any type.
-    ///
-    /// Cosmos responds to a wildcard with 400 (`RequestValidators.scala` of dcos/cosmos).
+    /// This is the value of the Accept header, or nil to accept any type. Cosmos responds to a
+    /// wildcard with 400 (`RequestValidators.scala` of dcos/cosmos).
     package var accept: String? {
       self == .cosmos ? "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1" : nil
     }
@@ -121,9 +116,8 @@ package struct HealthProbe: Hashable, Sendable {
   /// These units are checked in addition to those that the node's `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 
-  /// The paths to which DC/OS writes.
-  ///
-  /// Their file systems are checked, and those below DC/OS's own directories.
+  /// The paths to which DC/OS writes. Their file systems are checked, and those below DC/OS's own
+  /// directories.
   static let paths = [
     "/", "/var/lib", "/var/lib/dcos", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt",
     "/run", "/tmp",

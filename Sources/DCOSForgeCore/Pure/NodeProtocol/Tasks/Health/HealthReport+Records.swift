@@ -6,9 +6,8 @@ extension HealthReport {
   /// name.
   static let installation = "installation"
 
-  /// A command that the health script runs.
-  ///
-  /// The raw value is the kind of the ``OutcomeRecord`` that carries its result.
+  /// A command that the health script runs. The raw value is the kind of the ``OutcomeRecord`` that
+  /// carries its result.
   package enum Question: String, Sendable {
     /// Reads the unit states with `systemctl show`.
     case units
@@ -29,9 +28,7 @@ extension HealthReport {
     /// The health script runs DC/OS's own node checks.
     case checks
     /// Reads the exit status of the previous run of DC/OS's checks, which a systemd timer starts
-    /// periodically.
-    ///
-    /// It is reported only while the next run is in progress.
+    /// periodically. It is reported only while the next run is in progress.
     case previousChecks = "previous-checks"
     /// Probes TCP ports on other nodes, and reports failures as ``PortProbeRecord`` values.
     case paths
@@ -43,9 +40,7 @@ extension HealthReport {
     /// Runs `ping` once for each other master.
     case echoes
     /// The health script reads the clock's state with `timedatectl` after its other ways of reading
-    /// it have failed.
-    ///
-    /// The result is reported only if `timedatectl` fails too.
+    /// it have failed. The result is reported only if `timedatectl` fails too.
     case timedatectl
   }
 
@@ -194,7 +189,6 @@ extension HealthReport {
   }
 
   /// Returns what the health script would print on a node: `lines`, followed by the time record.
-  ///
   /// Pass nil for `time` if `lines` already contains it.
   package static func text(_ lines: String, _ time: TimeRecord?) -> String {
     lines + (time?.line ?? "") + NodeReport.end

@@ -11,9 +11,7 @@ package struct UnitState: Hashable, Sendable {
   package var sub: String
   /// This is the exit status of the last main process, or nil for a unit without one.
   package var mainStatus: Int?
-  /// Whether the unit has `Restart=always`.
-  ///
-  /// It is reported only for a service that is not active.
+  /// Whether the unit has `Restart=always`. It is reported only for a service that is not active.
   package var restartsAlways = false
 
   package init(load: String, active: String, sub: String, mainStatus: Int? = nil) {
@@ -50,17 +48,15 @@ package struct UnitState: Hashable, Sendable {
   }
 }
 
-/// The health data that one SSH exchange reads from a node and its components.
-///
-/// A value is nil or empty if its command had not finished when the node ran out of time.
+/// The health data that one SSH exchange reads from a node and its components. A value is nil or
+/// empty if its command had not finished when the node ran out of time.
 package struct HealthReport: Hashable, Sendable {
   /// This is false if the caller's timeout expired before the node's health script finished.
   package var isComplete = true
   package var installation: InstallationRecord
   /// This is the DC/OS configuration that is active on the node, which the node reports only if it
-  /// may differ from what dcosforge recorded.
-  ///
-  /// The health checks within a run's steps do not request it.
+  /// may differ from what dcosforge recorded. The health checks within a run's steps do not request
+  /// it.
   package var active: ActiveConfiguration?
   /// These are the readings of the node's clock at the start and end of the health script.
   package var time: TimeRecord?
@@ -114,17 +110,13 @@ package struct HealthReport: Hashable, Sendable {
   package var failures: [Question: OutcomeRecord] = [:]
 
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
-  /// confirmed.
-  ///
-  /// Older entries are ignored because they may be stale.
+  /// confirmed. Older entries are ignored because they may be stale.
   package struct Neighbour: Hashable, Sendable {
     package var address: IPv4Address
     package var mac: MACAddress
 
     /// Parses a line of `ip neighbour`, such as `10.1.1.49 dev eth0 lladdr 02:dc:0a:01:01:31
-    /// REACHABLE`.
-    ///
-    /// Returns nil for any other line.
+    /// REACHABLE`. Returns nil for any other line.
     package init?(_ line: some StringProtocol) {
       let words = line.split(separator: " ")
       guard let label = words.firstIndex(of: "lladdr"), label + 1 < words.count,
@@ -141,9 +133,8 @@ package struct HealthReport: Hashable, Sendable {
     /// This is true if the accept queue is full, so that the kernel drops new connections.
     package var isFull: Bool
 
-    /// Parses a line of `ss -lnt`, such as `LISTEN 0 50 *:3888 *:*`.
-    ///
-    /// Returns nil for any other line.
+    /// Parses a line of `ss -lnt`, such as `LISTEN 0 50 *:3888 *:*`. Returns nil for any other
+    /// line.
     package init?(_ line: Substring) {
       let words = line.split(separator: " ")
       guard words.count >= 4, let queued = UInt32(words[1]), let backlog = UInt32(words[2]),
@@ -167,7 +158,6 @@ package struct HealthReport: Hashable, Sendable {
     package var number: UInt16
 
     /// Parses a line of `ping`, such as `64 bytes from 10.1.1.50: icmp_seq=3 ttl=64 time=0.4 ms`.
-    ///
     /// Returns nil for any other line.
     package init?(_ line: Substring) {
       let words = line.split { " :=".contains($0) }
@@ -183,13 +173,11 @@ package struct HealthReport: Hashable, Sendable {
   package struct FileSystem: Hashable, Sendable {
     /// The mount point.
     package var path: String
-    /// The free blocks are those available to unprivileged users.
-    ///
-    /// This is nil if the numbers are invalid.
+    /// The free blocks are those available to unprivileged users. This is nil if the numbers are
+    /// invalid.
     package var blocks: UsageCounts?
-    /// The total is zero for a file system that does not count inodes.
-    ///
-    /// This is nil if the numbers are invalid.
+    /// The total is zero for a file system that does not count inodes. This is nil if the numbers
+    /// are invalid.
     package var inodes: UsageCounts?
 
     /// The total and free counts of blocks or inodes.
@@ -218,16 +206,14 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/readHealth(_:)``.
-  ///
-  /// Throws a `step` error if the output is truncated.
+  /// Parses the output of ``NodeTask/readHealth(_:)``. Throws a `step` error if the output is
+  /// truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     try self.init(NodeReport(result, of: Self.action, on: node.description), on: node)
   }
 
-  /// Parses the partial output of a ``NodeTask/readHealth(_:)`` that timed out.
-  ///
-  /// Returns nil if the output lacks even the installation record.
+  /// Parses the partial output of a ``NodeTask/readHealth(_:)`` that timed out. Returns nil if the
+  /// output lacks even the installation record.
   package init?(cutOff output: String, on node: NodeName) {
     guard let report = try? Self(NodeReport(reading: output), on: node) else { return nil }
     self = report

@@ -25,10 +25,8 @@ package struct HealthRequest: Hashable, Sendable {
   /// These are the node's configured name servers, to which DC/OS forwards queries for external
   /// names.
   package var resolvers: [IPv4Address]
-  /// If true, DC/OS's own checks are run.
-  ///
-  /// Otherwise the result of their last periodic run is used, and they are run again only if that
-  /// run failed.
+  /// If true, DC/OS's own checks are run. Otherwise the result of their last periodic run is used,
+  /// and they are run again only if that run failed.
   package var runsChecks: Bool
   /// If true, each peer is pinged until 50 replies have arrived, for at most two seconds.
   package var pingsPeers: Bool

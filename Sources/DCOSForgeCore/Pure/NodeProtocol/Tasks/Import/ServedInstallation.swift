@@ -59,10 +59,8 @@ package struct ServedInstallation: Hashable, Sendable {
   }
 
   /// Returns the output that a master would print after inspecting its bootstrap node's install
-  /// files.
-  ///
-  /// `served` identifies the configuration in those files, and `active` the one that the master
-  /// runs.
+  /// files. `served` identifies the configuration in those files, and `active` the one that the
+  /// master runs.
   package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
   {
     NodeReport.line(FetchedInstaller.kind, installer)

@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// The result of a node's download of `dcos_install.sh`.
-///
-/// ``NodeTask/preflight(_:)`` and ``NodeTask/install(_:)`` print it as the record `installer`.
+/// The result of a node's download of `dcos_install.sh`. ``NodeTask/preflight(_:)`` and
+/// ``NodeTask/install(_:)`` print it as the record `installer`.
 package struct FetchedInstaller: Codable, Hashable, Sendable {
   static let kind = "installer"
 
@@ -23,9 +22,8 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
     self.sum = sum
   }
 
-  /// Throws a `step` error unless the download matches the bootstrap node's `dcos_install.sh`.
-  ///
-  /// The node scripts never run an installer that does not match. The error is retryable if the
+  /// Throws a `step` error unless the download matches the bootstrap node's `dcos_install.sh`. The
+  /// node scripts never run an installer that does not match. The error is retryable if the
   /// download failed.
   func check(_ installation: Installation, on node: NodeName) throws(ForgeError) {
     let reading = HTTPResult(status: status, http: http, url: url, error: error)

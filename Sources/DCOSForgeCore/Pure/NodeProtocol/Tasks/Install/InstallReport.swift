@@ -13,11 +13,9 @@ package struct InstallReport: Hashable, Sendable {
     static let kind = "install-result"
 
     /// This is the outcome of the installation: `unchanged`, `installed`, `joined`, `failed`,
-    /// `torn`, `broken`, `outdated` or `other-role`.
-    ///
-    /// `joined` means that the node waited for an installation that was already in progress, `torn`
-    /// that the installer was killed, and `outdated` that DC/OS is installed from different
-    /// configuration inputs.
+    /// `torn`, `broken`, `outdated` or `other-role`. `joined` means that the node waited for an
+    /// installation that was already in progress, `torn` that the installer was killed, and
+    /// `outdated` that DC/OS is installed from different configuration inputs.
     package var state: String
     /// This is the installer's exit status, or nil if it did not finish.
     package var status: Int?
@@ -49,11 +47,9 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/install(_:)``.
-  ///
-  /// Throws a `step` error if the correct installer could not be downloaded, or if setup has not
-  /// finished for the role. The disposition is `retry` if the installation can be resumed, and
-  /// `final` if the node must be reimaged.
+  /// Parses the output of ``NodeTask/install(_:)``. Throws a `step` error if the correct installer
+  /// could not be downloaded, or if setup has not finished for the role. The disposition is `retry`
+  /// if the installation can be resumed, and `final` if the node must be reimaged.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -76,9 +72,7 @@ package struct InstallReport: Hashable, Sendable {
   }
 
   /// Returns the output that a node would print for this installation result and installer
-  /// download.
-  ///
-  /// `record` is nil if the download failed, because nothing runs then.
+  /// download. `record` is nil if the download failed, because nothing runs then.
   package static func text(
     _ record: Record? = nil, installer: FetchedInstaller? = nil
   ) -> String {

@@ -23,9 +23,8 @@ extension Installation {
     ]
   }
 
-  /// This is the value of `MESOS_ATTRIBUTES`, or empty to keep DC/OS's default.
-  ///
-  /// It replaces the value that DC/OS gives public agents, so it has to repeat `public_ip:true`.
+  /// This is the value of `MESOS_ATTRIBUTES`, or empty to keep DC/OS's default. It replaces the
+  /// value that DC/OS gives public agents, so it has to repeat `public_ip:true`.
   package var mesosAttributes: String {
     guard !attributes.isEmpty else { return "" }
     return (attributes + (role == .publicAgent ? ["public_ip:true"] : [])).joined(separator: ";")

@@ -3,7 +3,6 @@ import ForgeSupport
 import FoundationEssentials
 
 /// Incrementally parses the output of ``NodeTask/readLogs(_:)``, in chunks that may end anywhere.
-///
 /// Lines that were truncated by a size limit or a lost connection are skipped. Those that no size
 /// limit explains are counted in ``unreadable``.
 package struct LogReport: Sendable {
@@ -32,17 +31,14 @@ package struct LogReport: Sendable {
   private var rest: [UInt8] = []
   private var isSkipping = false
   private var received = 0
-  /// This counts the lines read so far, whether or not they are log entries.
-  ///
-  /// Lines beyond ``ReportText/lineLimit`` are not parsed.
+  /// This counts the lines read so far, whether or not they are log entries. Lines beyond
+  /// ``ReportText/lineLimit`` are not parsed.
   private var lines = 0
   /// This is the start of the last line that was not a log entry.
   private var lastNonEntryLine: [UInt8] = []
   private var hasErrorOutput = false
   /// This is the node's time when it started reading its logs, in seconds since 1970-01-01 00:00
-  /// UTC.
-  ///
-  /// It is nil until the node has reported it.
+  /// UTC. It is nil until the node has reported it.
   package private(set) var now: Int64?
   /// Each message describes a journal or container log that could not be read.
   package private(set) var faults: [String] = []
@@ -58,9 +54,8 @@ package struct LogReport: Sendable {
   /// Lines longer than this many bytes are skipped.
   static let lengthLimit = 1 << 20
 
-  /// This is the last line that was not a log entry, which is usually a program's error message.
-  ///
-  /// It is empty if there was none.
+  /// This is the last line that was not a log entry, which is usually a program's error message. It
+  /// is empty if there was none.
   package var complaint: String {
     ReportText.tail(String(decoding: lastNonEntryLine, as: UTF8.self))
   }
@@ -79,18 +74,16 @@ package struct LogReport: Sendable {
     return (sorted(found, container: container), reading)
   }
 
-  /// Sorts entries oldest first.
-  ///
-  /// The journal's entries arrive newest first, and a container's entries arrive oldest first.
+  /// Sorts entries oldest first. The journal's entries arrive newest first, and a container's
+  /// entries arrive oldest first.
   package static func sorted(_ found: [LogEntry], container: String?) -> [LogEntry] {
     let journal = found.filter { $0.unit != container }.reversed()
     return LogEntry.merged([Array(journal), found.filter { $0.unit == container }])
   }
 
   /// Returns the output that the log-reading script would print on a node with these journal
-  /// entries and an empty container log.
-  ///
-  /// Pass nil for `journal` or `containerStatus` if that source was not requested.
+  /// entries and an empty container log. Pass nil for `journal` or `containerStatus` if that source
+  /// was not requested.
   package static func text(now: Int64, journal: [LogEntry]?, containerStatus: Int?) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys

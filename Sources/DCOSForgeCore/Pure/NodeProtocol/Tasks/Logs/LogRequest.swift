@@ -7,16 +7,12 @@ package struct LogRequest: Hashable, Sendable {
     case epoch(Int64)
   }
 
-  /// The journals of these systemd units are read.
-  ///
-  /// Each name includes its suffix, such as `.service`. The list is empty if only a container's log
-  /// is read.
+  /// The journals of these systemd units are read. Each name includes its suffix, such as
+  /// `.service`. The list is empty if only a container's log is read.
   package var units: [String]
   /// The log of this Docker container is read too.
   package var container: String?
-  /// At most this many of the newest lines are read.
-  ///
-  /// If nil, only the byte limit applies.
+  /// At most this many of the newest lines are read. If nil, only the byte limit applies.
   package var lines: Int?
   /// Reading of the log starts at this time, or at the oldest entry if this is nil.
   package var start: Start?

@@ -32,9 +32,8 @@ package struct AttributeRecord: Codable, Hashable, Sendable {
 
   /// The agent gets this `MESOS_ATTRIBUTES` value at its next start.
   package var configured = ""
-  /// These are the agent's attributes that dcosforge last applied from the cluster file.
-  ///
-  /// dcosforge 0.1.0 and earlier did not record them.
+  /// These are the agent's attributes that dcosforge last applied from the cluster file. dcosforge
+  /// 0.1.0 and earlier did not record them.
   package var applied: String?
   /// This lists the attribute names in an unfinished change, separated by semicolons.
   package var pending: String?
@@ -62,9 +61,7 @@ package struct AttributeRequest: Hashable, Sendable {
   package var role: NodeRole
   package var text: String
   /// When the agent is restarted under a new ID (the `replace` phase), it gets this fault domain
-  /// zone.
-  ///
-  /// An empty string keeps the current zone.
+  /// zone. An empty string keeps the current zone.
   package var zone = ""
 
   package init(_ part: Part, _ text: String, role: NodeRole) {

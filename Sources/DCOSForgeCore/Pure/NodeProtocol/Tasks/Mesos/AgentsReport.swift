@@ -53,10 +53,9 @@ package struct AgentsReport: Hashable, Sendable {
     }
 
     /// Returns whether this entry was registered by the given agent process, rather than by an
-    /// earlier process with the same ID.
-    ///
-    /// Mesos has no field for this: a deactivated agent is inactive even while connected, and the
-    /// agent's `slave/registered` metric only means that it has detected a leader.
+    /// earlier process with the same ID. Mesos has no field for this: a deactivated agent is
+    /// inactive even while connected, and the agent's `slave/registered` metric only means that it
+    /// has detected a leader.
     package func isRegistration(of process: AgentStateReport) -> Bool {
       guard id == process.id, let registrationTime, let start = process.startTime else {
         return false
@@ -76,19 +75,16 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// Describes whether an agent has joined the cluster.
   package enum Standing: Hashable, Sendable {
-    /// The Mesos leader lists the agent as active and with resources.
-    ///
-    /// The string describes that listing for the operator.
+    /// The Mesos leader lists the agent as active and with resources. The string describes that
+    /// listing for the operator.
     case joined(String)
-    /// The agent has not joined the cluster yet.
-    ///
-    /// The string tells the operator what was observed instead.
+    /// The agent has not joined the cluster yet. The string tells the operator what was observed
+    /// instead.
     case notYet(String)
   }
 
-  /// The agents are sorted by host name.
-  ///
-  /// This is nil unless a leader that has recovered its registry returned a fully readable list.
+  /// The agents are sorted by host name. This is nil unless a leader that has recovered its
+  /// registry returned a fully readable list.
   package let agents: [Agent]?
   /// These agents' entries could be parsed, even if ``agents`` is nil because another entry was
   /// malformed.
@@ -132,9 +128,7 @@ package struct AgentsReport: Hashable, Sendable {
       var reserved: [String: [ReservedResource]]?
 
       /// This is the agent's IP address, taken from its libprocess PID, or its host name if the PID
-      /// has none.
-      ///
-      /// The PID is preferred because an operator may have changed the host name with
+      /// has none. The PID is preferred because an operator may have changed the host name with
       /// `MESOS_HOSTNAME`.
       var address: String {
         let host = pid?.split(separator: "@").last?.prefix { $0 != ":" }
@@ -154,9 +148,8 @@ package struct AgentsReport: Hashable, Sendable {
     }
     var entries: [Entry]
     var slaves: [Slave] { entries.compactMap(\.slave) }
-    /// These agents are in the master's registry but have not reregistered since a failover.
-    ///
-    /// Only Mesos 1.2 and later report them.
+    /// These agents are in the master's registry but have not reregistered since a failover. Only
+    /// Mesos 1.2 and later report them.
     var awaited: [Awaited]?
   }
 
@@ -172,9 +165,8 @@ package struct AgentsReport: Hashable, Sendable {
     self.source = source
   }
 
-  /// Parses the output of ``NodeTask/listAgents(at:only:)``.
-  ///
-  /// Throws a `step` error if the output is truncated.
+  /// Parses the output of ``NodeTask/listAgents(at:only:)``. Throws a `step` error if the output is
+  /// truncated.
   package init(
     _ result: CommandResult, at address: IPv4Address, on node: NodeName
   ) throws(ForgeError) {
@@ -230,9 +222,8 @@ package struct AgentsReport: Hashable, Sendable {
     NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }
 
-  /// Returns the agents at an address.
-  ///
-  /// There can be several, because a wiped node may still be listed under its old ID.
+  /// Returns the agents at an address. There can be several, because a wiped node may still be
+  /// listed under its old ID.
   package func agents(at address: IPv4Address) -> [Agent] {
     byHost[address.description, default: []]
   }
@@ -273,9 +264,8 @@ package struct AgentsReport: Hashable, Sendable {
   }
 }
 
-/// The resources that an agent offers or a service uses.
-///
-/// An amount is nil if Mesos reports an invalid number.
+/// The resources that an agent offers or a service uses. An amount is nil if Mesos reports an
+/// invalid number.
 struct MesosResources: Decodable {
   private enum CodingKeys: String, CodingKey { case cpus, mem, disk }
 

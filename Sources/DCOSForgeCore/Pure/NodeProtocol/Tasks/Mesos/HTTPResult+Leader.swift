@@ -6,10 +6,9 @@ extension HTTPResult {
     return host.isEmpty ? nil : String(host)
   }
 
-  /// Returns why this list from a Mesos master cannot be trusted, or nil if it can.
-  ///
-  /// An elected master without a quorum returns an empty list with status 200. `proof` is the
-  /// response to `GET_MASTER`, which succeeds only on a leader that has recovered its registry
+  /// Returns why this list from a Mesos master cannot be trusted, or nil if it can. An elected
+  /// master without a quorum returns an empty list with status 200. `proof` is the response to
+  /// `GET_MASTER`, which succeeds only on a leader that has recovered its registry
   /// (`Master::Http::api` in `src/master/http.cpp`).
   func leaderProblem(proof: HTTPResult) -> String? {
     if proof.http == 503, proof.text.contains("has not finished recovery") {

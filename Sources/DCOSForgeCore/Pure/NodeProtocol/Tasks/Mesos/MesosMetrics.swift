@@ -1,8 +1,7 @@
 /// The metrics that dcosforge uses from a Mesos master's or agent's `/metrics/snapshot`.
 package struct MesosMetrics {
-  /// The metric names that a node reports.
-  ///
-  /// The rest are filtered out because a leader has about 60 more metrics for each framework.
+  /// The metric names that a node reports. The rest are filtered out because a leader has about 60
+  /// more metrics for each framework.
   private enum Name: String, CaseIterable {
     case elected = "master/elected"
     case activeAgents = "master/slaves_active"
@@ -40,10 +39,8 @@ package struct MesosMetrics {
   package var isElected: Bool? { self[.elected].map { $0 == 1 } }
 
   /// This is true if the master is elected and has read its registry, which requires a quorum of
-  /// masters.
-  ///
-  /// The timer `registrar/state_fetch_ms` has no value until then (`src/master/registrar.cpp` of
-  /// Apache Mesos).
+  /// masters. The timer `registrar/state_fetch_ms` has no value until then
+  /// (`src/master/registrar.cpp` of Apache Mesos).
   package var isLeading: Bool { isElected == true && self[.registryFetch] != nil }
 
   /// This is true if the master's own replica of the replicated log has caught up.
@@ -65,8 +62,7 @@ package struct MesosMetrics {
   /// This counts the tasks that failed under this leader because their executor exited.
   package var executorExits: Double { self[.executorExits] ?? 0 }
 
-  /// This is true if the agent has detected a leader (`Slave::_registered` of Apache Mesos).
-  ///
-  /// Only the leader's list of agents shows whether the agent was admitted.
+  /// This is true if the agent has detected a leader (`Slave::_registered` of Apache Mesos). Only
+  /// the leader's list of agents shows whether the agent was admitted.
   package var isRegistered: Bool { self[.registered] == 1 }
 }

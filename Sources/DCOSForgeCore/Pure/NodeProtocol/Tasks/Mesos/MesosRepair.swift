@@ -17,9 +17,8 @@ package enum MesosRepair: Hashable, Sendable {
   case installLog
   /// Deletes the archive of Mesos's replicated log from the node.
   case discardLog
-  /// Lists the persistent volumes on an agent's system disk, without changing anything.
-  ///
-  /// `mounts` contains the data disks' mount points. The output is parsed as ``SystemVolumes``.
+  /// Lists the persistent volumes on an agent's system disk, without changing anything. `mounts`
+  /// contains the data disks' mount points. The output is parsed as ``SystemVolumes``.
   case listVolumes(mounts: [String])
   /// Stops an agent, keeps it stopped across reboots, and archives its checkpoint at
   /// ``checkpointPath``.

@@ -1,9 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The quotas, weights and maintenance schedule that operators store in Mesos's registry.
-///
-/// See `docs/operator-http-api.md` of Apache Mesos; `UPDATE_QUOTA` exists since Mesos 1.9.
+/// The quotas, weights and maintenance schedule that operators store in Mesos's registry. See
+/// `docs/operator-http-api.md` of Apache Mesos; `UPDATE_QUOTA` exists since Mesos 1.9.
 package struct MesosSettings: Hashable, Sendable {
   /// This maps each role to a `QuotaConfig`, which includes limits, on Mesos 1.9 and later, and to
   /// a `QuotaInfo` on earlier versions.
@@ -32,9 +31,7 @@ package struct MesosSettings: Hashable, Sendable {
     windows = schedule?["windows"]?.items ?? []
   }
 
-  /// Parses the response to ``ClusterQuery/settings``.
-  ///
-  /// Throws a `step` error if it is incomplete.
+  /// Parses the response to ``ClusterQuery/settings``. Throws a `step` error if it is incomplete.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Mesos"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -51,10 +48,8 @@ package struct MesosSettings: Hashable, Sendable {
   }
 
   /// Returns the changes that restore these backed-up Mesos settings on a cluster whose current
-  /// settings are `live`.
-  ///
-  /// Roles that only `live` has are left unchanged, as are machines that it already schedules for
-  /// maintenance.
+  /// settings are `live`. Roles that only `live` has are left unchanged, as are machines that it
+  /// already schedules for maintenance.
   package func changes(to live: MesosSettings) -> [Change] {
     var changes: [Change] = []
     for (role, quota) in quotas.sorted(by: { $0.key < $1.key }) where live.quotas[role] != quota {
@@ -87,9 +82,8 @@ package struct MesosSettings: Hashable, Sendable {
     ]
   }
 
-  /// Returns the calls that set a role's quota.
-  ///
-  /// They use `force`, because the agents that the quota relies on may not have registered yet.
+  /// Returns the calls that set a role's quota. They use `force`, because the agents that the quota
+  /// relies on may not have registered yet.
   private func calls(setting quota: JSONValue, of role: String, replacing: Bool) -> [OperatorCall] {
     guard !hasQuotaConfigs else {
       return [

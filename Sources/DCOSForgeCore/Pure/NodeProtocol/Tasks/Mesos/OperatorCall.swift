@@ -1,18 +1,14 @@
 package import ForgeModel
 internal import FoundationEssentials
 
-/// A call to the Mesos master's operator API that changes the cluster.
-///
-/// See `docs/operator-http-api.md` of Apache Mesos. `MARK_AGENT_GONE` requires Mesos 1.5 (DC/OS
-/// 1.11), and `DRAIN_AGENT` and `REACTIVATE_AGENT` require Mesos 1.9 (DC/OS 2.0).
+/// A call to the Mesos master's operator API that changes the cluster. See
+/// `docs/operator-http-api.md` of Apache Mesos. `MARK_AGENT_GONE` requires Mesos 1.5 (DC/OS 1.11),
+/// and `DRAIN_AGENT` and `REACTIVATE_AGENT` require Mesos 1.9 (DC/OS 2.0).
 package enum OperatorCall: Hashable, Sendable {
-  /// Kills the agent's tasks, honoring their grace periods.
-  ///
-  /// The agent then gets no new tasks until it is reactivated.
+  /// Kills the agent's tasks, honoring their grace periods. The agent then gets no new tasks until
+  /// it is reactivated.
   case drain(agent: String)
-  /// Removes the agent from the cluster permanently.
-  ///
-  /// A connected agent kills its tasks immediately.
+  /// Removes the agent from the cluster permanently. A connected agent kills its tasks immediately.
   case markGone(agent: String)
   /// Lets a drained agent run tasks again.
   case reactivate(agent: String)
@@ -73,10 +69,9 @@ package enum OperatorCall: Hashable, Sendable {
     "Unknown agent", "Agent is not deactivated", "Agent is still in the DRAINING state",
   ]
 
-  /// Throws unless the master accepted the call.
-  ///
-  /// The error's category is `refused` if a retry cannot succeed, and `step` otherwise. Returns
-  /// false if the agent to be marked gone is not in the registry.
+  /// Throws unless the master accepted the call. The error's category is `refused` if a retry
+  /// cannot succeed, and `step` otherwise. Returns false if the agent to be marked gone is not in
+  /// the registry.
   @discardableResult
   package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
     let action = "calling the Mesos master"

@@ -18,10 +18,9 @@ package struct PersistentVolume: Hashable, Sendable {
     self.id = id
   }
 
-  /// This is the Marathon app that owns the volume, or nil if another framework owns it.
-  ///
-  /// Marathon's volume IDs are `APP#CONTAINER-PATH#UUID`, with `_` for each `/` of the app's path,
-  /// which itself cannot contain `_` (`LocalVolumeId.scala`, `PathId.scala`).
+  /// This is the Marathon app that owns the volume, or nil if another framework owns it. Marathon's
+  /// volume IDs are `APP#CONTAINER-PATH#UUID`, with `_` for each `/` of the app's path, which
+  /// itself cannot contain `_` (`LocalVolumeId.scala`, `PathId.scala`).
   package var app: String? {
     let parts = id.split(separator: "#")
     return parts.count == 3 ? "/" + parts[0].replacing("_", with: "/") : nil
@@ -39,10 +38,8 @@ package struct PersistentVolume: Hashable, Sendable {
   }
 }
 
-/// An entry of `reserved_resources_full` or `used_resources_full`.
-///
-/// The master reports the former in `/slaves` and an agent in `/state`, but the master's `/state`
-/// lacks it.
+/// An entry of `reserved_resources_full` or `used_resources_full`. The master reports the former in
+/// `/slaves` and an agent in `/state`, but the master's `/state` lacks it.
 struct ReservedResource: Decodable {
   struct Scalar: Decodable { var value: Double }
   struct Reservation: Decodable {

@@ -12,17 +12,15 @@ package struct ResidentInstance: Hashable, Sendable {
   package var host: String?
   /// The persistence IDs of the volumes.
   package var volumes: [String]
-  /// Whether Marathon reports a terminal state for all of the instance's tasks.
-  ///
-  /// Marathon 1.6 and 1.7 never do, but report `TASK_STAGING` (`TaskConversion.scala`).
+  /// Whether Marathon reports a terminal state for all of the instance's tasks. Marathon 1.6 and
+  /// 1.7 never do, but report `TASK_STAGING` (`TaskConversion.scala`).
   package var hasEnded = false
 
   /// The instance's path in Marathon's API, if it belongs to a pod.
   fileprivate var podPath: String { "/v2/pods\(owner)::instances/\(id)" }
 
-  /// The shell command that makes Marathon forget the instance and its volumes.
-  ///
-  /// The command for a pod must be run on a node, because `dcos marathon pod kill` cannot wipe.
+  /// The shell command that makes Marathon forget the instance and its volumes. The command for a
+  /// pod must be run on a node, because `dcos marathon pod kill` cannot wipe.
   package var releaseCommand: AdvisedCommand {
     .local(
       isPod
@@ -30,9 +28,8 @@ package struct ResidentInstance: Hashable, Sendable {
         : ["dcos", "marathon", "task", "stop", "--wipe", id])
   }
 
-  /// Whether the ID and the path are safe in a URL, a JSON string and a shell command.
-  ///
-  /// Marathon itself allows no other characters (`PathId.scala`).
+  /// Whether the ID and the path are safe in a URL, a JSON string and a shell command. Marathon
+  /// itself allows no other characters (`PathId.scala`).
   fileprivate var isWellFormed: Bool {
     func isPlain(_ text: String, allowing others: String) -> Bool {
       (1...1000).contains(text.utf8.count) && !text.hasPrefix("-")
@@ -42,10 +39,8 @@ package struct ResidentInstance: Hashable, Sendable {
   }
 }
 
-/// The instances with persistent volumes that Marathon knows, whether or not they run.
-///
-/// Marathon 1.8 and later omit an instance of a pod that waits to be launched again
-/// (`AppInfoBaseData.scala`).
+/// The instances with persistent volumes that Marathon knows, whether or not they run. Marathon 1.8
+/// and later omit an instance of a pod that waits to be launched again (`AppInfoBaseData.scala`).
 package struct ResidentsReport: Hashable, Sendable {
   private struct Volume: Decodable { var persistenceId: String }
   private struct Tasks: Decodable {
@@ -80,9 +75,8 @@ package struct ResidentsReport: Hashable, Sendable {
 
   package var instances: [ResidentInstance]
 
-  /// Parses the output of ``NodeTask/releaseInstances(_:at:)``.
-  ///
-  /// Throws a `step` error unless Marathon has listed both its tasks and its pods.
+  /// Parses the output of ``NodeTask/releaseInstances(_:at:)``. Throws a `step` error unless
+  /// Marathon has listed both its tasks and its pods.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let name = node.name.description

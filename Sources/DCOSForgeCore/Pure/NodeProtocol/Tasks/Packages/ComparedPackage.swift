@@ -2,16 +2,13 @@ package import ForgeModel
 import ForgeSupport
 
 /// A DC/OS package on the source node, from which an installer is being rebuilt, compared with the
-/// same package on a second node.
-///
-/// Nodes keep no checksums of their packages, so only the comparison reveals a manual edit.
+/// same package on a second node. Nodes keep no checksums of their packages, so only the comparison
+/// reveals a manual edit.
 package struct ComparedPackage: Sendable {
   package let id: PackageID
   let info: PackageListing.Info
   /// These paths of the package are not copied into the DC/OS installer being reconstructed from a
-  /// node.
-  ///
-  /// The node wrote them after the installation, so they may hold the cluster's data.
+  /// node. The node wrote them after the installation, so they may hold the cluster's data.
   private var excluded: [String] = []
   /// This is the total size, in bytes, of the package's files that are copied into the DC/OS
   /// installer being reconstructed from a node.
@@ -22,26 +19,18 @@ package struct ComparedPackage: Sendable {
   package private(set) var digest = SHA256Sum(hashing: [])
 
   /// These files of the package may have been edited since DC/OS installed them on the node that
-  /// they are copied from.
-  ///
-  /// Each is listed as `PACKAGE/PATH`.
+  /// they are copied from. Each is listed as `PACKAGE/PATH`.
   package private(set) var suspect: [String] = []
   /// These files of the package were changed or added only on the node that is used for comparison,
-  /// not on the node that it is copied from.
-  ///
-  /// Each is listed as `PACKAGE/PATH`.
+  /// not on the node that it is copied from. Each is listed as `PACKAGE/PATH`.
   package private(set) var changedElsewhere: [String] = []
   /// These files of the package are not copied into the DC/OS installer being reconstructed from a
-  /// node, and are listed as `PACKAGE/PATH`.
-  ///
-  /// Python's caches are left out too, but not listed.
+  /// node, and are listed as `PACKAGE/PATH`. Python's caches are left out too, but not listed.
   package private(set) var leftOut: [String] = []
 
   /// Compares a package's files on the node that they are copied from with those on a second node,
-  /// to find manual edits.
-  ///
-  /// Without a second node, every file that was written after the installation counts as possibly
-  /// edited.
+  /// to find manual edits. Without a second node, every file that was written after the
+  /// installation counts as possibly edited.
   package init(_ id: PackageID, source: PackageListing, second: PackageListing?) {
     self.id = id
     info = source.info
@@ -91,9 +80,8 @@ package struct ComparedPackage: Sendable {
       || parts.contains { ["__pycache__", "log", "logs"].contains($0) || $0.hasSuffix("_temp") }
   }
 
-  /// This is the request for a tar archive of the package without its excluded paths.
-  ///
-  /// Its size limit allows 16 KiB per entry for tar's headers and long names.
+  /// This is the request for a tar archive of the package without its excluded paths. Its size
+  /// limit allows 16 KiB per entry for tar's headers and long names.
   package var archive: PackageRequest {
     .archive(id, excluding: excluded, limit: Int(size) + (entryCount + 64) << 14)
   }

@@ -17,9 +17,7 @@ package struct DCOSBuild: Hashable, Sendable {
   /// These packages are not counted as part of the build, because `dcos_generate_config.sh` creates
   /// them for each cluster, and they contain that cluster's secrets and check programs.
   private static let generated = ["dcos-config", "dcos-metadata", "custom-check-bins"]
-  /// A node may report at most this many packages.
-  ///
-  /// DC/OS has about 90.
+  /// A node may report at most this many packages. DC/OS has about 90.
   private static let packageLimit = 200
 
   package let version: DCOSVersion
@@ -28,10 +26,9 @@ package struct DCOSBuild: Hashable, Sendable {
   /// These are the DC/OS packages, in the order in which the installer lists them.
   package let packages: [PackageID]
 
-  /// Parses the output of the script that reads a node's DC/OS version and package list.
-  ///
-  /// Throws a `refused` error if the node is in the middle of an upgrade, and a `step` error for
-  /// any other failure.
+  /// Parses the output of the script that reads a node's DC/OS version and package list. Throws a
+  /// `refused` error if the node is in the middle of an upgrade, and a `step` error for any other
+  /// failure.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the DC/OS build"
     let name = node.description

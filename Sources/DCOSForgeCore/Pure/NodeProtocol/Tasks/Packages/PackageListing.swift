@@ -8,9 +8,8 @@ package struct PackageListing: Sendable {
     static let kind = "package"
     var info: Data
     /// This lists the package's files, each as three NUL-terminated fields: `WRITTEN TYPE MODE
-    /// SIZE`, the path, and the link target.
-    ///
-    /// `WRITTEN` shows whether the file was modified after the package was unpacked.
+    /// SIZE`, the path, and the link target. `WRITTEN` shows whether the file was modified after
+    /// the package was unpacked.
     var entries: Data
     /// This is the output of `sha256sum` for the package's files.
     var sums: Data
@@ -38,9 +37,8 @@ package struct PackageListing: Sendable {
   }
 
   struct Entry: Sendable {
-    /// This combines the entry's type, mode, and checksum or link target.
-    ///
-    /// It is nil for a file that cannot be read.
+    /// This combines the entry's type, mode, and checksum or link target. It is nil for a file that
+    /// cannot be read.
     var content: String?
     var isDirectory: Bool
     var size: Int64
@@ -48,20 +46,16 @@ package struct PackageListing: Sendable {
     var isWritten: Bool
   }
 
-  /// A node may report a file size of at most this many bytes.
-  ///
-  /// The limit exceeds the size of any DC/OS file, yet is small enough that summing sizes cannot
-  /// overflow.
+  /// A node may report a file size of at most this many bytes. The limit exceeds the size of any
+  /// DC/OS file, yet is small enough that summing sizes cannot overflow.
   private static let sizeLimit: Int64 = 1 << 36
 
   let info: Info
   /// The entries are keyed by their path within the package.
   private(set) var entries: [String: Entry] = [:]
 
-  /// Parses the output of the script that lists one package's files on a node.
-  ///
-  /// Throws a `refused` error if the node lacks the package, and a `step` error for any other
-  /// failure.
+  /// Parses the output of the script that lists one package's files on a node. Throws a `refused`
+  /// error if the node lacks the package, and a `step` error for any other failure.
   package init(_ result: CommandResult, of id: PackageID, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "listing \(id)", on: node.description)
     guard let record = report.records(Record.kind, as: Record.self).last,
@@ -93,9 +87,8 @@ package struct PackageListing: Sendable {
     }
   }
 
-  /// Parses sha256sum's lines of the form `SUM ./PATH` into checksums by path.
-  ///
-  /// A leading backslash means that the path contains escapes.
+  /// Parses sha256sum's lines of the form `SUM ./PATH` into checksums by path. A leading backslash
+  /// means that the path contains escapes.
   private static func sums(in output: [UInt8]) -> [String: String] {
     var sums: [String: String] = [:]
     for line in output.split(separator: 0x0A) {

@@ -47,9 +47,8 @@ package enum PackageRequest: Hashable, Sendable {
       files: [PackageResources.read_packages_sh])
   }
 
-  /// This is the most output, in bytes, that the node may send for this request.
-  ///
-  /// A file listing of 64 MiB covers about 200,000 files.
+  /// This is the most output, in bytes, that the node may send for this request. A file listing of
+  /// 64 MiB covers about 200,000 files.
   var outputLimit: Int {
     switch self {
     case .build: 1 << 20

@@ -16,9 +16,8 @@ package struct RecoveredInstaller: Sendable {
   /// all its dependencies.
   private var core: [ComparedPackage] = []
 
-  /// Selects DC/OS's configuration generator and its dependencies from a node's `packages`.
-  ///
-  /// Throws a `refused` error if one of them is missing.
+  /// Selects DC/OS's configuration generator and its dependencies from a node's `packages`. Throws
+  /// a `refused` error if one of them is missing.
   package init(
     _ build: DCOSBuild, _ packages: [ComparedPackage], on node: NodeName
   ) throws(ForgeError) {
@@ -47,9 +46,8 @@ package struct RecoveredInstaller: Sendable {
   }
 
   /// Returns the shell script at the start of the recovered installer file, up to and including the
-  /// line `#EOF#`.
-  ///
-  /// `payload` is the checksum of the `SHA256SUMS` file in the archive that follows the script.
+  /// line `#EOF#`. `payload` is the checksum of the `SHA256SUMS` file in the archive that follows
+  /// the script.
   package func script(origin: String, payload: SHA256Sum) -> String {
     // The environment is rebuilt like env_header in pkgpanda/__init__.py, because the node's own
     // file may have the operator's additions.

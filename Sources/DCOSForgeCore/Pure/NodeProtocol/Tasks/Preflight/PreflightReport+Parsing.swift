@@ -10,10 +10,8 @@ extension PreflightReport {
     ("PASS", .passed), ("FAIL", .failed), ("WARNING", .warning),
   ]
 
-  /// Parses the output of `dcos_install.sh --preflight-only`.
-  ///
-  /// It handles both line formats, checks that started but did not finish, and an exit status that
-  /// the lines do not explain.
+  /// Parses the output of `dcos_install.sh --preflight-only`. It handles both line formats, checks
+  /// that started but did not finish, and an exit status that the lines do not explain.
   static func parse(_ run: RunRecord, for installation: Installation) -> [PreflightFinding] {
     var findings: [PreflightFinding] = []
     for line in ReportText.lines(run.text.cleaned) {

@@ -18,10 +18,8 @@ package struct PreflightFinding: Hashable, Sendable {
   package var detail: String
   /// This says how to fix the problem, and is empty if no fix is needed or known.
   package var fix: String
-  /// This code classifies the problem.
-  ///
-  /// It is normally set only for dcosforge's own checks, because the installer's failures are
-  /// recognized by their text.
+  /// This code classifies the problem. It is normally set only for dcosforge's own checks, because
+  /// the installer's failures are recognized by their text.
   package var code: FaultCode?
 
   package init(
@@ -92,10 +90,9 @@ package struct PreflightReport: Hashable, Sendable {
   /// kind.
   private static let installation = "installation"
 
-  /// Parses the output of ``NodeTask/preflight(_:)``.
-  ///
-  /// Throws a `step` error if the script failed, its output is truncated, or the correct installer
-  /// could not be downloaded. Failed checks are not thrown, but listed in ``failures``.
+  /// Parses the output of ``NodeTask/preflight(_:)``. Throws a `step` error if the script failed,
+  /// its output is truncated, or the correct installer could not be downloaded. Failed checks are
+  /// not thrown, but listed in ``failures``.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -150,10 +147,9 @@ package struct PreflightReport: Hashable, Sendable {
     self.isInstalled = isInstalled
   }
 
-  /// Returns the output that the preflight script would print on a node for these results.
-  ///
-  /// The script prints only `state` if DC/OS is installed, and runs no checks if the installer
-  /// download failed.
+  /// Returns the output that the preflight script would print on a node for these results. The
+  /// script prints only `state` if DC/OS is installed, and runs no checks if the installer download
+  /// failed.
   package static func text(
     _ state: InstallationRecord, installer: FetchedInstaller? = nil, run: RunRecord? = nil,
     sockets: SocketsRecord? = nil, paths: [PathRecord] = []
@@ -165,9 +161,8 @@ package struct PreflightReport: Hashable, Sendable {
     return text + paths.map { NodeReport.line(PathRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Adds dcosforge's own findings about ports in use.
-  ///
-  /// They name the owning process, and replace the installer's finding for the same port.
+  /// Adds dcosforge's own findings about ports in use. They name the owning process, and replace
+  /// the installer's finding for the same port.
   private static func merge(
     _ findings: [PreflightFinding], ports: [ListeningSocket], for installation: Installation
   ) -> [PreflightFinding] {

@@ -2,10 +2,8 @@ import ForgeModel
 
 extension PackageSpec {
   /// Returns advice that ends in a `packages` block with alternative mirrors, or nil unless yum 3
-  /// failed to download from a default repository.
-  ///
-  /// Errors 12, 14 and 256 come from urlgrabber, and mean a timeout, a failed request, and no
-  /// mirror left.
+  /// failed to download from a default repository. Errors 12, 14 and 256 come from urlgrabber, and
+  /// mean a timeout, a failed request, and no mirror left.
   func mirrorAdvice(forYumOutput output: String) -> String? {
     let signs = ["[Errno 12]", "[Errno 14]", "[Errno 256]", "valid baseurl"]
     guard repositories.isEmpty || output.contains("vault.centos.org"),
@@ -15,10 +13,9 @@ extension PackageSpec {
       + (repositories.isEmpty ? "\n" : ", and add your own repositories to it\n") + mirrorBlock
   }
 
-  /// This block for the cluster file lists alternative mirrors.
-  ///
-  /// It refers to local GPG keys, because the image ships CentOS's key and `yum.sh` writes
-  /// Docker's. Docker's own host stays in the list, because only CentOS's host may have failed.
+  /// This block for the cluster file lists alternative mirrors. It refers to local GPG keys,
+  /// because the image ships CentOS's key and `yum.sh` writes Docker's. Docker's own host stays in
+  /// the list, because only CentOS's host may have failed.
   private var mirrorBlock: String {
     func entry(_ id: String, _ sites: [String], _ path: String, key: String) -> [String] {
       let urls: [String] = sites.map { "https://\($0)/\(path)" }

@@ -9,11 +9,10 @@ package struct PrepareReport: Hashable, Sendable {
     self.items = items
   }
 
-  /// Parses the output of the script that installs DC/OS's prerequisites on a node.
-  ///
-  /// Throws a `step` error if the script failed or its output is truncated. Prerequisites that
-  /// could not be fixed are not thrown but listed in ``items``, and ``failure(on:packages:)`` turns
-  /// them into an error.
+  /// Parses the output of the script that installs DC/OS's prerequisites on a node. Throws a `step`
+  /// error if the script failed or its output is truncated. Prerequisites that could not be fixed
+  /// are not thrown but listed in ``items``, and ``failure(on:packages:)`` turns them into an
+  /// error.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     items = try NodeReport(result, of: "preparing the node", on: node.description)
       .records(PrerequisiteRecord.kind)
@@ -24,9 +23,8 @@ package struct PrepareReport: Hashable, Sendable {
     items.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Returns an error for the prerequisites that are still unmet, or nil if all are met.
-  ///
-  /// A yum failure is retryable, because a mirror may have caused it.
+  /// Returns an error for the prerequisites that are still unmet, or nil if all are met. A yum
+  /// failure is retryable, because a mirror may have caused it.
   package func failure(on node: NodeName, packages: PackageSpec? = nil) -> ForgeError? {
     let bad = items.filter(\.needsFix)
     guard let first = bad.first else { return nil }

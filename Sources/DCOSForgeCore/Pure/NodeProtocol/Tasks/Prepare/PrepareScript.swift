@@ -48,9 +48,8 @@ extension ProxySpec {
 }
 
 extension PackageSpec {
-  /// Returns the names of the RPM packages for a Docker version.
-  ///
-  /// Starting with 18.09, the client is a separate package.
+  /// Returns the names of the RPM packages for a Docker version. Starting with 18.09, the client is
+  /// a separate package.
   func dockerPackages(of version: String) -> [String] {
     dockerPackage == "docker-ce" && Self.isFrom1809(rpmVersion(version)) == true
       ? [dockerPackage, "docker-ce-cli"] : [dockerPackage]

@@ -1,6 +1,5 @@
-/// The state of one prerequisite on one node.
-///
-/// ``NodeTask/prepare(_:)`` and ``NodeTask/facts(_:)`` print it as the record `item`.
+/// The state of one prerequisite on one node. ``NodeTask/prepare(_:)`` and ``NodeTask/facts(_:)``
+/// print it as the record `item`.
 package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   static let kind = "item"
 

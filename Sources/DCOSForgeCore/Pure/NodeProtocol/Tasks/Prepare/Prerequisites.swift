@@ -1,11 +1,9 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Lists what a node must have before DC/OS is installed.
-///
-/// The list follows DC/OS's system requirements (1.11 to 2.2), the installer's preflight, and the
-/// needs of a manual installation on CentOS 7. `lib/checks.sh` implements the checks under the same
-/// item names.
+/// Lists what a node must have before DC/OS is installed. The list follows DC/OS's system
+/// requirements (1.11 to 2.2), the installer's preflight, and the needs of a manual installation on
+/// CentOS 7. `lib/checks.sh` implements the checks under the same item names.
 package enum Prerequisites {
   /// A package, and a command whose presence makes the package unnecessary.
   struct Package: Hashable, Sendable {

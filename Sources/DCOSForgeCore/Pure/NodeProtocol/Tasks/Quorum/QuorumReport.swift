@@ -47,7 +47,6 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     package var server: String
     /// This is the exit status of the query to ZooKeeper: 0 for success, 124 for a timeout, 142 for
     /// a timeout after the connection was accepted, and 69 if the node could not send the query.
-    ///
     /// Any other value is the shell's exit status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     /// This is the ZooKeeper server's response to the `srvr` command.
@@ -56,9 +55,7 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     package var error: String
 
     /// This explains why the node could not send its query to ZooKeeper, so that ZooKeeper's state
-    /// is unknown.
-    ///
-    /// It is nil if the query was sent.
+    /// is unknown. It is nil if the query was sent.
     var failure: String? {
       guard status == 69 else { return nil }
       return error.isEmpty ? "cannot write to /run" : ReportText.oneLine(error)
@@ -169,9 +166,8 @@ package struct QuorumReport: Hashable, Sendable {
   /// This is true if this master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
 
-  /// Identifies the master from which ZooKeeper and Exhibitor were queried.
-  ///
-  /// The script on that master prints it as its `observer` line.
+  /// Identifies the master from which ZooKeeper and Exhibitor were queried. The script on that
+  /// master prints it as its `observer` line.
   package struct ObserverRecord: Codable, Hashable, Sendable {
     static let kind = "observer"
 
@@ -198,9 +194,8 @@ package struct QuorumReport: Hashable, Sendable {
     self.exhibitor = exhibitor
   }
 
-  /// Parses the output of ``NodeTask/readQuorum(masters:)``.
-  ///
-  /// Throws a `step` error if the output is truncated.
+  /// Parses the output of ``NodeTask/readQuorum(masters:)``. Throws a `step` error if the output is
+  /// truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the quorum"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -221,10 +216,8 @@ package struct QuorumReport: Hashable, Sendable {
   }
 
   /// Returns the output that the script that queries ZooKeeper and Exhibitor on a node would print
-  /// for these responses.
-  ///
-  /// `answer` is nil for a node that is not one of the masters, because such a node does not query
-  /// Exhibitor.
+  /// for these responses. `answer` is nil for a node that is not one of the masters, because such a
+  /// node does not query Exhibitor.
   package static func text(
     _ observer: ObserverRecord, servers: [ZooKeeperResponse.Record], exhibitor answer: HTTPResult?
   ) -> String {

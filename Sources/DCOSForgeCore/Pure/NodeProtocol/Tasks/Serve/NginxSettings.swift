@@ -5,9 +5,7 @@ package struct NginxSettings: Hashable, Sendable {
   /// This directory on the bootstrap node contains `genconf/serve`.
   package var directory: String
   package var image: String
-  /// This is the path of the uploaded image archive.
-  ///
-  /// If nil, Docker pulls the image.
+  /// This is the path of the uploaded image archive. If nil, Docker pulls the image.
   package var archive: String?
   /// The port is published only on this address, which is the bootstrap node's own.
   package var address: IPv4Address

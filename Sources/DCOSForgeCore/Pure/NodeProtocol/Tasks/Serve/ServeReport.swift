@@ -30,9 +30,8 @@ package struct ServeReport: Hashable, Sendable {
 
   package var changed: Bool { reason != nil }
 
-  /// Parses the output of ``NodeTask/serve(_:)``.
-  ///
-  /// Throws a `step` error if the container ends up not serving `dcos_install.sh`.
+  /// Parses the output of ``NodeTask/serve(_:)``. Throws a `step` error if the container ends up
+  /// not serving `dcos_install.sh`.
   package init(_ result: CommandResult, _ serving: NginxSettings, on node: NodeName)
     throws(ForgeError)
   {

@@ -5,13 +5,11 @@ package struct KeysReport: Codable, Hashable, Sendable {
   static let kind = "keys"
 
   package var file: [String]
-  /// These are the SSH keys in cloud-init's copy of the user data.
-  ///
-  /// The first is the key that the cluster had when the VM was created.
+  /// These are the SSH keys in cloud-init's copy of the user data. The first is the key that the
+  /// cluster had when the VM was created.
   package var seed: [String]
-  /// These are the `authorized_keys` lines that dcosforge manages, as recorded on the node.
-  ///
-  /// The value is nil until dcosforge first edits that file.
+  /// These are the `authorized_keys` lines that dcosforge manages, as recorded on the node. The
+  /// value is nil until dcosforge first edits that file.
   package var added: [String]?
 
   package init(file: [String], seed: [String]) {
@@ -30,9 +28,8 @@ package struct KeysReport: Codable, Hashable, Sendable {
 }
 
 package struct KeyEdit: Hashable, Sendable {
-  /// This is the cluster's own public key in Base64.
-  ///
-  /// Lines of `authorized_keys` with this key are never removed.
+  /// This is the cluster's own public key in Base64. Lines of `authorized_keys` with this key are
+  /// never removed.
   package var own: String
   /// The lines with these Base64 keys are removed from the node's `authorized_keys` file.
   package var remove: [String] = []

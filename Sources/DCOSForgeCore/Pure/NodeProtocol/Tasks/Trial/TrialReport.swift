@@ -10,9 +10,8 @@ package struct TrialReport: Sendable {
     package var lastTaskFailure: Status?
     var labels: [String: String]?
 
-    /// This identifies the dcosforge run that created this Marathon app to test an agent.
-    ///
-    /// It is nil for a user's app, and for an app whose ID is not safe in a URL.
+    /// This identifies the dcosforge run that created this Marathon app to test an agent. It is nil
+    /// for a user's app, and for an app whose ID is not safe in a URL.
     package var run: String? {
       let isPlain = VMMetadata.isAgentID(String(id.dropFirst()))
       return isPlain && id.hasPrefix(TrialRequest.prefix) ? labels?[TrialRequest.label] : nil
@@ -44,9 +43,8 @@ package struct TrialReport: Sendable {
   /// test the agents.
   package private(set) var isDeploying = false
 
-  /// Parses a master's response to a request about the Marathon apps that test agents.
-  ///
-  /// Throws a `step` error if the master's script failed or its output is truncated.
+  /// Parses a master's response to a request about the Marathon apps that test agents. Throws a
+  /// `step` error if the master's script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "running the trial task", on: node.description)
     isDeploying = !report.records("deploying", as: Note.self).isEmpty

@@ -8,19 +8,15 @@ package struct TrialRequest: Hashable, Sendable {
     /// Checks whether the restore of a backup is pending, without launching any test apps.
     case check
     /// Creates a Marathon test app for each entry, which maps an app ID to an agent's host name,
-    /// and lists all test apps.
-    ///
-    /// If `hasVolumes` is true (agents have persistent volumes) and Marathon has no apps, the
-    /// master refuses because the restore of a backup may be pending.
+    /// and lists all test apps. If `hasVolumes` is true (agents have persistent volumes) and
+    /// Marathon has no apps, the master refuses because the restore of a backup may be pending.
     case launch([String: String], hasVolumes: Bool)
     /// Deletes the Marathon test apps with these IDs, and lists the remaining ones.
     case delete([String])
   }
 
-  /// The dcosforge command that launched Marathon apps to test the agents.
-  ///
-  /// Its name is the first word of the run ID. `up` holds the cluster's lock, and also stands for
-  /// `wipe`.
+  /// The dcosforge command that launched Marathon apps to test the agents. Its name is the first
+  /// word of the run ID. `up` holds the cluster's lock, and also stands for `wipe`.
   package enum Origin: String, CaseIterable, Sendable {
     case up, diagnose
   }
@@ -38,10 +34,8 @@ package struct TrialRequest: Hashable, Sendable {
     var backoffSeconds = 60
   }
 
-  /// The IDs of dcosforge's test apps start with this prefix.
-  ///
-  /// The apps are in Marathon's root group, because on DC/OS 2.2 a new group's role excludes public
-  /// agents (`RoleSettings.scala`).
+  /// The IDs of dcosforge's test apps start with this prefix. The apps are in Marathon's root
+  /// group, because on DC/OS 2.2 a new group's role excludes public agents (`RoleSettings.scala`).
   package static let prefix = "/dcosforge-trial-"
   package static let label = "DCOSFORGE_TRIAL"
   /// The master deletes a dcosforge run's test apps after this long without a request from that
@@ -55,10 +49,8 @@ package struct TrialRequest: Hashable, Sendable {
   static let memory = 32.0
 
   package var part: Part
-  /// This identifies the dcosforge run that tests the agents.
-  ///
-  /// It has the form `COMMAND-TIME`, where the command is `up` or `diagnose` and the time is in
-  /// milliseconds since 1970.
+  /// This identifies the dcosforge run that tests the agents. It has the form `COMMAND-TIME`, where
+  /// the command is `up` or `diagnose` and the time is in milliseconds since 1970.
   package var run: String
   var master: IPv4Address
 

@@ -6,9 +6,8 @@ extension AgentsReport.Answer.Slave {
   private static let tolerance = 0.0005
   private static let maximumShownRoles = 3
 
-  /// The reason why the trial's task does not fit on the agent, or nil if it does.
-  ///
-  /// The task asks for no disk space and no ports, so their reservations do not matter.
+  /// The reason why the trial's task does not fit on the agent, or nil if it does. The task asks
+  /// for no disk space and no ports, so their reservations do not matter.
   var trialShortage: String? {
     guard let usedCPUs = used?.cpus, let usedMemory = used?.memory else { return nil }
     let needs = [
@@ -47,10 +46,9 @@ extension AgentsReport.Answer.Slave {
 }
 
 extension ReservedResource {
-  /// Returns whether a reservation for this role is closed to the trial's task.
-  ///
-  /// Marathon keeps its own reservations for the apps with persistent volumes that they were made
-  /// for (`ResourceMatcher.scala`).
+  /// Returns whether a reservation for this role is closed to the trial's task. Marathon keeps its
+  /// own reservations for the apps with persistent volumes that they were made for
+  /// (`ResourceMatcher.scala`).
   fileprivate func excludesTrial(_ role: String) -> Bool {
     role != TrialRequest.role
       || reservations?.last?.labels?.labels?.contains { $0.key == "marathon_task_id" } == true

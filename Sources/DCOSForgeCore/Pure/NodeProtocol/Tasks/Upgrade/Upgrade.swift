@@ -6,15 +6,13 @@ import ForgeModel
 package struct Upgrade: Hashable, Sendable {
   package var bootstrapURL: String
   /// This text lists the DC/OS version, installer and configuration that the node is upgraded to.
-  ///
   /// The node stores it, so that a later run can tell what is installed.
   package var inputs: String
   /// There is an upgrade script for each DC/OS version that the nodes run, and always at least one.
   package var scripts: [UpgradeScript]
   package var part = Part.exchange
-  /// This text has an agent's Mesos ID and its running tasks, one per line.
-  ///
-  /// The agent stores it on its disk when its upgrade begins, and later phases ignore it.
+  /// This text has an agent's Mesos ID and its running tasks, one per line. The agent stores it on
+  /// its disk when its upgrade begins, and later phases ignore it.
   package var tasks = ""
 
   /// A phase of a node's upgrade, which is performed in one SSH exchange.
@@ -36,19 +34,15 @@ package struct Upgrade: Hashable, Sendable {
     self.scripts = scripts
   }
 
-  /// Returns the ID that a node stores while an upgrade is unfinished.
-  ///
-  /// The ID is a hash of `inputs`, the text that lists the target DC/OS version, installer and
-  /// configuration.
+  /// Returns the ID that a node stores while an upgrade is unfinished. The ID is a hash of
+  /// `inputs`, the text that lists the target DC/OS version, installer and configuration.
   package static func note(for inputs: String) -> String {
     String(SHA256Sum(hashing: Array(inputs.utf8)).description.prefix(16))
   }
 }
 
-/// A `dcos_node_upgrade.sh` on the bootstrap node.
-///
-/// The node script that runs DC/OS's config generator reports it as the JSON record
-/// `upgrade-script`.
+/// A `dcos_node_upgrade.sh` on the bootstrap node. The node script that runs DC/OS's config
+/// generator reports it as the JSON record `upgrade-script`.
 package struct UpgradeScript: Codable, Hashable, Sendable {
   static let kind = "upgrade-script"
 

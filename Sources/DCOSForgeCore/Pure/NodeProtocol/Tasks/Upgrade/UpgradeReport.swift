@@ -9,9 +9,7 @@ package struct UpgradeReport: Hashable, Sendable {
   /// packages.
   package var release = ""
   /// This lists the agent's ID and then its tasks, one per line, as the agent stored them before
-  /// its upgrade began.
-  ///
-  /// It is empty if the agent stored no list.
+  /// its upgrade began. It is empty if the agent stored no list.
   package var noted = ""
 
   /// The JSON line that a node prints after it fetches or activates the packages of a DC/OS
@@ -35,9 +33,7 @@ package struct UpgradeReport: Hashable, Sendable {
     /// This is the end of the upgrade command's output.
     package var log: String
     /// This lists the agent's ID and then its tasks, one per line, as the agent stored them before
-    /// its upgrade began.
-    ///
-    /// It is nil if the script stores no such list.
+    /// its upgrade began. It is nil if the script stores no such list.
     package var noted: String?
 
     package init(state: String, status: Int? = nil, release: String, log: String = "") {
@@ -48,10 +44,9 @@ package struct UpgradeReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``.
-  ///
-  /// Throws a `step` error if the packages were not fetched or activated. Throws a `refused` error
-  /// if there is no space for them, or if their services would be unable to start.
+  /// Parses the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``. Throws a
+  /// `step` error if the packages were not fetched or activated. Throws a `refused` error if there
+  /// is no space for them, or if their services would be unable to start.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "upgrading DC/OS"
     let name = node.description

@@ -1,6 +1,5 @@
-/// Validates a bbolt database by following its page tree from the meta page to every leaf.
-///
-/// A matching checksum is not enough, because etcd hashes a snapshot as it sends it, even if the
+/// Validates a bbolt database by following its page tree from the meta page to every leaf. A
+/// matching checksum is not enough, because etcd hashes a snapshot as it sends it, even if the
 /// database is damaged. The format follows `page.go` and `meta.validate` in `db.go` of
 /// etcd-io/bbolt.
 struct BoltPages {

@@ -1,7 +1,6 @@
-/// Reads ZooKeeper's Jute-encoded records.
-///
-/// After a read past the end or an invalid length, every further read returns an empty value. The
-/// format follows `zookeeper.jute` and `SerializeUtils.deserializeTxn` of apache/zookeeper.
+/// Reads ZooKeeper's Jute-encoded records. After a read past the end or an invalid length, every
+/// further read returns an empty value. The format follows `zookeeper.jute` and
+/// `SerializeUtils.deserializeTxn` of apache/zookeeper.
 struct JuteReader {
   private(set) var rest: ArraySlice<UInt8>
   private(set) var hasFailed = false
@@ -20,9 +19,7 @@ struct JuteReader {
     return Int(Int32(truncatingIfNeeded: bytes.number(at: 0, count: bytes.count)))
   }
 
-  /// Reads a length-prefixed buffer or string.
-  ///
-  /// A length of -1 means null.
+  /// Reads a length-prefixed buffer or string. A length of -1 means null.
   @discardableResult mutating func buffer() -> ArraySlice<UInt8> {
     let length = integer()
     return take(length == -1 ? 0 : length)
@@ -41,9 +38,8 @@ struct JuteReader {
     }
   }
 
-  /// Returns whether a ZooKeeper server could decode this transaction log record.
-  ///
-  /// Trailing bytes are allowed, because later versions append fields.
+  /// Returns whether a ZooKeeper server could decode this transaction log record. Trailing bytes
+  /// are allowed, because later versions append fields.
   static func isTransaction(_ record: ArraySlice<UInt8>) -> Bool {
     // The session ID, the client's counter, the zxid and the time precede the type.
     var reader = Self(record.dropFirst(28))

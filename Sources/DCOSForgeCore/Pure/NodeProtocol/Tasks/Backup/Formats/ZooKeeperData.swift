@@ -1,6 +1,5 @@
-/// Reads ZooKeeper's data files in chunks, and validates them as a starting server would.
-///
-/// The rules follow `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase` of apache/zookeeper.
+/// Reads ZooKeeper's data files in chunks, and validates them as a starting server would. The rules
+/// follow `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase` of apache/zookeeper.
 package struct ZooKeeperData {
   /// A backup stores ZooKeeper's files in these directories.
   package static let directories = ["snapshot", "transactions"].map {
@@ -37,9 +36,7 @@ package struct ZooKeeperData {
 
   package var isEmpty: Bool { snapshots.isEmpty && logs.isEmpty }
 
-  /// Consumes the next chunk of a file.
-  ///
-  /// An empty file must be passed as one empty chunk.
+  /// Consumes the next chunk of a file. An empty file must be passed as one empty chunk.
   package mutating func read(_ piece: ArraySlice<UInt8>, of file: File, isLast: Bool) {
     switch file {
     case .snapshot(let zxid):
@@ -62,9 +59,8 @@ package struct ZooKeeperData {
         ?? fault)
   }
 
-  /// This is the zxid of the snapshot that ZooKeeper would load.
-  ///
-  /// It can be nil for valid data, because ZooKeeper 3.4 may not have taken a snapshot yet.
+  /// This is the zxid of the snapshot that ZooKeeper would load. It can be nil for valid data,
+  /// because ZooKeeper 3.4 may not have taken a snapshot yet.
   private var start: UInt64? { snapshots.filter(\.value.isIntact).keys.max() }
 
   private var fault: String? {

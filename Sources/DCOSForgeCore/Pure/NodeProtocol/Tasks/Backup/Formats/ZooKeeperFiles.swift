@@ -22,9 +22,7 @@ private struct Adler32 {
 }
 
 /// Validates a ZooKeeper snapshot, which ends with a checksum of all preceding bytes and the string
-/// `/`.
-///
-/// The format follows `FileSnap.java` of apache/zookeeper.
+/// `/`. The format follows `FileSnap.java` of apache/zookeeper.
 struct ZooKeeperSnapshot {
   static let sealLength = 13
 
@@ -59,20 +57,16 @@ struct ZooKeeperSnapshot {
 }
 
 /// Validates a ZooKeeper transaction log, which has a header and then records of checksum, length,
-/// transaction and the byte `B`.
-///
-/// As in ZooKeeper, reading stops at the preallocated zeros or at a partial record. The format
-/// follows `FileTxnLog.java` of apache/zookeeper.
+/// transaction and the byte `B`. As in ZooKeeper, reading stops at the preallocated zeros or at a
+/// partial record. The format follows `FileTxnLog.java` of apache/zookeeper.
 struct ZooKeeperLog {
   /// This is the longest record, in bytes, that a ZooKeeper server accepts unless its
-  /// `jute.maxbuffer` was raised.
-  ///
-  /// A longer record counts as corrupt until its checksum has been verified.
+  /// `jute.maxbuffer` was raised. A longer record counts as corrupt until its checksum has been
+  /// verified.
   private static let defaultMaxRecordLength = 0xFFFFF + 1024
   private static let recordLimit = 64 << 20
-  /// This limits the number of gap-free zxid ranges in a log.
-  ///
-  /// Only a leader election starts a new range.
+  /// This limits the number of gap-free zxid ranges in a log. Only a leader election starts a new
+  /// range.
   private static let runLimit = 10_000
   private static let headerLength = 16
   private static let prefixLength = 12
