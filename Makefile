@@ -1,23 +1,24 @@
-# Two commands for a newcomer: `make test` and `make up`. `make help` lists the others.
+# Start with `make test` and `make up`. `make help` lists the other targets.
 #
-# Debug is built by default: it compiles in about half the time, `make test` uses the same objects,
-# and the tool spends its time waiting for machines. `make up CONFIG=release` builds the other.
+# The default is a debug build: it compiles in about half the time, `make test` uses the same
+# objects, and the tool spends its time waiting for VMs. For a release build: `make up
+# CONFIG=release`.
 CONFIG ?= debug
-# What `install` takes, and below which folder it is installed.
+# The executable that `make install` installs, and the installation prefix.
 DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
-# The lab's cluster: seven, small or tiny. Without it the one that stands, else seven.
+# The size of the lab's cluster: seven, small or tiny. Default: the existing cluster's, else seven.
 LAB ?=
-# `swift test` with the integration tests, which shows only failures, skips and the summary.
+# Runs `swift test` with the integration tests; shows only failures, skips and the summary.
 SWIFT_TEST = Tests/run
-# For long runs and assertions on time: all modules optimized, in a build directory of its own.
+# For long runs and timing assertions: all modules optimized, in a separate build directory.
 OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimized
-# The suites that try more with more DCOSFORGE_SEEDS.
+# The suites that run more cases when DCOSFORGE_SEEDS is higher.
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
 SWEEPS := $(SWEEPS)|[.](BrokenUnit|DriveFailure|RandomOperator|Rebuild|SimulatedReport|Snapshot)Tests
 SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Undo|UnfinishedWipe|Verdict.*)Tests
-# The tests of long tables that every change must pass in full, and that `swift test` samples.
+# Table-driven suites that `swift test` only samples, and that every change must pass in full.
 TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|ScriptOutput|VerdictInvariant)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
@@ -30,8 +31,8 @@ LINT_PACKAGES = shellcheck shfmt python3 python3-venv
 PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3 zlib1g-dev
 LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
-# What a sanitizer is for: the shims and their callers, and everything that runs concurrently.
-# Folders and files of the tests; the build holds nothing else.
+# Tests for the sanitizers: the C shims, their callers, and all concurrent code. Only these test
+# directories and files are built.
 THREAD_TESTS = Contract Engine Libvirt Operations/Lifecycle/UpTests.swift SSH \
 	Programs/SeedImageTests.swift
 ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH \
@@ -40,11 +41,10 @@ ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SS
 SCENARIOS = $(basename $(notdir $(wildcard lab/scenarios/*.sh)))
 LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run
 
-# For `--version`; an archive of the sources has it in Commit.c.
+# For `--version`. A source archive has the commit in Commit.c instead.
 COMMIT = $(shell git describe --always --dirty --exclude='*' --abbrev=12 2>/dev/null)
 
-# $(call install,PACKAGES): installs what is missing of the Debian packages, says what, and does
-# nothing where there is nothing to do.
+# $(call install,PACKAGES): installs and lists the Debian packages that are missing, if any.
 install = @lab/lib/install-packages $(1)
 
 .PHONY: help
@@ -64,7 +64,7 @@ up: lab-check ## bring a cluster up in the lab: seven nodes, or three with LAB=t
 lab-image:
 	@lab/lab build
 
-# Before the build, which takes minutes.
+# Checks the host before the build, which takes minutes.
 .PHONY: lab-check
 lab-check:
 	@lab/lab check
@@ -78,11 +78,11 @@ build: ## build the executable (CONFIG=debug or release)
 		--product dcosforge
 
 .PHONY: install
-install: $(DCOSFORGE) ## put the release build below PREFIX, with completions and man pages
+install: $(DCOSFORGE) ## install the release build under PREFIX, with completions and man pages
 	DESTDIR=$(DESTDIR) packaging/install $(DCOSFORGE) $(PREFIX)
 
 .PHONY: package
-package: .build/release/dcosforge ## a .deb and an archive of the release build, in .build/packages
+package: .build/release/dcosforge ## build a .deb and an archive in .build/packages
 	$(call install,$(PACKAGE_PACKAGES))
 	packaging/package .build/release .build/packages
 
@@ -90,7 +90,7 @@ package: .build/release/dcosforge ## a .deb and an archive of the release build,
 	@echo "$@ is missing: make build CONFIG=release" >&2; exit 1
 
 .PHONY: test
-test: ## `swift test` and the integration tests (FILTER=PlannerTests, ONLY=Planning)
+test: ## run the unit and integration tests (FILTER=PlannerTests, ONLY=Planning)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	$(if $(ONLY),DCOSFORGE_PART_OF_TESTS='$(ONLY)') $(SWIFT_TEST) $(if $(FILTER),--filter '$(FILTER)')
 
@@ -100,25 +100,25 @@ build-tests:
 	DCOSFORGE_INTEGRATION=1 swift build --build-tests
 
 .PHONY: test-mutants
-test-mutants: ## mutation tests (MUTANTS="a b": only those)
+test-mutants: ## run the mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
 .PHONY: test-seeds
-test-seeds: ## 20 seeds of each random simulation, and whole tables; see also test-simulation
+test-seeds: ## run 20 seeds per random simulation and all table rows; see also test-simulation
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) \
 		--filter 'KeepEveryInvariant|RandomOperatorTests|$(TABLES)'
 
 .PHONY: test-runner
-test-runner: ## the lab's runner, on a lab without VMs (root)
+test-runner: ## test the lab's runner on a lab without VMs (root)
 	Tests/lab-runner
 
 .PHONY: test-native
-test-native: build ## the lab's native nodes, and that they leave the host clean (root)
+test-native: build ## test the lab's native nodes, and that they leave the host clean (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge Tests/native-nodes
 
 .PHONY: test-simulation
-test-simulation: ## many simulation seeds, step orders and malformed responses
+test-simulation: ## test many simulation seeds, step orders and malformed responses
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=1 \
 		$(OPTIMIZED_TEST) --filter '$(SWEEPS)'
@@ -126,7 +126,7 @@ test-simulation: ## many simulation seeds, step orders and malformed responses
 		--filter 'HostileNumber|RunOrderTests'
 
 .PHONY: test-long
-test-long: ## fuzzing, huge inputs and responses, a thousand nodes, a real ZooKeeper ensemble (root)
+test-long: ## fuzz; test huge inputs and responses, 1,000 nodes and a real ZooKeeper ensemble (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES) $(LONG_PACKAGES))
 	# These measure time, so they run one by one.
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --no-parallel \
@@ -135,37 +135,37 @@ test-long: ## fuzzing, huge inputs and responses, a thousand nodes, a real ZooKe
 		ReadScriptTests HostileAnswerTests HostileNodeCommandTests HostileTextTests)
 
 .PHONY: test-el7
-test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge; needs micromamba
+test-el7: ## test the node scripts with a curl older than 7.66 from conda-forge; needs micromamba
 	[ -x .build/el7/bin/curl ] || \
 		micromamba create -q -y -p $(CURDIR)/.build/el7 -c conda-forge curl=7.52.1
 	DCOSFORGE_TEST_CURL=$(CURDIR)/.build/el7/bin/curl $(SWIFT_TEST) \
 		--filter 'EnterpriseLinuxTests|ReadScriptTests|HealthScriptTests'
 
 .PHONY: test-libvirt
-test-libvirt: ## the hypervisor's contract on a real libvirtd (root)
+test-libvirt: ## run the hypervisor contract tests on a real libvirtd (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	lab/run contract
 
 .PHONY: test-report
-test-report: ## the pages of `report` in a real browser, and the alert rules; after `make build`
+test-report: ## test `report` pages in a real browser, and the alert rules; after `make build`
 	$(call install,$(REPORT_PACKAGES))
 	Tests/report .build/$(CONFIG)/dcosforge
 	Tests/monitoring
 
 .PHONY: test-package
-test-package: ## a package of the debug build, used in a clean Debian; after `make build` (root)
+test-package: ## package the debug build and test it in a clean Debian; after `make build` (root)
 	$(call install,$(PACKAGE_PACKAGES) mmdebstrap)
 	Tests/package
 
-# $(call present,TESTS): a renamed folder must not take its tests out silently.
+# $(call present,TESTS): fails if a path is missing, so that a rename cannot silently drop tests.
 present = @for tests in $(1); do ls -d Tests/*Tests/$$tests >/dev/null || exit; done
 
-# $(call sanitized,NAME,TESTS,COMMAND): a build of its own.
+# $(call sanitized,NAME,TESTS,COMMAND): runs swift with a sanitizer, in a separate build directory.
 sanitized = DCOSFORGE_DEBUGGER=1 DCOSFORGE_INTEGRATION=1 DCOSFORGE_TEST_NO_SKIP=1 \
 	DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1)
 
-# libvirt is loaded late, and with it libtirpc. The sanitizers wrap its functions, and call nothing
-# when it was not there from the start.
+# libvirt, and with it libtirpc, is loaded at run time. The sanitizers wrap libtirpc's functions,
+# and have nothing to call unless it is loaded at startup.
 preloaded = LD_PRELOAD=libtirpc.so.3
 
 .PHONY: build-thread
@@ -175,7 +175,7 @@ build-thread:
 	$(call sanitized,thread,$(THREAD_TESTS),build --build-tests --disable-xctest)
 
 .PHONY: test-thread
-test-thread: build-thread ## the concurrent parts under the thread sanitizer
+test-thread: build-thread ## test the concurrent code under the thread sanitizer
 	DCOSFORGE_SEEDS=5 $(preloaded) \
 		TSAN_OPTIONS="halt_on_error=1 suppressions=$(CURDIR)/Tests/thread-sanitizer.supp" \
 		$(call sanitized,thread,$(THREAD_TESTS),test --disable-xctest)
@@ -187,12 +187,12 @@ build-address:
 	$(call sanitized,address,$(ADDRESS_TESTS),build --build-tests --disable-xctest)
 
 .PHONY: test-address
-test-address: build-address ## the parts over C libraries under the address sanitizer
+test-address: build-address ## test the C library wrappers under the address sanitizer
 	ASAN_OPTIONS=detect_leaks=0:malloc_context_size=8 $(preloaded) \
 		$(call sanitized,address,$(ADDRESS_TESTS),test --disable-xctest)
 
 .PHONY: lab-shell
-lab-shell: ## a shell in which dcosforge, virsh and ssh reach the lab's nodes
+lab-shell: ## open a shell in which dcosforge, virsh and ssh reach the lab's nodes
 	@lab/lab shell
 
 .PHONY: lab-status
@@ -204,15 +204,15 @@ lab-down: ## stop and remove the lab; keeps the image cache
 	@lab/lab down
 
 .PHONY: lab-clean
-lab-clean: ## lab-down, and remove the image cache
+lab-clean: ## run lab-down, and remove the image cache
 	@lab/lab clean
 
 .PHONY: lab-test
-lab-test: lab-check build ## the lab's scenarios that have not passed yet, side by side (root)
+lab-test: lab-check build ## run the scenarios that have not passed yet, in parallel (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run-all
 
 .PHONY: lab-release
-lab-release: lab-check ## the stand-in for DC/OS on its own, without machines (root)
+lab-release: lab-check ## test the DC/OS stand-in on its own, without VMs (root)
 	$(call install,$(shell grep '^[a-z]' lab/release/packages))
 	lab/release/test
 
@@ -238,6 +238,6 @@ lint: lint-python ## check the style of Swift, shell and Python, and the list of
 	DCOSFORGE_PART_OF_TESTS=Tidy $(SWIFT_TEST) --scratch-path .build/lint
 
 .PHONY: lint-python
-lint-python: ## ruff and mypy only (FIX=1 lets ruff format and fix first)
+lint-python: ## run only ruff and mypy (FIX=1 lets ruff format and fix first)
 	$(call install,$(LINT_PACKAGES))
 	lab/lib/lint-python $(if $(FIX),--fix)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The shell's side of up.py; runs inside the lab.
-# Usage: up.sh keys|install|wipe|remove   the work by hand; `install` and `wipe` are timed
-#        up.sh check                      its health checks, on the cluster of dcosforge
+# The shell part of up.py; runs inside the lab.
+# Usage: up.sh keys|install|wipe|remove   the manual steps; `install` and `wipe` are timed
+#        up.sh check                      the same health checks, on dcosforge's cluster
 #        up.sh paths                      the installer and cluster file of DCOSFORGE_LAB_RELEASE
 set -Eeuo pipefail
 shopt -s inherit_errexit
@@ -23,7 +23,7 @@ bring_up() {
   set_up_machine "$1"
 }
 
-# is_healthy ADDRESS: DC/OS's own checks, of which 1 is a warning, after the cheaper requests.
+# is_healthy ADDRESS: makes cheap requests first, then runs DC/OS's checks (status 1 is a warning).
 is_healthy() {
   local path paths=(61001/dcos-metadata/dcos-version.json 5051/metrics/snapshot)
   local bin=/opt/mesosphere/bin runner=dcos-check-runner
@@ -43,7 +43,7 @@ await_health() {
   expect 0 "the agents are active, and Marathon responds" until_true "$limit" all_serve
 }
 
-# As `marathon`, without the search for Mesos's leader.
+# Like `marathon`, without the search for Mesos's leader.
 ask_marathon() { http "${@:2}" "http://${masters[0]}:8080/v2/$1"; }
 
 # create_trial ADDRESS: the app of dcosforge's trial. A lost response may have hidden a success.
@@ -88,7 +88,8 @@ case $1 in
   keys) make_keys ;;
   install)
     make_network
-    # The bootstrap machine has the most to do, so nothing waits longer than it must.
+    # The bootstrap VM has the most to do, so each VM is set up without waiting for the others to
+    # boot.
     on_each "Docker runs, and the bootstrap machine serves DC/OS" bring_up "${created[@]}"
     install_nodes
     await_health 600 "${masters[@]}" "${agents[@]}"

@@ -1,14 +1,14 @@
-# What the lab builds once and keeps: guest image, nginx archive, stand-in release.
-# Sourced by `lab`.
+# Builds and caches the lab's artifacts: guest image, nginx archive, stand-in release. Sourced by
+# `lab`.
 # shellcheck shell=bash
 
-# Each artifact is a folder of the cache named by the hash of its recipe, made complete under
-# another name first: what has the name is whole.
+# Each artifact is a cache directory named after the hash of its recipe. It is built under a
+# temporary name, so a directory with the final name is complete.
 base_folder() {
   local image=$LAB_SOURCE/image
   printf '%s/base-%s\n' "$LAB_CACHE" "$(hash_files "$image"/{base,download,jars,lib.sh,packages})"
 }
-# guest_hash [FOLDER]: of the regular guest's recipe, and of a folder that builds on it.
+# guest_hash [DIRECTORY]: hashes the regular guest's recipe, and a directory that builds on it.
 guest_hash() {
   local part parts=()
   for part in "$LAB_SOURCE"/image/*; do [ -e "$part/build" ] || parts+=("$part"); done
@@ -39,7 +39,8 @@ release_folder() {
   printf '%s/release-%s-%s-%s\n' "$LAB_CACHE" "$(release_variant)" "$(release_version)" \
     "$(hash_files "$LAB_SOURCE/release")"
 }
-# The path of the lab's cluster file; for the realistic release, of a copy with Exhibitor's timing.
+# Prints the path of the lab's cluster file, or for the realistic release, of a copy with
+# Exhibitor's real timing.
 release_cluster_file() {
   local file=$LAB_SOURCE/dcosforge.yaml copy=$LAB_STATE/realistic.yaml partial
   if [ "$(release_variant)" = realistic ]; then
@@ -66,8 +67,8 @@ artifacts_export() {
   export DCOSFORGE_LAB_INSTALLER=$release/dcos_generate_config.sh
 }
 
-# artifact_build FOLDER BUILDER [ARGUMENT]: runs `BUILDER NEW-FOLDER [ARGUMENT]`, then gives the
-# result its name.
+# artifact_build DIRECTORY BUILDER [ARGUMENT]: runs `BUILDER NEW-DIRECTORY [ARGUMENT]`, then renames
+# the result to DIRECTORY.
 artifact_build() {
   local folder=$1 builder=$2 started=$SECONDS new
   [ -d "$folder" ] && return 0
@@ -89,10 +90,10 @@ artifact_release() {
   "$LAB_SOURCE/lib/with-apt" bookworm "$LAB_SOURCE/release/build" "$@"
 }
 
-# The lock is the cache's, which several labs may share; who holds it may clear what died half-way.
+# Several labs may share the cache. The holder of its lock may remove interrupted builds.
 artifacts_build() {
   local base image
-  # Another lab may hold the lock for minutes.
+  # Skip the lock if nothing is missing: another lab may hold it for minutes.
   [[ -n ${DCOSFORGE_LAB_STOCK:-} || ! -d $(image_folder) || ! -d $(emulator_folder) ||
     ! -d $(release_folder) ]] || return 0
   mkdir -p "$LAB_CACHE"

@@ -1,13 +1,13 @@
-# Installs a cluster without dcosforge, as DC/OS's advanced installation guide has it: with virsh,
+# Installs a cluster without dcosforge, following DC/OS's advanced installation guide: with virsh,
 # ssh, yum, dcos_generate_config.sh, nginx and dcos_install.sh. Sourced after scenario.sh.
 #
-# Names, addresses and sizes are those of lab/dcosforge.yaml. The login is switched on, lxb001 has
-# the attribute rack:r1, and the machine after the last agent is a spare without DC/OS. The operator
-# is root.
+# Names, addresses and sizes are those of lab/dcosforge.yaml. Login is enabled, lxb001 has the
+# attribute rack:r1, and the machine after the last agent is a spare without DC/OS. The operator is
+# root.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the variables of scenario.sh
 
-# Gets the operator's key, all host keys, and each machine's disks and logs.
+# Holds the operator's key, all host keys, and each VM's disks and logs.
 by_hand=$LAB_STATE/by-hand
 ssh_key=$by_hand/id_rsa host_keys=$by_hand/known_hosts
 network=by-hand dns_domain=by-hand.internal gateway=10.1.1.1
@@ -16,10 +16,10 @@ created=("$bootstrap" "${masters[@]}" "${agents[@]}" "$spare")
 more_parameters=''
 oauth_enabled=true
 
-# as_root ADDRESS SCRIPT: traced, for the machine's log.
+# as_root ADDRESS SCRIPT: runs it with `set -ex`, so that the VM's log shows each command.
 as_root() { over_ssh "$1" "set -ex; $2"; }
 
-# on_each TEXT FUNCTION ADDRESS...: for all at once. Not through `expect`, which turns errexit off.
+# on_each TEXT FUNCTION ADDRESS...: runs in parallel. Avoids `expect`, which turns errexit off.
 on_each() {
   local address log failed='' began=$SECONDS
   local -A pids=()
@@ -37,7 +37,7 @@ on_each() {
   printf 'ok  %4d.0 s  %s\n' $((SECONDS - began)) "$1"
 }
 
-# The machines and the network are transient: stopping them removes them.
+# The VMs and the network are transient: stopping them removes them.
 remove_machines() {
   local name
   for name in $(virsh -q list --name); do
@@ -48,7 +48,7 @@ remove_machines() {
   rm -f "$by_hand"/lx*.{key,key.pub,iso,qcow2,log,console}
 }
 
-# make_host_key ADDRESS: replaces any that the address had.
+# make_host_key ADDRESS: replaces the address's previous key, if any.
 make_host_key() {
   local key
   key=$by_hand/$(node_name "$1").key
@@ -195,7 +195,7 @@ prepare_machine() {
     systemctl enable --now docker"
 }
 
-# The lab has no way out, so the bootstrap machine also serves the time.
+# The lab has no outside network access, so the bootstrap VM is also the time server.
 set_up_bootstrap() {
   prepare_machine "$1" 'local stratum 10\nallow 10.1.1.0/24\n' ''
   as_root "$1" 'mkdir genconf; cat >genconf/config.yaml' <<END
@@ -270,7 +270,7 @@ install_nodes() {
   on_each "dcos_install.sh slave" install_agent "${agents[@]}"
 }
 
-# A second run replaces the machines of the first.
+# A second run replaces the VMs of the first.
 install_by_hand() {
   mkdir -p "$by_hand"
   remove_machines

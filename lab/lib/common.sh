@@ -20,8 +20,8 @@ state_is_ours() {
   [ -e "$LAB_MARKER" ] || [ -z "$(find "$LAB_STATE" -mindepth 1 ! -name lock -print -quit)" ]
 }
 
-# Everything that makes namespaces, mounts or device files needs root; the folders are
-# settled before sudo, so that they stay the caller's.
+# Creating namespaces, mounts or device files needs root. The directories are resolved before sudo,
+# so that they remain the caller's.
 require_root() {
   [ "$(id -u)" -eq 0 ] && return 0
   command -v sudo >/dev/null || die "must run as root, and sudo is not installed"
@@ -69,13 +69,13 @@ missing_packages() {
   done
 }
 
-# Installs what is missing of the given package lists; silent and quick when nothing is.
+# Installs the missing packages of the given lists; silent and quick if none is missing.
 install_packages() (
   sudo=()
   # The lists may be pipes, which can be read only once.
   missing=$(missing_packages "$@")
   [ -n "$missing" ] || return 0
-  # Two at a time would end at apt-get's own lock.
+  # Serialize callers: a second apt-get would fail on apt's own lock.
   exec 7<"$LAB_SOURCE/packages"
   flock 7
   missing=$(missing_packages - <<<"$missing")
@@ -95,14 +95,14 @@ install_packages() (
   fi
   say "installing with apt-get: ${missing//$'\n'/ }"
   "${sudo[@]}" apt-get update -qq
-  # A daemon of the distribution's libvirt is neither needed nor started for the lab. One that a
-  # package starts must not keep the lock.
+  # The lab neither needs nor starts the distribution's libvirtd. Close descriptor 7, so that a
+  # daemon started by a package does not keep the lock.
   # shellcheck disable=SC2086
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
     --no-install-recommends $missing 7<&-
 )
 
-# sha256 over names, modes and contents of the given files and folders, in a stable order.
+# sha256 over names, modes and contents of the given files and directories, in a stable order.
 hash_files() {
   find "$@" -type f -printf '%p %m\n' | LC_ALL=C sort | while read -r path mode; do
     printf '%s %s ' "${path#"$LAB_SOURCE"/}" "$mode"

@@ -26,7 +26,7 @@ control_group_paths() {
   find "$hierarchy" -type d -name "$(control_group_name "$LAB_STATE")" -prune 2>/dev/null || true
 }
 
-# Moves this shell into the group, if there is one, so that what it starts ends with the lab.
+# Moves this shell into the group, if there is one, so that its children are killed with the lab.
 control_group_enter() {
   local group
   group=$(control_group_paths | head -n 1)

@@ -1,11 +1,11 @@
-# Checks of the lab's tests: what a command must end with, and print. Sourced by them.
+# Assertions on a command's exit status and output. Sourced by the lab's tests.
 # shellcheck shell=bash
 
 # A temporary directory, which lab/lib/run-stages makes and removes.
 work=${work:?}
 
-# expect STATUS TEXT COMMAND...: runs the command, keeps what it printed in $work/out; the status
-# may be one of several: 4|5.
+# expect STATUS TEXT COMMAND...: runs the command, saves its output in $work/out, and checks its
+# exit status. STATUS may list alternatives: 4|5.
 expect() {
   local wanted=$1 text=$2 status=0 began=$EPOCHREALTIME
   shift 2
@@ -19,7 +19,7 @@ expect() {
     'BEGIN { printf "ok  %6.1f s  %s\n", b - a, t; fflush() }'
 }
 
-# printed PATTERN: what the last command must have printed.
+# printed PATTERN: fails the test unless the last command's output matches.
 printed() {
   grep -qE -- "$1" "$work/out" && return
   cat "$work/out"
@@ -27,7 +27,7 @@ printed() {
   exit 1
 }
 
-# not_printed PATTERN: what it must not have printed.
+# not_printed PATTERN: fails the test if the last command's output matches.
 not_printed() {
   ! grep -qE -- "$1" "$work/out" && return
   cat "$work/out"

@@ -1,7 +1,7 @@
-# Apps that fail, and what `status` says of them. Sourced after scenario.sh.
+# Helpers for testing how `status` reports failing apps. Sourced after scenario.sh.
 # shellcheck shell=bash disable=SC2154 # the variables of scenario.sh
 
-# add_app NAME ADDRESS COMMAND: on that agent, with 30 s between attempts.
+# add_app NAME ADDRESS COMMAND: creates an app on that agent, with a backoff of 30 s.
 add_app() {
   expect 0 "Marathon accepts $1" marathon apps -H 'Content-Type: application/json' \
     -d '{"id": "/'"$1"'", "cmd": "'"$3"'", "cpus": 0.1, "mem": 16, "backoffSeconds": 30,
@@ -34,20 +34,20 @@ print("master failure:", json.dumps(doc["masterFailure"]))' <"$work/status" || r
   return $status
 }
 
-# status_says STATUS TEXT: leaves the findings for `printed`.
+# status_says STATUS TEXT: checks the exit status of `status`; saves the findings for `printed`.
 status_says() {
   expect "$1" "$2" findings
   sed 's/^/      /' "$work/out"
 }
 
-# no_alarm TEXT: other checks may warn that an emulated node is slow.
+# no_alarm TEXT: expects no workload alarm. Other checks may warn that an emulated node is slow.
 no_alarm() {
   status_says 0 "$1"
   not_printed '^[^ ]+ (connectivity|frameworks|task-launch|installer) (warn|fail|unknown)'
   ((${#masters[@]} == 1)) || printed '"tolerated": true'
 }
 
-# Two apps on one agent, which is what `task-launch` must tell from a broken agent.
+# Two apps crash on one agent. `task-launch` must not mistake that for a broken agent.
 quiet_beside_crashing_apps() {
   local name call
   remove_apps

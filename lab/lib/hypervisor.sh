@@ -4,7 +4,7 @@
 
 LAB_URI='qemu+unix:///system?socket=/run/libvirt/libvirt-sock'
 
-# Start time of a process in clock ticks since boot: with the pid it names one process for ever.
+# Prints a process's start time in clock ticks since boot. With the PID, it identifies the process.
 process_start_time() {
   local line
   { read -r line <"/proc/$1/stat"; } 2>/dev/null || return 1
@@ -22,8 +22,8 @@ hypervisor_pid() {
 hypervisor_configure() {
   mkdir -p "$LAB_STATE"/{etc/qemu,lib,log/qemu,cache,run}
   : >"$LAB_MARKER"
-  # Root throughout: images may lie in folders that no other user can enter. No control
-  # groups and no separate log daemon: nothing may outlive the namespaces.
+  # Run everything as root: images may be in directories that no other user can enter. Use no
+  # control groups and no separate log daemon: nothing may outlive the namespaces.
   cat >"$LAB_STATE/etc/qemu.conf" <<'CONF'
 user = "root"
 group = "root"
@@ -42,7 +42,7 @@ auth_unix_ro = "none"
 auth_unix_rw = "none"
 log_outputs = "2:file:/var/log/libvirt/libvirtd.log"
 CONF
-  # libvirt refuses a migration between hosts with one UUID.
+  # libvirt refuses a migration between hosts with the same UUID.
   echo "host_uuid = \"$(sha256sum <<<"$LAB_STATE" | cut -c -32)\"" >>"$LAB_STATE/etc/libvirtd.conf"
   : >"$LAB_STATE/etc/libvirt.conf"
   touch "$LAB_STATE/etc/emulated"
@@ -58,7 +58,7 @@ hypervisor_start() {
   [ -d "$emulator" ] || die "the emulator is missing; run 'lab/lab build'"
   [ "$1" != native ] || control_group_hierarchy >/dev/null ||
     die 'this host has not mounted control groups of version 2'
-  # A hypervisor that was killed has left its control group.
+  # Remove the control group that a killed hypervisor may have left.
   hypervisor_stop
   hypervisor_configure
   rm -f "$LAB_STATE"/run/{init.pid,ready}
@@ -77,8 +77,8 @@ hypervisor_start() {
   done
 }
 
-# Kills the namespaces' first process; the kernel then kills every process in them, and with the
-# last one the namespaces, their interfaces and their mounts go.
+# Kills the namespaces' first process. The kernel then kills all others in them, which removes the
+# namespaces with their interfaces and mounts.
 hypervisor_stop() {
   local pid tries=0
   if pid=$(hypervisor_pid); then kill -KILL "$pid" || true; fi
@@ -90,8 +90,8 @@ hypervisor_stop() {
   control_group_remove
 }
 
-# Runs a command inside the namespaces, in the caller's folder, with the product's variables.
-# The command ends when the caller does: the death signal passes what nsenter does not forward.
+# Runs a command inside the namespaces, in the caller's directory, with dcosforge's variables.
+# nsenter does not forward signals, so a parent-death signal stops the command with its caller.
 hypervisor_run() {
   local pid outside=() inside=()
   pid=$(hypervisor_pid) || die "the hypervisor is not running; run 'lab/lab start'"

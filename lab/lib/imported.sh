@@ -1,5 +1,5 @@
-# An operator who imports a running cluster, and what the nodes look like before and after. Sourced
-# after scenario.sh.
+# Helpers that import a running cluster and compare its nodes before and after. Sourced after
+# scenario.sh.
 # shellcheck shell=bash disable=SC2154 # the variables of scenario.sh
 
 desk=$LAB_STATE/import
@@ -7,7 +7,7 @@ members=("${masters[@]}" "${agents[@]}")
 machines=("${members[@]}")
 unset SSH_AUTH_SOCK
 
-# enter NAME: an operator's directory, with a state directory of its own.
+# enter NAME: changes to an operator's working directory, which has its own state directory.
 enter() {
   mkdir -p "$desk/$1"
   cd "$desk/$1" || exit
@@ -16,7 +16,7 @@ enter() {
   ssh_config=$desk/$1.ssh_config known_hosts=$desk/$1.known_hosts
 }
 
-# enter_empty NAME [SSH OPTION...]: the same from scratch. No host key is known yet.
+# enter_empty NAME [SSH OPTION...]: like enter, but starts empty, with no known host keys.
 enter_empty() {
   cd "$LAB_STATE" || exit
   rm -rf "${desk:?}/$1" "$desk/$1.state"
@@ -37,7 +37,7 @@ set_key() {
   cat "$work/file" >dcosforge.yaml
 }
 
-# trust ADDRESS: the operator has logged in there before.
+# trust ADDRESS: adds its host key to known_hosts, as if the operator had logged in before.
 trust() { ssh-keygen -F "$1" -f "$host_keys" | grep -v '^#' >>"$known_hosts"; }
 
 # add_node ADDRESS FIELDS
@@ -70,7 +70,7 @@ lists_all_nodes() {
   grep -qE "address: ${agents[0]}, attributes: .*rack:r1" dcosforge.yaml
 }
 
-# What dcosforge could leave or disturb on a node. DC/OS itself rewrites resolv.conf.
+# Lists everything that dcosforge could leave or change on a node. DC/OS rewrites resolv.conf.
 # shellcheck disable=SC2016 # the node's shell expands it
 inventory='set -e
   rpm -qa --qf "package %{NAME} %{VERSION} %{INSTALLTIME}\n"
@@ -80,7 +80,7 @@ inventory='set -e
   find /etc /root /home /tmp /var/tmp $own -ignore_readdir_race ! -path "/etc/resolv.conf*" \
     \( -type d -printf "%p %m %u\n" -o -printf "%p %m %u %s %T@\n" \)'
 
-# take_inventory DIRECTORY: a file for each machine.
+# take_inventory DIRECTORY: writes one file per machine.
 take_inventory() {
   local address pid pids=() status=0
   mkdir -p "$1"

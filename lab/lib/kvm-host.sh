@@ -1,14 +1,15 @@
-# The host of image/kvm-host, emulated in the lab's namespaces, with which it ends. QEMU emulates
-# AMD's virtualization extensions, so the host's KVM is real. Sourced after scenario.sh.
+# Runs the host built by image/kvm-host as an emulated VM in the lab's namespaces; it dies with
+# them. QEMU emulates AMD's virtualization extensions, so the host's KVM is real. Sourced after
+# scenario.sh.
 # shellcheck shell=bash
 
 kvm_image=$(kvm_host_folder) kvm_state=$LAB_STATE/kvm-host
-# The ends of its only link; see image/kvm-host/build.
+# The two ends of the host's only network link; see image/kvm-host/build.
 kvm_gateway=192.0.2.1 kvm_address=192.0.2.2
-# For one command, by the lab's clock: the host's own slows down with its load.
+# The timeout for one command, by the lab's clock: the host's own clock slows down under load.
 kvm_limit=30m
 
-# kvm_ssh USER COMMAND...: the words stay words. The socket's path is relative, to be short enough.
+# kvm_ssh USER COMMAND...: quotes each argument. The socket's path is relative, to keep it short.
 kvm_ssh() {
   local words=("${@:2}")
   env -C "$kvm_state" timeout --foreground "$kvm_limit" ssh -F /dev/null -i "$kvm_image/key" \

@@ -1,10 +1,10 @@
 # Chooses how the lab runs its nodes: on KVM, as native nodes, or emulated. Sourced by `lab`.
 # shellcheck shell=bash
 
-# The choice holds until `down`. It is unknown before the first start.
+# Prints the kind of nodes, which is fixed until `down`. Prints nothing before the first start.
 node_kind() { cat "$LAB_STATE/nodes" 2>/dev/null || true; }
 
-# guest_runs ACCELERATOR SECONDS: whether a guest comes as far as a program of its own by then.
+# guest_runs ACCELERATOR SECONDS: whether a test guest reaches user space in that time.
 guest_runs() {
   local output
   output=$(timeout -k 1 "$2" qemu-system-x86_64 -accel "$1" -cpu max -m 256 -nodefaults \
@@ -18,7 +18,7 @@ guest_runs() {
 
 # The probes set `obstacle` when they fail.
 
-# A /dev/kvm proves nothing: behind some, ordinary guests stop for ever.
+# Having /dev/kvm is not enough: on some hosts, ordinary guests hang forever.
 probe_kvm() {
   obstacle='there is no /dev/kvm'
   [ -c /dev/kvm ] || return 1
@@ -55,7 +55,7 @@ read_allowed_kinds() {
     die 'DCOSFORGE_LAB_NODES asks for kvm, but there is no /dev/kvm: use native or emulated'
 }
 
-# Takes the first kind that works, and the last without a probe.
+# Chooses the first kind that works. The last kind is accepted without a probe.
 choose_node_kind() {
   local kinds kind kept obstacle reason='a test node booted'
   read_allowed_kinds
@@ -69,7 +69,7 @@ choose_node_kind() {
   [ ! -e "$LAB_STATE/version" ] ||
     die "the lab in $LAB_STATE is from an older checkout; use that one, or run 'make lab-down'"
   : >"$LAB_MARKER"
-  # An interrupted probe may have left one running.
+  # An interrupted probe may have left a hypervisor running.
   hypervisor_stop
   for kind in "${kinds[@]}"; do
     if [ "$kind" = "${kinds[-1]}" ] || [ "$kind" = emulated ]; then

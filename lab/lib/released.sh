@@ -4,8 +4,8 @@
 # The scenario sets `commit` first.
 old=$LAB_CACHE/executable-$commit/dcosforge
 
-# compile DIRECTORY COMMIT: leaves the commit's debug executable in the directory, and nothing else.
-# The flags shorten a build from scratch.
+# compile DIRECTORY COMMIT: builds the commit's debug executable and keeps only that in DIRECTORY.
+# The flags speed up a clean build.
 compile() {
   local sources=$1/sources
   mkdir "$sources" &&
@@ -17,7 +17,7 @@ compile() {
     rm -rf "$sources"
 }
 
-# For `prepare`.
+# Call this from a scenario's `prepare`.
 build_commit() {
   git -C "$LAB_PROJECT" cat-file -e "$commit^{commit}" || die "this clone has no commit $commit"
   {
@@ -26,8 +26,8 @@ build_commit() {
   } 8>"$LAB_CACHE/lock"
 }
 
-# The commit's own cluster file of the lab, which has only keys that it knows, with the values that
-# today's lab needs.
+# Prints that commit's lab cluster file, which has only keys that it knows, with the values that the
+# current lab needs.
 cluster_file() {
   git -C "$LAB_PROJECT" show "$commit:lab/dcosforge.yaml" | python3 -c 'import re, sys
 text, today = sys.stdin.read(), open(sys.argv[1]).read()
@@ -44,7 +44,7 @@ use_commit() {
   rm -rf "$state"
 }
 
-# note EXECUTABLE TEXT: leaves the text on the disk of every node.
+# note EXECUTABLE TEXT: writes the text to /root/note on every node.
 note() { "$1" exec --all -- "echo $2 >/root/note && sync"; }
 noted() { dcosforge exec --all -- grep -x "$1" /root/note; }
 
@@ -63,7 +63,7 @@ looked_at() {
   not_printed 'could not be read'
 }
 
-# restore_snapshot NAME: one that has the release's note.
+# restore_snapshot NAME: restores a snapshot whose /root/note reads "released".
 restore_snapshot() {
   expect 0 "a note that the snapshot lacks" note dcosforge later
   expect 0 "snapshot list has '$1'" dcosforge snapshot list

@@ -1,4 +1,4 @@
-# What every scenario starts with: the checks, the workload, and ways to reach and change the nodes.
+# Sourced by every scenario: assertions, the workload, and helpers to reach and change the nodes.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the variables are for the scenarios
 
@@ -14,18 +14,18 @@ source "$LAB_SOURCE/lib/workload.sh"
 # scenario KEY=VALUE...: lab/run reads this line.
 scenario() { :; }
 
-# Of the cluster in lab/dcosforge.yaml.
+# These describe the cluster in lab/dcosforge.yaml.
 state=$LAB_STATE/dcosforge/dcos-lab
 pool='dcosforge-dcos-lab'
 ssh_user=root ssh_key=$state/id_ed25519 host_keys=$state/known_hosts ssh_options=()
-# How long a reading waits for a node; emulated ones beside other work need more than the default.
+# The timeout for reading a node. Emulated nodes on a busy host need more than the default.
 patience=(--node-timeout 60s)
-# What a scenario changes is kept with the lab, so that a later run of single stages finds it.
+# A scenario's edits are saved in the lab, so that a later run of single stages sees them.
 own_file=$LAB_STATE/scenario.yaml own_genconf=$LAB_STATE/scenario-genconf
 [ ! -e "$own_file" ] || export DCOSFORGE_CONFIG=$own_file
 [ ! -e "$own_genconf" ] || export DCOSFORGE_LAB_GENCONF=$own_genconf
 
-# on NODE COMMAND...: as root. A single word is a line for the shell.
+# on NODE COMMAND...: runs it as root. A single argument is a shell command line.
 on() {
   local words=("${@:2}")
   if [ "$ssh_user" != root ]; then
@@ -35,7 +35,7 @@ on() {
   dcosforge exec --node "$1" -- "${words[@]}"
 }
 
-# over_ssh ADDRESS SCRIPT: as root, without dcosforge, and with our standard input.
+# over_ssh ADDRESS SCRIPT: runs it as root with plain ssh, and passes standard input on.
 over_ssh() {
   local line=$2
   [ "$ssh_user" = root ] || line="sudo -n bash -c ${line@Q}"
@@ -65,7 +65,7 @@ plan_is_empty() {
   printed 'No changes'
 }
 
-# DC/OS's own checks run once a minute; what they said before is not waited for.
+# DC/OS's own checks run once a minute, so rerun them instead of waiting out a stale result.
 wait_until_healthy() {
   dcosforge exec --role master --role agent --timeout 60s -- \
     systemctl start --no-block dcos-checks-poststart.service >/dev/null 2>&1 || true
@@ -91,7 +91,7 @@ emulate() {
   done
 }
 
-# finished STEP: the nodes for which the last run, with -o json, finished that step, in their order.
+# finished STEP: prints the nodes that finished the step, in order, from the last run's -o json.
 finished() {
   grep '^{' "$work/out" | python3 -c 'import json, sys
 events = map(json.loads, sys.stdin)
@@ -99,8 +99,8 @@ print(*(e["node"] for e in events
     if e["event"] == "step-finished" and e["step"] == sys.argv[1]))' "$1"
 }
 
-# diagnosed CAUSE FAULT STATUS: reads until `diagnose` names the cause (a fault needs its time to be
-# felt) within 30 s (emulated machines need theirs to come to rest).
+# diagnosed CAUSE FAULT STATUS: repeats `diagnose` until it names the cause and takes at most 30 s.
+# A fault takes time to show, and emulated VMs take time to settle.
 diagnosed() {
   local began took status seen='' limit=${LAB_DIAGNOSE_SECONDS:-30} end=$((SECONDS + 360))
   while ((SECONDS < end)); do
@@ -129,19 +129,19 @@ edit_cluster_file() {
   sed -i -E "$@" "$own_file"
 }
 
-# On a bridge br0 that the scenario provides, instead of a network of libvirt's.
+# Switches the cluster from a libvirt network to the bridge br0, which the scenario creates.
 use_bridge() {
   edit_cluster_file 's/^  name: dcosforge-lab$/  name: br0/; s/^  mode: isolated$/  mode: bridge/'
 }
 
-# add_bridge ADDRESS [COMMAND...]: in the namespaces in which the command runs things.
+# add_bridge ADDRESS [COMMAND...]: creates br0. COMMAND is a prefix that enters other namespaces.
 add_bridge() {
   "${@:2}" ip link add br0 type bridge
   "${@:2}" ip address add "$1/24" dev br0
   "${@:2}" ip link set br0 up
 }
 
-# set_resolvers ADDRESS...: a change of DC/OS's configuration.
+# set_resolvers ADDRESS...: changes the resolvers in DC/OS's configuration.
 set_resolvers() {
   [ -e "$own_genconf" ] || cp -r "$DCOSFORGE_LAB_GENCONF" "$own_genconf"
   export DCOSFORGE_LAB_GENCONF=$own_genconf
@@ -149,18 +149,18 @@ set_resolvers() {
   printf '%s\n' resolvers: "${@/#/- }" >>"$own_genconf/cluster.yaml"
 }
 
-# build_release VERSION: for `prepare`.
+# build_release VERSION: call this from a scenario's `prepare`.
 build_release() { DCOSFORGE_LAB_VERSION=$1 "$LAB_SOURCE/lab" build; }
 
-# use_release VERSION: the cluster file asks for it from now on.
+# use_release VERSION: switches the cluster file to that DC/OS version.
 use_release() {
   export DCOSFORGE_LAB_VERSION=$1
   echo "$1" >"$LAB_STATE/version"
   artifacts_export
 }
 
-# start_sshd ADDRESS [COMMAND...]: a hypervisor's sshd, in the namespaces in which the command runs
-# things. It ends with them, or by the pid in sshd/ADDRESS.pid.
+# start_sshd ADDRESS [COMMAND...]: starts a hypervisor's sshd. COMMAND is a prefix that enters other
+# namespaces. sshd dies with the namespaces; its PID is in sshd/ADDRESS.pid.
 start_sshd() {
   local keys=$LAB_STATE/sshd name
   mkdir -p "$keys" /run/sshd
@@ -184,7 +184,7 @@ hypervisor_objects() {
   for list in list net-list pool-list; do virsh -q "$list" --all --name; done | sed '/^$/d'
 }
 
-# A domain, a network, and a pool with a volume of somebody else's, which must outlive everything.
+# Adds a domain, a network, and a pool with a volume that dcosforge does not own and must not touch.
 add_foreign_objects() {
   mkdir "$LAB_STATE/other-pool"
   head -c 65536 /dev/urandom >"$LAB_STATE/other-pool/other.img"
@@ -206,7 +206,7 @@ foreign_objects() {
 
 foreign_objects_are_unchanged() { diff "$LAB_STATE/foreign" <(foreign_objects); }
 
-# Nothing of ours is left, and nothing else is gone.
+# Checks that `destroy` removes all of dcosforge's objects and no others.
 destroy_beside_foreign_objects() {
   expect 8 "destroy asks" dcosforge destroy
   expect 0 "destroy" dcosforge destroy --yes
@@ -216,7 +216,7 @@ destroy_beside_foreign_objects() {
   expect 1 "nothing else is left" grep -v '^other-' <(hypervisor_objects)
 }
 
-# Keys and generations are lost, and `adopt` gets them back. The old directory is $state.lost.
+# Moves the state directory to $state.lost, and checks that `adopt` recovers keys and generations.
 lose_state_directory() {
   rm -rf "$state.lost"
   mv "$state" "$state.lost"

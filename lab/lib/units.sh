@@ -53,7 +53,7 @@ selected() {
   done
 }
 
-# fulfils UNIT: a pattern for the waits of lab/release/node/bin/await that it ends.
+# fulfils UNIT: prints a pattern for the waits in lab/release/node/bin/await that it satisfies.
 fulfils() {
   case $1 in
     dcos-exhibitor.service) echo 'quorum|session' ;;
@@ -71,7 +71,7 @@ fulfils() {
   esac
 }
 
-# needers NODE UNIT: the daemons of that node that wait for what the unit fulfils.
+# needers NODE UNIT: prints the node's daemons that wait for the unit.
 needers() {
   local waits
   waits=$(fulfils "$2") || return 0
@@ -108,7 +108,7 @@ make_fail() {
   on "$1" "$(sabotage "$2"); systemctl daemon-reload; $restart; true" >/dev/null 2>&1
 }
 
-# Docker's socket would start it again.
+# Also stops Docker's socket, which would restart Docker.
 stop_unit() {
   on "$1" "systemctl stop ${2/#docker.service/docker.socket docker.service}" >/dev/null 2>&1
 }
@@ -132,7 +132,7 @@ reboot_failing() {
   poll_seconds=1 expect 0 "$1 reboots" until_true 180 has_rebooted "$1" "$before"
 }
 
-# Brings both nodes back from whatever a failed case has left.
+# Restores both nodes after a failed case.
 undo_faults() {
   dcosforge exec --role master --role agent -- "cd $wants
     rm -f /etc/systemd/system/*.d/$drop_in /var/log/mesos-state.tar.gz"'
@@ -169,7 +169,7 @@ read_diagnosis() {
   first_command=$(head -n 1 "$work/moves" | cut -f 1)
 }
 
-# give_up REASON: with the last diagnosis.
+# give_up REASON: prints the last diagnosis and fails.
 give_up() {
   echo "FAIL  $1"
   json "['      verdict:', doc['status']['verdict'], '\n      cause:', doc['status'].get('cause'),
@@ -181,8 +181,8 @@ give_up() {
 
 quotes() { json "[doc['journal']]" <"$work/diagnosis" | grep -qF "$1"; }
 
-# named stopped|failing NODE UNIT...: reads until the cause is one of the units, which it leaves in
-# `culprit`, and the advice is no longer to wait. No reading on the way may advise anything drastic.
+# named stopped|failing NODE UNIT...: repeats `diagnose` until it names one of the units (saved in
+# `culprit`) and stops advising to wait. Fails if any diagnosis advises something drastic.
 named() {
   local end=$((SECONDS + ${LAB_NAME_SECONDS:-150}))
   while :; do
@@ -216,7 +216,7 @@ start_as_advised() {
   run_advice "$first_command"
 }
 
-# cure NODE UNIT: removes the fault, and starts what systemd does not start again.
+# cure NODE UNIT: removes the fault, and starts the unit if systemd does not restart it.
 cure() {
   local command=true
   if [ "$2" = docker.service ]; then
@@ -238,7 +238,7 @@ ends_healthy() {
   local unit state
   if ! becomes_healthy; then
     read_diagnosis
-    # Its timer may have run it while ZooKeeper was away, which is a second fault with its own cure.
+    # The job's timer may have fired while ZooKeeper was down: a second fault, with its own remedy.
     [[ $cause == "$master $config_change" && $* == *exhibitor* ]] || give_up 'it stays unhealthy'
     run_advice "$(start_command $config_change)"
     becomes_healthy || { read_diagnosis && give_up 'it stays unhealthy'; }
@@ -300,7 +300,7 @@ failing() {
   ends_healthy "$1" "$2"
 }
 
-# Of several units, one after the other is named and cured.
+# With several units, each is diagnosed and fixed in turn.
 failing_at_boot() {
   local left=" ${*:2} "
   reboot_failing "$@"
@@ -324,7 +324,7 @@ stopped_under_others() {
   named_and_started "$1" "$2"
 }
 
-# run_case FUNCTION ARGUMENT...: in a process of its own, where `errexit` holds.
+# run_case FUNCTION ARGUMENT...: runs it in its own process, so that `errexit` applies.
 run_case() {
   local began=$SECONDS case_id=$EPOCHSECONDS title=${1//_/ }${2:+: ${*:2}}
   "$@" &
@@ -358,8 +358,8 @@ each_needed_unit_stopped() {
   done
 }
 
-# A unit that others need has a reboot of its own, so that its victims could be blamed. The other
-# services share one, and so do the sockets and timers.
+# A unit that others need gets its own reboot, to check that its dependents are not blamed. The
+# other services share one reboot, and so do the sockets and timers.
 each_unit_failing_at_boot() {
   local node unit others
   for node in $agent $master; do
@@ -413,7 +413,7 @@ torn_archive() {
   ends_healthy $master $unit
 }
 
-# The job's own timer would take ten minutes.
+# Starts the job by hand, because its own timer would take ten minutes.
 timer_during_restore() {
   local mark=/run/failed-$case_id
   expect 0 "backup" dcosforge backup "$work/$case_id.tar.gz"
@@ -425,7 +425,7 @@ timer_during_restore() {
   expect 0 "and has run again" on $master "! systemctl -q is-failed $config_change"
 }
 
-# advises_patience COMMAND...: of the commands `status`, `diagnose` and `repair`.
+# advises_patience COMMAND...: each COMMAND is `status`, `diagnose` or `repair`.
 advises_patience() {
   local command harmful="$drastic|systemctl"
   for command; do
@@ -446,7 +446,7 @@ advises_patience() {
   done
 }
 
-# watch_boot NODE OLD-BOOT-ID COMMAND...: until the cluster is healthy again.
+# watch_boot NODE OLD-BOOT-ID COMMAND...: checks their advice until the cluster is healthy again.
 watch_boot() {
   local end=$((SECONDS + 300))
   until has_rebooted "$1" "$2" && dcosforge status >/dev/null 2>&1; do

@@ -1,4 +1,4 @@
-# A Marathon app that runs through a test, and what Mesos itself reports. Sourced after expect.sh.
+# Helpers for a test's long-running Marathon app, and for querying Mesos. Sourced after expect.sh.
 # shellcheck shell=bash
 
 app=outlives
@@ -41,13 +41,13 @@ mesos_leader() {
   return 1
 }
 
-# mesos_state EXPRESSION: as `json`, over the leader's /state.
+# mesos_state EXPRESSION: like `json`, on the leader's /state.
 mesos_state() {
   local leader
   leader=$(mesos_leader) && http "http://$leader:5050/master/state" | json "$1"
 }
 
-# resources ADDRESS EXPRESSION: over `agent`, the active agent at that address.
+# resources ADDRESS EXPRESSION: evaluates it with `agent` as the active agent at that address.
 resources() {
   mesos_state "$2 for agent in doc['slaves'] if agent['hostname'] == '$1' and agent['active']"
 }
@@ -69,8 +69,8 @@ marathon() {
   leader=$(mesos_leader) && http "${@:2}" "http://$leader:8080/v2/$1"
 }
 
-# The id of the app's task and its agent's address. Fails unless Mesos and Marathon agree that
-# exactly this one runs.
+# Prints the ID of the app's task and its agent's address. Fails unless Mesos and Marathon agree
+# that exactly this task is running.
 app_task() {
   local in_mesos in_marathon
   in_mesos=$(mesos_state "task['id'] + ' ' + agent['hostname']
@@ -116,7 +116,7 @@ no_trial_app() {
     [[ $ids != */dcosforge-trial-* ]]
 }
 
-# trial_passed COUNT: by Mesos's own history.
+# trial_passed COUNT: checks in Mesos's task history that a trial ran on COUNT agents.
 trial_passed() {
   expect 0 "a trial task ran on $1 agent(s)" mesos_state "[len({task['slave_id']
     for framework in doc['frameworks'] for task in framework['completed_tasks'] + framework['tasks']
@@ -126,7 +126,7 @@ trial_passed() {
   expect 0 "no trial app is left" no_trial_app
 }
 
-# runs_mesos VERSION: /version of every master and every agent.
+# runs_mesos VERSION: whether /version of every master and agent reports it.
 runs_mesos() {
   local joined address version
   joined=$(mesos_state "agent['hostname'] + ':5051' for agent in doc['slaves']") || return

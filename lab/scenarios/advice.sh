@@ -1,4 +1,4 @@
-# Crash loops and outages that end by running only what dcosforge prints.
+# Crash loops and outages that are fixed by running only the commands that dcosforge prints.
 #
 # Mesos's files are damaged first. In the outages that follow, an app keeps its persistent volume.
 # shellcheck shell=bash source=lab/lib/scenario.sh
@@ -11,7 +11,7 @@ LAB_DIAGNOSE_SECONDS=90
 
 agent_id() { resources $address "agent['id']"; }
 
-# fatal_line PATTERN: in the journal of the last diagnosis, whose advice is no restart.
+# fatal_line PATTERN: the last diagnosis must quote a matching line, and not advise a restart.
 fatal_line() {
   expect 0 "with its fatal line" cat "$work/diagnosis"
   printed "$1"
@@ -110,7 +110,7 @@ stage_other-unit() {
 
 remove_domain() { virsh -q destroy "$1" && virsh -q undefine "$1"; }
 
-# A volume that was created anew would lack the marker.
+# A recreated volume would lack the marker.
 app_sees_marker() {
   marathon apps/db | json "[doc['app']['tasksRunning']]" | grep -x 1 &&
     on_agents "pgrep -f '^sleep 86400' && ls $volumes | grep -c '^db#' | grep -x 1 &&
@@ -123,7 +123,7 @@ after_stage() {
   dcosforge exec --all -- sync
 }
 
-# After the crashes: `repair` leaves a gone agent alone if it has a persistent volume.
+# Runs after the crash stages: `repair` leaves a gone agent alone if it has a persistent volume.
 stage_app() {
   touch "$LAB_STATE/has-app"
   start_database db

@@ -1,4 +1,4 @@
-# The hypervisor's contract on a real libvirtd; nothing may be left there.
+# The hypervisor contract tests on a real libvirtd, which must leave nothing behind.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=1.11.13 start=empty tier=change emulated=all

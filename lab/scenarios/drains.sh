@@ -1,4 +1,4 @@
-# Drains and lost masters while an app runs.
+# Agent drains and master failures while an app runs.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=seven version=1.13.7 start=healthy
@@ -27,14 +27,14 @@ all_agents_active() {
   mesos_reports "${agents[*]/*/True}" "agent['active'] and not agent.get('deactivated')
     and 'drain_info' not in agent for agent in doc['slaves']"
 }
-# drain_state_is STATE, of the app's agent; empty once Mesos no longer lists it.
+# drain_state_is STATE: checks the app's agent. STATE is empty if Mesos does not list it.
 drain_state_is() {
   mesos_reports "$1" "agent.get('drain_info', {}).get('state', 'NONE')
     for agent in doc['slaves'] if agent['hostname'] == '$task_host'"
 }
 is_elected() { http "http://$1:5050/metrics/snapshot" | grep -E '/elected": *1'; }
 
-# Wipes the app's agent, with a limit that ends a stuck drain soon.
+# Wipes the app's agent, with a short timeout for a stuck drain.
 wipe_briefly() { DCOSFORGE_LAB_JOIN=30s dcosforge wipe "$(node_name "$task_host")" --yes; }
 
 # 1.13 to 2.0: --drain is refused, and a plain upgrade keeps the task.

@@ -1,4 +1,4 @@
-# A disaster drill: a backup comes back on a second cluster, and after all masters are lost.
+# A disaster drill: a backup is restored to a second cluster, and after the loss of all masters.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=2.2.1 start=healthy
@@ -31,7 +31,7 @@ login_works() {
 
 calico_pid() { on lxb001 systemctl show -p MainPID dcos-calico-felix.service; }
 
-# On the original's bridge, so that nothing separates them. The MACs follow from the addresses.
+# The copy shares the original's bridge, so nothing isolates them. MACs derive from the addresses.
 write_copy_files() {
   local bridge
   bridge=$(virsh net-info dcosforge-lab | awk '$1 == "Bridge:" { print $2 }')

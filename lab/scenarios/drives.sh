@@ -1,4 +1,4 @@
-# Pools are lost or full; what dcosforge prints brings the cluster back, with all that survived.
+# Pools are lost or full; dcosforge's advice recovers the cluster with all surviving data.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=2.2.1 start=empty emulated=lxzk01,lxb001
@@ -29,7 +29,7 @@ stage_up() {
   edit_cluster_file \
     's|^  master: \{|&data_disks: [{mount: /var/lib/dcos, size: 4GiB, pool: second}], |'
   expect 0 "up" dcosforge up
-  # The filler makes the disk smaller than its reservation, if it is measured again.
+  # The filler would make the disk smaller than its reservation if free space were measured again.
   expect 0 "an app with a MOUNT volume" marathon apps -H 'Content-Type: application/json' -d '{
     "id": "/db", "cpus": 0.1, "mem": 64, "container": {"type": "MESOS", "volumes": [
       {"containerPath": "data", "mode": "RW", "persistent": {"type": "mount", "size": 10}}]},
@@ -65,7 +65,7 @@ stage_system-pool() {
   plan_is_empty
 }
 
-# Its mounts stay until the end of the lab.
+# This stage's mounts stay until the lab is removed.
 stage_full() {
   local small=$LAB_STATE/small
   expect 0 "stop" dcosforge stop --yes

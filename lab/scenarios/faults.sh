@@ -1,7 +1,7 @@
 # `diagnose` names each injected fault, and its advice fixes it.
 #
 # Each must be named as the first cause, with its known fault and the exit code of `status`. A fault
-# that closes the way in ends by itself: a timer on the node was started before.
+# that blocks SSH is undone by a timer that was started on the node beforehand.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=1.11.13 start=healthy
@@ -25,7 +25,7 @@ advised() {
   expect 0 "$command" bash -c "$command"
 }
 
-# leader_moved ADDRESS: by the cluster's DNS.
+# leader_moved ADDRESS: whether leader.mesos resolves to another address.
 leader_moved() {
   local now
   now=$(on lxzk01 dig +short @198.51.100.1 leader.mesos A 2>/dev/null | awk '{ print $2 }')
@@ -36,7 +36,7 @@ after_stage() { wait_until_healthy; }
 
 # Timers are a minute late by default.
 timer='systemd-run --timer-property=AccuracySec=100ms --on-active'
-# later NODE SECONDS COMMAND: on the node, by itself.
+# later NODE SECONDS COMMAND: schedules the command with a timer on the node.
 later() { on "$1" "$timer=$2 bash -c $(printf %q "$3")"; }
 
 stage_two-zookeepers() {
@@ -47,7 +47,7 @@ stage_two-zookeepers() {
   on lxzk03 'systemctl start dcos-exhibitor'
 }
 
-# ZooKeeper's process is there, and the kernel takes connections for it.
+# ZooKeeper's process is frozen, but the kernel still accepts connections for it.
 # shellcheck disable=SC2016 # the node's shell expands it
 stage_zookeeper-hangs() {
   # An election can outlast the listen backlog; once that is full, the fault reads exhibitor-down.
@@ -86,14 +86,14 @@ stage_packet-loss() {
   on lxzk02 "iptables -D $rule"
 }
 
-# A bad cable: the bridge loses the packets, and no node has a rule that says so.
+# Simulates a bad cable: the bridge drops the packets, so no node has a rule that reveals it.
 stage_lossy-link() {
   local some='-m statistic --mode random --probability 0.3'
   with_rule "FORWARD -s 10.1.1.49 -d 10.1.1.50 $some -j DROP" \
     diagnosed 'firewall on lxzk01' lossy-link 10
 }
 
-# The network's own name server, which runs beside the machines.
+# Freezes the libvirt network's name server, which runs on the host.
 stage_name-server() {
   local server
   server=$(cat /run/libvirt/network/dcosforge-lab.pid)
@@ -102,7 +102,7 @@ stage_name-server() {
   kill -CONT "$server"
 }
 
-# A file system of nine inodes: filling that of the disk takes an emulated machine an hour.
+# Uses a file system with nine inodes: exhausting the disk's would take an emulated VM an hour.
 stage_inodes() {
   on "$agent" 'mount -t tmpfs -o size=1m,nr_inodes=9 few-inodes /var/log
     touch /var/log/{1..9} || true'
@@ -181,7 +181,7 @@ stage_clock() {
   advised
 }
 
-# As the kernel does when it finds an error: an orderly remount is refused while files are open.
+# Remounts read-only as the kernel does on an error. A normal remount fails while files are open.
 stage_read-only() {
   emulate lxb001
   on "$agent" 'echo u >/proc/sysrq-trigger'
@@ -189,7 +189,7 @@ stage_read-only() {
   on "$agent" 'mount -o remount,rw /'
 }
 
-# As XFS does after an I/O error.
+# Shuts the file system down, as XFS does after an I/O error.
 stage_xfs-shutdown() {
   emulate lxb001
   # The image has no static device nodes, which would load the module on demand.

@@ -1,6 +1,6 @@
-# The first `up`, with a master that nobody can reach; then the everyday commands on that cluster.
+# The first `up`, with an unreachable master; then the everyday commands on that cluster.
 #
-# `up` must end with exit code 7, name that master, and leave the agent alone. Then the ports are
+# `up` must exit with code 7, name that master, and leave the agent alone. Then the ports are
 # opened, and everything must come up.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
@@ -21,7 +21,7 @@ def at(**wanted):
 sys.exit(not eval(sys.argv[2]))' "$state/journal.ndjson" "$1"
 }
 
-# Lets nobody reach one master's ZooKeeper (-I), or everybody again (-D).
+# Blocks (-I) or unblocks (-D) one master's ZooKeeper ports.
 ports() {
   local port
   for port in 2181 2888 3888; do
@@ -71,7 +71,7 @@ stage_healthy() {
   expect 0 "OpenSSH with strict host keys" ssh_to_all
 }
 
-# busily COMMAND...: runs it beside a loop on each processor, which the nodes share with it.
+# busily COMMAND...: runs it with a busy loop on each processor, which the nodes also use.
 busily() {
   local loops=() status=0 count
   count=$(nproc)
@@ -87,7 +87,7 @@ busily() {
 
 thrice() { "$@" && "$@" && "$@"; }
 
-# Two readings of a watched status, ended by a signal.
+# Runs `status --watch` for two readings, then stops it with a signal.
 watched() {
   local watch status=0
   dcosforge status --watch=1s -o json >"$work/watched" &
@@ -127,7 +127,7 @@ stage_clients() { "$LAB_SOURCE/clients"; }
 
 from_desk() { DCOSFORGE_LAB_URI=$(sshd_uri 192.0.2.1) ip netns exec desk dcosforge "$@"; }
 
-# From a machine that reaches only the hypervisor's sshd.
+# Runs dcosforge from a machine that can reach only the hypervisor's sshd.
 stage_remote() {
   # The namespace's name stays inside the lab.
   mkdir -p /run/netns
@@ -149,13 +149,13 @@ stage_remote() {
   expect 0 "OpenSSH through the host" from_desk ssh lxb001 -- test -x /tmp/remote
 
   kill "$(<"$LAB_STATE/sshd/192.0.2.1.pid")"
-  # The connection to the host stays for a minute, and the namespace with it.
+  # The connection to the host lingers for a minute, and keeps the namespace alive.
   ip link delete to-desk
   ip netns delete desk
 }
 
 generation_of() { cat "$state/hosts/$1.generation" 2>/dev/null || echo 1; }
-# layered NODE: its disk stands on a prepared layer.
+# layered NODE: whether its disk is backed by a prepared layer.
 layered() {
   local disk
   disk=$(virsh -q vol-list "$pool" |
@@ -191,7 +191,7 @@ stage_wipe() {
   printed '^lxzk02 .*unchanged$'
 }
 
-# A proxy, certificates and scripts come to the running cluster, and go again.
+# Adds a proxy, certificates and scripts to the running cluster, then removes them.
 stage_site() {
   local with=(-c "$work/site.yaml")
   cat "$DCOSFORGE_CONFIG" - >"$work/site.yaml" <<END
@@ -244,7 +244,7 @@ END
   expect 0 "nothing is left to do" dcosforge plan "${with[@]}"
 }
 
-# After `wipe`, so that a generation is not the first.
+# Runs after `wipe`, so that a node is past its first generation.
 stage_lost-state() {
   lose_state_directory
   expect 0 "the host keys of each generation are back" host_keys_are_back

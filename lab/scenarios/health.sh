@@ -1,4 +1,4 @@
-# Blocked paths and broken executors are named; a healthy or starting cluster raises no alarm.
+# Blocked paths and broken executors are diagnosed; a healthy or starting cluster raises no alarm.
 #
 # Routing rules drop the packets: as with a switch or a security group, iptables shows nothing.
 # shellcheck shell=bash source=lab/lib/scenario.sh
@@ -11,8 +11,8 @@ executor=/opt/mesosphere/bin/mesos-executor
 # Outside the lab's directory, which is removed when the scenario passes.
 answers=$LAB_PROJECT/.build/lab-health-starting.ndjson
 
-# drop NODES SELECTOR...: what these nodes send. Dropping a request fails its connect at once;
-# dropping the replies makes it time out.
+# drop NODES SELECTOR...: drops matching packets that these nodes send. Dropping a request fails its
+# connect at once; dropping the replies makes it time out.
 drop() { on "$1" "set -e; $(printf 'ip rule add priority 100 %s blackhole; ' "${@:2}")"; }
 
 cure() {
@@ -89,7 +89,7 @@ killed_trial() {
   expect 0 "it leaves no app" until_true 180 no_trial_app
 }
 
-# Mesos gives an agent up after 5 minutes without a ping.
+# Mesos gives up on an agent after 5 minutes without a ping.
 agent_paths() {
   local leader call="curl -s -m 3 -o /dev/null ${agents[1]}:5051/version"
   leader=$(node_name "$(mesos_leader)")
@@ -139,7 +139,7 @@ replica_paths() {
   expect 0 "now it succeeds" until_true 240 write_registry 3
 }
 
-# What the refused restart would have done.
+# Shows what the refused restart would have done.
 # shellcheck disable=SC2016 # the node's shell expands it
 failed_election() {
   expect 0 "the masters cannot reach port 3888" drop 'lxzk0[1-3]' 'ipproto tcp dport 3888'
@@ -150,7 +150,7 @@ failed_election() {
   expect 0 "now one is" until_true 180 has_zookeeper_leader
 }
 
-# advised_beside ARGUMENT...: runs dcosforge, and adds what `diagnose` says meanwhile to $answers.
+# advised_beside ARGUMENT...: runs dcosforge, and meanwhile appends `diagnose` output to $answers.
 advised_beside() {
   local pid
   expect 0 "$*" timeout 30m dcosforge "$@" &

@@ -1,14 +1,14 @@
-# One cluster on two hypervisors over `qemu+ssh`, which lose each other.
+# One cluster on two hypervisors over `qemu+ssh`, with a network partition between them.
 #
-# hv1 is the lab's libvirtd. hv2 is another, in namespaces below the lab's, which end with them. A
-# link joins their bridges.
+# hv1 is the lab's libvirtd. hv2 is another, in namespaces that are nested in the lab's and end with
+# them. A link joins their bridges.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=seven version=1.11.13 start=empty reads=docs/hosts.md
 
 second=$LAB_STATE/hv2
 
-# at HOST COMMAND...: in that host's network.
+# at HOST COMMAND...: runs it in that host's network namespace.
 at() {
   local pid=1
   [ "$1" = hv1 ] || read -r pid _ <"$second/run/init.pid"
@@ -78,7 +78,7 @@ stage_tasks() {
   expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
 }
 
-# status_at HOST STATUS: without the SSH control sockets, which would lead to the other host's side.
+# status_at HOST STATUS: hides the SSH control sockets, which would bypass the partition.
 status_at() {
   install -d -m 700 "/tmp/dcosforge-$UID"
   exits "$2" at "$1" unshare --mount sh -c "mount -t tmpfs -o mode=700 own /tmp/dcosforge-$UID &&
@@ -92,7 +92,7 @@ verdict_at() {
   grep -qE "^cause +machine on .*: hypervisor $3: " "$work/status"
 }
 
-# An operator beside two masters has a degraded cluster. One beside the third cannot know.
+# On the side with two masters, the cluster is degraded. On the other side, its state is unknown.
 stage_cut() {
   local majority=hv1 minority=hv2 before
   [[ $(nodes_on hv1 lxzk) == *' '* ]] || majority=hv2 minority=hv1
@@ -118,7 +118,7 @@ stage_reconnect() {
 # has_tasks HOST COUNT
 has_tasks() { [ "$(tasks | grep -o "$1=" | wc -l)" = "$2" ]; }
 
-# One agent moves from hv1 to hv2, with the script of the manual.
+# One agent moves from hv1 to hv2, with the script in docs/hosts.md.
 stage_migrate() {
   local node before
   read -r node _ < <(nodes_on hv1 lxb)

@@ -19,7 +19,7 @@ on_masters() {
   for master in "${masters[@]}"; do over_ssh "$master" "$1" || return; done
 }
 
-# unreachable_are ADDRESSES COMMAND...: meanwhile their sshd cannot be reached from here directly.
+# unreachable_are ADDRESSES COMMAND...: runs it while direct SSH to those addresses is blocked.
 unreachable_are() { with_rule "OUTPUT -d ${1// /,} -p tcp --dport 22 -j REJECT" "${@:2}"; }
 
 # shellcheck disable=SC2016 # the inner shell expands it
@@ -164,7 +164,7 @@ stage_restore() {
   expect 137 "restore is killed while it replaces the data" wait "$restore"
   expect 0 "the next one finishes" dcosforge restore backup.tar.gz --yes
   tail -n 12 "$work/out"
-  # Only the first could ask Marathon what the restore changes.
+  # Only the first restore could ask Marathon what would change.
   cat "$desk/killed" >>"$work/out"
   printed "app /$app: restored"
   app_runs
@@ -196,7 +196,7 @@ upgrade_by_hand() {
     rm /root/upgrade.sh"
 }
 
-# DC/OS's own upgrade script changes a parameter, as somebody does who still runs it by hand.
+# A parameter is changed by hand with DC/OS's own upgrade script.
 stage_drift() {
   local address url search=hand$EPOCHSECONDS.internal nodes=("${members[@]}")
   ! lists "$spare" || nodes+=("$spare")

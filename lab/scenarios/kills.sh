@@ -1,9 +1,9 @@
 # SIGKILL at random moments of `up`, `wipe`, `destroy` and upgrades.
 #
-# After each stage the next run must end healthy or empty, with every domain, volume and network
-# counted, and foreign ones beside ours untouched. LAB_SEED chooses the moments.
+# After each stage, the next run must leave the cluster healthy or empty, with exactly the expected
+# domains, volumes and networks, and with foreign ones untouched. LAB_SEED chooses the moments.
 #
-# A task must outlive both upgrades, and their backup is restored. LAB_KILLS is how often each
+# A task must survive both upgrades, and their backup is restored. LAB_KILLS is how often each
 # upgrade is killed (default 1; 20 covers all its moments).
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
@@ -47,7 +47,7 @@ killed() {
 }
 
 # counted: exactly one domain, disk, seed, console log and metadata volume per node, one base image,
-# one network, one pool. Prepared layers come with wipes and stay.
+# one network, one pool. Prepared layers are created by wipes and kept.
 counted() {
   local node
   [ "$(virsh -q list --all --name | sed -n "/^dcos-lab-/p;/^dcosforge-lease/p" | sort)" = \
@@ -78,7 +78,7 @@ stage_destroy() {
     killed 15000 dcosforge up --yes
     killed 1000 dcosforge destroy --yes
   done
-  # The disk of only one master is also what a lost majority leaves, so up refuses it.
+  # A single master's disk looks the same as a lost majority, so `up` refuses it.
   expect '2|5|8' "plan reads what the kills left" dcosforge plan -o json
   ! grep -q '"majority-lost"' "$work/out" || expect 0 "destroy is repeated" dcosforge destroy --yes
 }
@@ -88,7 +88,7 @@ stage_up() {
   converges
 }
 
-# Until one comes through, these wipes make a layer.
+# Each of these wipes tries to build a prepared layer, until one completes it.
 stage_wipe-agent() {
   for _ in {1..4}; do killed 15000 dcosforge wipe lxb001 --yes; done
   converges
@@ -119,7 +119,7 @@ stage_wipe-master() {
 
 node_upgraded='upgraded to DC/OS|DC/OS [0-9.]+ is up to date'
 
-# What a run says on its way. A number stands for the stop of the first, second or third master.
+# Output patterns at which to kill a run. A number means that this many masters have been stopped.
 moments=(
   'upgrade-gate +started' 'backup .*ZooKeeper' 'generate +started' 'fetch-packages +started'
   1 'generate +started' 'serve +started' 'fetch-packages +(done|ok)' 'upgrade-masters +started'
@@ -137,7 +137,7 @@ has_come() {
   ((stopped >= $1 || stopped == DCOSFORGE_LAB_MASTERS)) && sleep $((1 + RANDOM % 2))
 }
 
-# change TEXT: brings the cluster to what the file says now; the kills are spread over its moments.
+# change TEXT: applies the edited cluster file, with the kills spread over `moments`.
 change() {
   local text=$1 kill up moment last
   start_app
@@ -177,8 +177,8 @@ stage_configuration() {
     grep -qwF 10.1.1.2 /opt/mesosphere/etc/gate.env
 }
 
-# release_of BACKUP: the package that tells the masters' release, a line for each that differs.
-# Fails for the incomplete backup of a killed run.
+# release_of BACKUP: prints the package that identifies the masters' release, one line per distinct
+# value. Fails for the incomplete backup of a killed run.
 release_of() {
   local master
   for master in "${masters[@]}"; do

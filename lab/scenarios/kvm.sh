@@ -10,7 +10,7 @@ source "$LAB_SOURCE/lib/kvm-host.sh"
 scenario size=tiny version=1.11.13 start=empty reads=packaging emulated=all tier=deep
 
 domains=(kvm-lxcm02 kvm-lxzk01 kvm-lxb001) agent=lxb001 data_pool=/srv/data
-# How a run ends that waits for a blank VM: at the firmware's message, or else at its timeout.
+# The exit codes of a run that waits for a blank VM: it sees the firmware's message, or times out.
 no_boot='5|7'
 
 prepare() {
@@ -82,7 +82,7 @@ nodes:
 END
 }
 
-# Two warnings are true: the host has no time server, and one processor.
+# Two warnings are correct: the host has no time server, and only one processor.
 doctor_is_right() {
   expect 0 "doctor has no false warning" packaged doctor
   printed '^ +OK +kvm '
@@ -129,7 +129,7 @@ all_run_on_kvm() { expect 0 "each QEMU uses KVM, confined by AppArmor" qemus_are
 # The agent's disk in the pool `data`.
 data_disk_path() { kvm_virsh domblklist kvm-$agent | grep -o "$data_pool/.*qcow2"; }
 
-# As after a first boot: dcosforge recreates a VM that never had one, and takes no snapshot of it.
+# Fakes a first boot: dcosforge recreates a VM that never booted, and takes no snapshot of it.
 mark_as_booted() {
   expect 0 "the VMs are marked as booted" kvm_root bash -ec 'for domain; do
     mark=$(virsh metadata "$domain" "$0" --config | sed "s/answered=.no./answered=\"yes\"/")
@@ -190,7 +190,7 @@ stage_resize() {
   all_run_on_kvm
 }
 
-# data_disk_gets BYTE, data_disk_has BYTE: in all of its first block.
+# data_disk_gets BYTE, data_disk_has BYTE: fill its first block with BYTE, or check that it is so.
 data_disk_gets() {
   pull_the_plug kvm-$agent
   kvm_root qemu-io -f qcow2 -c "write -q -P $1 0 4k" "$(data_disk_path)"
@@ -261,7 +261,7 @@ stage_destroy() {
   not_printed "^($data_pool|/var/lib/libvirt/dcosforge)/"
 }
 
-# The kernel's log has what came before auditd.
+# The kernel log has the events from before auditd started.
 stage_audit() {
   expect 0 "AppArmor confined the VMs and denied nothing" kvm_root sh -c '
     journalctl -o cat _TRANSPORT=kernel | grep -ah apparmor= - /var/log/audit/audit.log*'
@@ -270,7 +270,7 @@ stage_audit() {
   not_printed 'apparmor="DENIED"'
 }
 
-# nested_up [LIMIT]: `up` with the lab's image, after the stage init or destroy; again to resume.
+# nested_up [LIMIT]: runs `up` with the lab's image, after stage init or destroy. Rerun to resume.
 nested_up() {
   local boot=/var/lib/libvirt/boot image status=0
   if ! kvm_user test -e nested.yaml; then
@@ -285,7 +285,7 @@ nested_up() {
   say "up ended with exit code $status after $((SECONDS / 60)) minutes; crashes on the consoles:"
   kvm_root sh -c 'grep -aiE "panic|double fault|oops|BUG:" "$0"/*-console.log || echo none' \
     /var/lib/libvirt/dcosforge/kvm
-  # The limit ends only ssh, and the run would go on.
+  # The timeout kills only ssh, so also stop the host, where the run would continue.
   [ $status -ne 124 ] || kill "$(<"$kvm_state/pid")"
   return $status
 }

@@ -1,4 +1,4 @@
-# Ordinary accidents, and virsh beside dcosforge; the agent's disks must keep their latest marker.
+# Ordinary accidents and manual virsh changes; the agent's disks must keep their latest marker.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=2.2.1 start=empty emulated=lxb001
@@ -52,7 +52,7 @@ stage_up() {
   write_marker first
 }
 
-# The state directory counts the wipe of another cluster with this name.
+# The state directory has a generation from another cluster with the same name.
 stage_same-name() {
   install -m 600 <(echo 2) "$state/hosts/$agent.generation"
   expect 8 "up is refused" dcosforge up --yes

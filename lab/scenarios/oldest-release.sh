@@ -1,6 +1,6 @@
-# A cluster that the oldest release made, in the hands of today's executable.
+# The current executable manages a cluster that the oldest release created.
 #
-# Both executables get the same cluster file. It needs the Git history.
+# Both executables get the same cluster file. Needs the Git history.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 commit=96dbb5d
@@ -22,7 +22,7 @@ volumes() {
 
 stage_created() {
   use_commit
-  # It misreads Cosmos's response, and never sees a healthy cluster.
+  # That release misreads Cosmos's response, and never sees a healthy cluster.
   expect 0 "$commit makes a cluster" "$old" up --until agents
   expect 0 "and leaves a note on each node" note "$old" released
   virsh -q vol-create-as "$pool" $foreign 1M --format qcow2

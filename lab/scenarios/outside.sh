@@ -1,4 +1,4 @@
-# Faults of the host and of the wire are named once, and the advice for them cures the workload.
+# Host and network faults are each reported as one cause, and the advice restores the workload.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 # shellcheck source=lab/lib/health.sh
@@ -10,7 +10,8 @@ network=dcosforge-lab agent=lxb001
 bridge() { virsh net-info $network | awk '/^Bridge/ { print $2 }'; }
 agent_answers() { http -m 3 -o /dev/null "http://${agents[0]}:5051/version"; }
 
-# named FAULT TEXT: `status` has this one cause; `follow_first_remedy` then finds the diagnosis.
+# named FAULT TEXT: `status` must report only this cause. Saves the diagnosis for
+# `follow_first_remedy`.
 named() {
   expect '10|11|12' "status fails" dcosforge status --node-timeout 12s
   tail -n 8 "$work/out"
@@ -56,7 +57,7 @@ stage_bridge() {
   wait_until_healthy
 }
 
-# The bridge drops them, as a tunnel would. Without offloading, packets have their size on the wire.
+# The bridge drops large packets, as a tunnel would. Offloading is off, so sizes match the wire.
 stage_large-packets() {
   local rule=(FORWARD -s "${masters[0]}" -d "${agents[0]}" -m length --length 1401: -j DROP)
   expect 0 "the nodes send single packets" dcosforge exec --all -- ip link set eth0 gso_max_segs 1
@@ -84,7 +85,7 @@ stage_libvirtd() {
 
 stage_quiet() { quiet_for_long; }
 
-# sleep_for SECONDS NODE...: an emulated guest's clock stands still, as it does while its host sleeps.
+# sleep_for SECONDS NODE...: pauses emulated VMs, which stops their clocks as a host's suspend does.
 sleep_for() {
   local node
   for node in "${@:2}"; do virsh -q suspend "dcos-lab-$node"; done
@@ -126,7 +127,7 @@ stage_sleep() {
   not_printed ' clock '
 }
 
-# workstation_clock yes|no: what timedatectl says of NTP; the host's own setting stays.
+# workstation_clock yes|no: fakes timedatectl's NTP status; the host's own setting is unchanged.
 workstation_clock() {
   printf '#!/bin/sh\necho %s\n' "$1" | install -D /dev/stdin "$work/bin/timedatectl"
   PATH=$work/bin:$PATH

@@ -1,7 +1,7 @@
 # The examples of docs/lifecycle.md and docs/tutorial.md.
 #
-# Only the blocks ```sh lab are run. ```sh lab exit=10 must end with that code. A block ```text
-# behind one is all that it prints, with … for any text.
+# Only ```sh lab blocks are run. A ```sh lab exit=10 block must exit with that code. A ```text block
+# after one is its complete output, with … for any text.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=1.11.13 start=healthy reads=docs/lifecycle.md,docs/tutorial.md

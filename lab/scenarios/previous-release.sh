@@ -1,6 +1,6 @@
-# A cluster that the previous release made: what it stored opens, and an app keeps its data.
+# A cluster from the previous release: its stored state is readable, and an app keeps its data.
 #
-# Then keys, resolvers, attributes and the image change. It needs the Git history.
+# Then keys, resolvers, attributes and the image change. Needs the Git history.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 commit=a1ae0ba

@@ -1,6 +1,6 @@
-# Recovers the installer of a cluster that has lost it, and its bootstrap machine.
+# Recovers the installer of a cluster that has lost both it and its bootstrap machine.
 #
-# The cluster is installed by hand and has a spare machine. The last stage removes its machines. The
+# The cluster is installed by hand and has a spare machine. The last stage removes its VMs. The
 # operator's files are in the lab's import/.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
@@ -25,7 +25,7 @@ machine_runs() { virsh -q domstate "$network-$(node_name "$1")" >/dev/null 2>&1;
 # forget_recovery FILE
 forget_recovery() { rm -rf "$1" "$1.dcosforge-partial"; }
 
-# unpack_recovered FILE DIRECTORY: its script, and a directory for each package.
+# unpack_recovered FILE DIRECTORY: extracts its script, and each package into a directory.
 unpack_recovered() {
   local mark archive
   mkdir "$2" || return
@@ -39,7 +39,7 @@ unpack_recovered() {
   done
 }
 
-# with_hand_edit ADDRESS COMMAND...: afterwards the file has its content and its time back.
+# with_hand_edit ADDRESS COMMAND...: runs it with the template edited; restores content and mtime.
 with_hand_edit() {
   local status=0 saved=/var/lib/template-aside
   over_ssh "$1" "{ [ -e $saved ] || cp -p $template $saved; } && echo '$edit_mark' >>$template" ||
@@ -51,7 +51,7 @@ with_hand_edit() {
 
 restore_installer() { [ ! -e "$desk/unaltered" ] || mv "$desk/unaltered" "$installer"; }
 
-# with_other_commit COMMAND...: meanwhile the installer claims to be another build.
+# with_other_commit COMMAND...: runs it while the installer claims to be another build.
 with_other_commit() {
   local status=0
   cp -p "$installer" "$desk/unaltered" || return
@@ -113,7 +113,7 @@ stage_recover() {
   expect 1 "and not the secret" grep -rlF "$secret" "$work/recovered"
 }
 
-# The second run also finds what the refused one has left.
+# The second run also finds the leftovers of the refused one.
 stage_edit() {
   forget_recovery edited.sh
   expect 8 "an edit on the agent is refused" \
@@ -205,7 +205,7 @@ stage_parameter() {
   plan_is_empty
 }
 
-# The copy has nothing but the recovered file: the original's machines are gone, to save CPU time.
+# The copy has nothing but the recovered file: the original's VMs are removed, to save CPU time.
 stage_practice() {
   local copy=practice/dcosforge.yaml subnet=10.201.1
   remove_machines
@@ -221,7 +221,7 @@ stage_practice() {
   } >"$work/copy.yaml"
   cp "$work/copy.yaml" "$copy"
   (cd practice && use_lab_nginx)
-  # The original's resolver went with its network.
+  # The original's resolver was removed with its network.
   sed -i "s/\\b$gateway\\b/$subnet.1/" practice/genconf/cluster.yaml
   expect 0 "up ends with a healthy copy" dcosforge up -c "$copy"
   tail -n 12 "$work/out"

@@ -12,14 +12,14 @@ master=lxzk01 agent=lxb001
 
 prepare() { "$LAB_SOURCE/lib/install-packages" python3-yaml; }
 
-# as_user COMMAND...: with none of the lab's variables.
+# as_user COMMAND...: runs it as the user `forge`, without the lab's variables.
 as_user() {
   setpriv --reuid forge --regid forge --init-groups env -i -C "$cluster" HOME="$home" USER=forge \
     LOGNAME=forge LANG=C.UTF-8 TERM="${TERM:-dumb}" PATH="$home/bin:/usr/local/bin:/usr/bin:/bin" \
     LD_LIBRARY_PATH="$home/lib" "$@"
 }
 forge() { as_user dcosforge "$@"; }
-# give FILE TARGET: a copy for the user, who may not be able to enter the project or the cache.
+# give FILE TARGET: copies it for the user, who may have no access to the project or the cache.
 give() { install -C -o forge -g forge -m "$(stat -L -c %a "$1")" "$1" "$2"; }
 
 before_stage() {
@@ -31,7 +31,7 @@ before_stage() {
   done < <(ldd "$DCOSFORGE" | awk '$3 ~ /^\// { print $3 }')
 }
 
-# What the lab needs beyond the options of `init`: it has no way out, and may have to emulate.
+# Adds settings that `init` has no options for: the lab is offline, and may have to emulate.
 fit_to_the_lab() {
   as_user python3 -c '
 import sys, yaml
@@ -153,7 +153,7 @@ stage_resolver() {
   printed 'usedns no'
 }
 
-# while_libvirtd_stalls COMMAND...: for 30 s, once the command has its lease.
+# while_libvirtd_stalls COMMAND...: freezes libvirtd for 30 s once the command has its lease.
 while_libvirtd_stalls() {
   local libvirtd command
   libvirtd=$(</run/libvirt/libvirtd.pid)

@@ -1,6 +1,6 @@
 # The cases of `units`, with the units of DC/OS 1.11.
 #
-# The cases come from the units that the nodes list. lab/lib/units.sh has the variables that select.
+# The cases come from the units that the nodes list. See lab/lib/units.sh for how to select cases.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 # shellcheck source=lab/lib/units.sh

@@ -14,7 +14,7 @@ as() {
     PATH="$homes/share:/usr/bin:/bin" LD_LIBRARY_PATH="$homes/share" "${@:2}"
 }
 
-# init_cluster USER OPTION...: with what the lab needs, since it has no way out and may emulate.
+# init_cluster USER OPTION...: runs `init`, then adapts it: the lab is offline and may emulate.
 init_cluster() {
   as "$1" dcosforge init --force --masters 1 --agents 1 \
     --dcos-version "$DCOSFORGE_LAB_VERSION" "${@:2}" || return

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A `journalctl` for the tests' nodes: the end of what a unit of minisystemd printed.
+# A `journalctl` for the tests' nodes: prints the end of a minisystemd unit's output.
 for word; do
   case $word in
     --unit=*) unit=${word#*=} ;;

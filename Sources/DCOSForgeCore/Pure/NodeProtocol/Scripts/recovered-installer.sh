@@ -32,7 +32,7 @@ json_list() {
   echo "[${list%, }]"
 }
 
-# As make_bootstrap_tarball in DC/OS's pkgpanda/build/__init__.py.
+# Follows make_bootstrap_tarball in DC/OS's pkgpanda/build/__init__.py.
 make_bootstrap() {
   local id directory home=/opt/mesosphere archive=/artifacts/bootstrap/$bootstrap_id
   for id in "${core[@]}"; do
@@ -52,7 +52,7 @@ make_bootstrap() {
   : >/artifacts/extracted
 }
 
-# In the private root. As gen/build_deploy/bash/installer_internal_wrapper.in.
+# Runs in the private root. Follows gen/build_deploy/bash/installer_internal_wrapper.in.
 generate() {
   [[ -e /artifacts/extracted ]] || make_bootstrap
   exec env -i "${environment[@]}" HOME=/root DCOS_IMAGE_COMMIT="$commit" \
@@ -60,7 +60,7 @@ generate() {
     /opt/mesosphere/bin/python3 /opt/mesosphere/bin/dcos_installer "$@"
 }
 
-# In a new mount namespace, so that no mount outlives the generator.
+# Runs in a new mount namespace, so that no mount outlives the generator.
 enter() {
   local directory root=$tree/root
   mount --make-rprivate /
@@ -73,13 +73,13 @@ enter() {
   done
   mount --bind "$tree/artifacts" "$root/artifacts"
   mount --bind "$tree/mesosphere" "$root/opt/mesosphere"
-  # For a directory that is mounted noexec; a user namespace may not lift that.
+  # In case the directory is mounted noexec. This may fail in a user namespace.
   mount -o remount,bind,exec "$root/opt/mesosphere" 2>/dev/null || true
   mount --rbind genconf "$root/genconf"
   exec chroot "$root" bash -c "$(call generate)" "$0" "$@"
 }
 
-# call FUNCTION: a script for another shell.
+# call FUNCTION: prints a script that runs the function in another shell.
 call() {
   echo 'set -o errexit -o nounset -o pipefail'
   declare -p tree commit bootstrap_id packages core environment

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The configuration that DC/OS runs with on this node, beside the one that dcosforge has recorded.
-# After find_release.
+# Reads the node's active DC/OS configuration and the one that dcosforge recorded. Call find_release
+# first.
 
 config=/opt/mesosphere/etc/user.config.full.yaml
 [[ -e $config ]] || config=/opt/mesosphere/etc/user.config.yaml
@@ -10,14 +10,14 @@ installed='' recorded_id=''
 { read -r recorded_id <"$state_folder/configuration"; } 2>/dev/null
 installed=${installed%$'\n'}
 
-# print_file NAME PATH: the bytes as they are, which JSON strings would not keep.
+# print_file NAME PATH: prints the file in base64, because JSON strings would not keep every byte.
 print_file() {
   [[ -s $2 ]] || return 0
   (($(stat -L -c %s -- "$2") <= 524288)) &&
     json file name "$1" base64: "\"$(base64 -w 0 -- "$2")\""
 }
 
-# print_active: fails if it leaves out a file that is larger than 512 KiB.
+# print_active: fails if a file is larger than 512 KiB.
 print_active() {
   local name sum generated
   json active release "$release" id "$configuration" inputs "$installed" recordedID "$recorded_id"
@@ -43,7 +43,7 @@ has_newer_script() {
   done
 }
 
-# print_drift: the same, unless the record is known to hold. Then it starts no process.
+# print_drift: runs print_active, unless the record is known to be current (then starts no process).
 print_drift() {
   [[ $dcos_state == installed && -n $installed && $installed != *$'\n'unfinished\ * ]] || return 0
   [[ $recorded_id == "$configuration" && $installed == "version $release"$'\n'* &&
@@ -52,7 +52,7 @@ print_drift() {
 }
 
 # look_at_origin: sets `enterprise` to true or false, and `provider` to the cloud whose template
-# made the node. Before 1.11.13 only bootstrap_variant tells the editions apart.
+# created the node. Before 1.11.13 only bootstrap_variant tells the editions apart.
 look_at_origin() {
   local found name etc=/opt/mesosphere/etc pattern='"provider": *"([a-z]{1,32})"'
   enterprise=false provider=''

@@ -2,7 +2,7 @@
 # The attributes and zone of a Mesos agent.
 
 # find_attributes UNIT: sets `configured` to MESOS_ATTRIBUTES and `configured_zone` to the zone, and
-# `attributes_file` and `zone_file` to where they are changed. Starts no process.
+# `attributes_file` and `zone_file` to the files to edit. Starts no process.
 #
 # The files are in the order of packages/mesos/extra/dcos-mesos-slave*.service in dcos/dcos.
 find_attributes() {

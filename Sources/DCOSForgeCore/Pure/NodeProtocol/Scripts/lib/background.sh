@@ -1,18 +1,19 @@
 # shellcheck shell=bash disable=SC2154
-# Looking at many things at once, each into a file of its own. What has not ended when its time is
-# up is killed: a hung mount or daemon must not keep the rest from being printed. Given: work (a
-# folder) and limit (seconds of the script after which what is started from now on is killed).
+# Runs commands in parallel, each with its own output file, and kills those that time out: a hung
+# mount or daemon must not block the other results. Parameters: work (a directory) and limit (the
+# deadline for commands started from then on, in seconds since the script began).
 
-# Nothing ever comes from here: reading it with a limit is a pause without a process.
+# Never has data, so reading it with a timeout sleeps without starting a process.
 exec {never}<> <(:)
 declare -A process=() outcome=() deadline=()
-# Between two looks, in hundredths of a second.
+# The polling interval, in hundredths of a second.
 pause=0
 
 bash_release=$((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1]))
 
-# read_within SECONDS ARGUMENT...: `read` with a limit. Before 4.4, bash removes its handler before
-# it stops the timer, which can kill it (builtins/read.def). A subshell does not inherit the trap.
+# read_within SECONDS ARGUMENT...: `read` with a timeout. Before 4.4, bash removes its handler
+# before it stops the timer, which can kill it (builtins/read.def). A subshell does not inherit the
+# trap.
 read_within() {
   ((bash_release >= 404)) || trap : ALRM
   read -r -t "$@"
@@ -23,7 +24,7 @@ pause_for() {
   if ((bash_release < 403)); then sleep "$1"; else read_within "$1" -u "$never"; fi
 }
 
-# start NAME COMMAND...: runs it; its output goes to $work/NAME and $work/NAME.error.
+# start NAME COMMAND...: runs it in the background, with output in $work/NAME and $work/NAME.error.
 start() {
   local name=$1
   shift
@@ -32,16 +33,15 @@ start() {
   deadline[$name]=$limit
 }
 
-# runs PID: whether a child runs. Bash misses an end now and then while it reads with a limit; the
-# child stays a zombie, which `kill -0` takes for alive.
+# runs PID: whether a child is running. Bash sometimes misses an exit during a `read` with a
+# timeout; the child stays a zombie, which `kill -0` reports as alive.
 runs() {
   local line
   { read -r line <"/proc/$1/stat"; } 2>/dev/null && [[ ${line##*) } != Z* ]]
 }
 
-# next_ended: sets REPLY to the name of something that has ended since the last call (outcome[REPLY]
-# is its exit status), or to nothing after a pause; ends what has had its time. Fails once nothing
-# runs any more.
+# next_ended: sets REPLY to the name of a command that has exited since the last call (its status is
+# outcome[REPLY]), or sleeps and leaves REPLY empty. Kills overdue commands. Fails if none is left.
 next_ended() {
   local name
   for name in "${!process[@]}"; do
@@ -59,15 +59,15 @@ next_ended() {
   done
   REPLY=''
   ((${#process[@]})) || return 1
-  # On a slow node each look takes time from what is awaited.
+  # Back off: on a slow node, polling takes CPU time from the commands.
   ((pause += pause < 30 ? 3 : 0))
   printf -v name 0.%02d "$pause"
   pause_for "$name"
   return 0
 }
 
-# ask_zookeeper ADDRESS [SECONDS]: four letters, as DC/OS itself asks; waits at least SECONDS if the
-# limit allows. Fails as python_socket does.
+# ask_zookeeper ADDRESS [SECONDS]: sends `srvr`, as DC/OS does; waits at least SECONDS if the limit
+# allows. Exit statuses are those of python_socket.
 ask_zookeeper() {
   local line status=0 patience=$((limit > 15 ? limit / 3 : limit > 8 ? 5 : limit / 2 + 1))
   ((${2:-0} > limit || ${2:-0} < patience)) || patience=$2
@@ -80,7 +80,7 @@ ask_zookeeper() {
   while line='' && IFS= read_within "$patience" line <&3 || { status=$?; false; }; do
     printf '%s\n' "$line" || return 69
   done
-  # What has no line end.
+  # The last line may have no newline.
   [[ -z $line ]] || printf '%s\n' "$line"
   ((status <= 128)) || return "$status"
 }

@@ -1,11 +1,11 @@
 # shellcheck shell=bash disable=SC2154
-# In the place of requests.sh, for bodies that must arrive byte for byte. Given: the arrays names
-# and urls, and room (bytes of all bodies).
+# Replaces requests.sh for responses that must arrive byte for byte. Parameters: the arrays names
+# and urls, and room (the limit for all bodies together, in bytes).
 
-# send_requests: prints the bodies in base64, because json_file replaces what is not ASCII.
+# send_requests: prints the bodies in base64, because json_file replaces some bytes.
 send_requests() {
   local index name body size record pids=() limit=$((room / 1000000))
-  # In parallel, so that a service that hangs does not cost the other's response.
+  # In parallel, so that a hung service does not block the other responses.
   for index in "${!names[@]}"; do
     fetch "${names[index]}" 60 "${urls[index]}" -L --max-redirs 3 &
     pids+=($!)

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Taking in what tools and servers print, and handing it on as JSON.
+# Captures command output and HTTP responses, and prints them as JSON.
 
 # read_small FILE: sets `text`; fails beyond 8 KiB or at a NUL. In bash 4.2, -N would stop at 0xFF.
 read_small() { ! { IFS= read -r -d '' -n 8193 text <"$1"; } 2>/dev/null; }
@@ -21,7 +21,7 @@ json_file() {
   REPLY=\"$text\"
 }
 
-# The shell's own substitution takes quadratic time.
+# For large files, bash's own substitution would take quadratic time.
 json_large_file() {
   REPLY=$(
     tail -c "$2" -- "$1" |
@@ -32,32 +32,32 @@ json_large_file() {
   REPLY=\"$REPLY\"
 }
 
-# exceeds FILE BYTES: whether the file is larger; what is parsed must not be cut by json_file. A
-# small file starts no process.
+# exceeds FILE BYTES: whether the file is larger. json_file must not truncate output that will be
+# parsed. A small file starts no process.
 exceeds() {
   local text=''
   if read_small "$1"; then ((${#text} > $2)); else (($(stat -L -c %s -- "$1") > $2)); fi
 }
 
-# json_whole_file FILE BYTES: as json_file, but ends the script rather than cut the file.
+# json_whole_file FILE BYTES: like json_file, but exits instead of truncating the file.
 json_whole_file() {
   ! exceeds "$1" "$2" || die "$1 is larger than $2 bytes"
   json_file "$1" "$2"
 }
 
-# make_work_folder: sets `work` to a folder that goes when the script ends.
+# make_work_folder: sets `work` to a temporary directory that is removed on exit.
 make_work_folder() {
   work=$(mktemp -d) || die 'cannot write to /run or /tmp'
-  # A cancelled script gets SIGPIPE, then SIGHUP and SIGTERM, which would end rm.
+  # A canceled script gets SIGPIPE, then SIGHUP and SIGTERM, which would kill rm.
   trap 'trap "" HUP TERM; rm -rf -- "$work"' EXIT
   echo >"$work/.room" || die 'cannot write to /run or /tmp'
 }
 
-# fetch NAME SECONDS URL [OPTION]...: asks a URL with curl and keeps what came under $work/NAME.*.
+# fetch NAME SECONDS URL [OPTION]...: requests a URL with curl; saves the result in $work/NAME.*.
 fetch() {
   local name=$1 seconds=$2 url=$3 status=0 target=(-- "$3")
   shift 3
-  # Every user can read a process's arguments.
+  # Keep credentials out of the arguments, which every user can read.
   if [[ $url == *@* ]]; then
     url=${url//\\/\\\\} target=(-K "$work/$name.url")
     printf 'url = "%s"\n' "${url//\"/\\\"}" >"$work/$name.url"
@@ -68,12 +68,12 @@ fetch() {
   printf '%s\n' "$status" >"$work/$name.status"
 }
 
-# fetch_each SECONDS TOTAL NAME URL [NAME URL]...: asks one URL after the other with a single curl,
-# which is much cheaper to start once, SECONDS for each and TOTAL for all; keeps what `fetch` keeps,
-# as soon as it came (curl alone says all at its end), and nothing of those whose turn did not come.
+# fetch_each SECONDS TOTAL NAME URL [NAME URL]...: requests the URLs in turn with one curl, to save
+# startup time; the timeouts are SECONDS each and TOTAL overall. Saves each result as `fetch` does,
+# as soon as it arrives (curl would buffer until it exits), and nothing for URLs it never got to.
 #
-# Before 7.66 curl prints a URL's error after its -w line, later before it. A first URL that fails
-# at once shows which, without the start of another curl for its version.
+# Before 7.66, curl prints a URL's error after its -w line; later versions print it before. A first
+# URL that fails at once reveals the order without running `curl --version`.
 fetch_each() {
   local seconds=$1 total=$2 words=(-o /dev/null none://none) names=(order) next=0
   local line order='' meta='' status=0 error=''
@@ -104,22 +104,22 @@ fetch_each() {
   done
 }
 
-# keep_next: ends the record of fetch_each's current URL, if its -w line has come.
+# keep_next: saves the result of fetch_each's current URL, if its -w line has arrived.
 keep_next() {
   [[ -n $meta ]] || return 0
   keep "${names[next++]}" "$status" "$error" "$meta"
   meta='' error='' status=0
 }
 
-# keep NAME STATUS ERROR META: the outcome of one URL; it is whole once there is a status.
+# keep NAME STATUS ERROR META: saves one URL's result. The status file marks it as complete.
 keep() {
   printf %s "$3" >"$work/$1.error"
   printf '%s\n' "$4" >"$work/$1.meta"
   printf '%s\n' "$2" >"$work/$1.status"
 }
 
-# json_fetched RECORD NAME BYTES [KEY VALUE]...: prints what `fetch` got as an HTTPReading record;
-# with 0 BYTES without its body. A larger body fails with curl's own status for that, 63.
+# json_fetched RECORD NAME BYTES [KEY VALUE]...: prints a `fetch` result as an HTTPReading record,
+# without the body if BYTES is 0. A larger body yields status 63, as in curl.
 json_fetched() {
   local record=$1 name=$2 limit=$3 code=0 seconds=0 url='' status='' text='""' REPLY
   shift 3

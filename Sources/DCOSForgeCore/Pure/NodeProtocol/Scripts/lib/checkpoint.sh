@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The parts of repair-mesos.sh that carry an agent's ID and reservations to a new system disk.
-# Given: checkpoint (the archive), mounts (of the data disks), unit.
+# Parameters: checkpoint (the archive), mounts (of the data disks), unit.
 
-# Any of them may set the work directory or the resources. A new system has no role yet.
+# Any of these may set the work directory or resources. A new system disk has no role yet.
 agent_settings=(/var/lib/dcos/mesos-{resources,slave-common}
   /etc/mesosphere/mesos/agent{,-public}.env)
 
@@ -22,7 +22,7 @@ is_on_data_disk() {
   return 1
 }
 
-# The new system would lack the link, and start an agent without reservations.
+# The new system disk would lack the link, so the agent would start without its reservations.
 refuse_linked_work_dir() {
   local mount
   is_on_data_disk "$work_dir" || return 0
@@ -39,8 +39,8 @@ part_list_volumes() {
   done
 }
 
-# What Slave::recover needs, less the executors, which end with the VM:
-# - boot_id: only after a reboot does a changed agent take a new ID, rather than exit.
+# Lists what Slave::recover needs, except the executors, which die with the VM:
+# - boot_id: a changed agent takes a new ID only after a reboot; otherwise it exits.
 # - mesos-resources: DC/OS measures free space once, and reservations must fit it.
 # - The volumes' directories, which Mesos creates only with the volume.
 list_checkpoint() {
@@ -54,7 +54,7 @@ list_checkpoint() {
 part_save_agent() {
   local name folder=/etc/systemd/system/$unit.d
   find_checkpoint
-  # After a reboot too, it must accept no reservation that the archive lacks.
+  # Keep the agent down across reboots: it must not accept a reservation that the archive lacks.
   mkdir -p "$folder" "$state_folder" &&
     printf '%s\n' '[Unit]' 'ConditionPathExists=!/' >"$folder/reimage.conf" &&
     systemctl daemon-reload || return
@@ -62,7 +62,7 @@ part_save_agent() {
   for name in "${unit%.service}.socket" "$unit"; do
     ! has_unit "$name" || systemctl stop "$name" || die "cannot stop $name"
   done
-  # The agent drains until its executors have exited, and would go on with that under a new ID.
+  # The agent drains until its executors have exited, and would keep draining under a new ID.
   rm -f "$work_dir"/meta/slaves/*/drain.config || return
   list_checkpoint | sed -z 's|^/||' |
     (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
@@ -77,8 +77,8 @@ part_resume_agent() {
   done
 }
 
-# For a master: zkServer.sh does not start if any process has the old ID, and ZooKeeper 3.4 would
-# load its logs without their snapshots as the whole tree.
+# On a master: zkServer.sh does not start if any process has the old PID, and ZooKeeper 3.4 would
+# load logs without snapshots as if they were the whole tree.
 tidy_zookeeper() {
   local data both=(/var/lib/dcos/exhibitor/zookeeper/{transactions,snapshot}/version-2)
   rm -f /var/lib/dcos/exhibitor/zk.pid
@@ -96,7 +96,7 @@ part_restore_agent() {
   elif [[ ! -d $REPLY/meta ]]; then
     detail='no checkpoint is left, so a /dcos/volumeN is offered only once it is empty'
   fi
-  # The installation writes those of the cluster file.
+  # Drop the old attributes: the installation writes those of the cluster file.
   for file in "${agent_settings[@]}"; do
     [[ ! -e $file ]] || sed -i '/^[[:blank:]]*MESOS_ATTRIBUTES[[:blank:]]*=/d' "$file" || return
   done

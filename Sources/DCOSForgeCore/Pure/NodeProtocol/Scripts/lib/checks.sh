@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# The prerequisites of DC/OS: what each must be. A check starts no process if it can, sets `seen`,
-# and returns 0 (right), 1 (not right), or 2 (not as DC/OS wants it, and not ours to change).
+# Checks for the prerequisites of DC/OS. A check avoids starting processes, sets `seen`, and returns
+# 0 (met), 1 (not met), or 2 (not met, but dcosforge must not change it).
 #
-# Values from the caller: role, groups, and those of packages.sh and site.sh.
+# Parameters: role, groups, and those of packages.sh and site.sh.
 # shellcheck disable=SC2154
 
 seen=''
@@ -11,7 +11,7 @@ surveyed_units=(docker.service firewalld.service iptables.service ip6tables.serv
 daemon_file=/etc/docker/daemon.json
 wanted_modules=(ip_vs_wlc dummy xt_ipvs vxlan)
 
-# survey: asks everything that the checks look at; rpm only about what commands do not show.
+# survey: gathers the facts for all checks. Queries rpm only where a command is no evidence.
 survey() {
   local each unknown=("${docker_packages[@]}" "${el8_docker_packages[@]}")
   for each in "${packages[@]}"; do
@@ -25,7 +25,7 @@ survey() {
 }
 
 # items ACTION: calls ACTION ITEM CHECK FIX [ARGUMENT] for each prerequisite of the role, in the
-# order in which they are put right.
+# order in which they are fixed.
 items() {
   local each
   if [[ $role != bootstrap ]]; then
@@ -61,8 +61,8 @@ items() {
   "$1" ipv6 check_ipv6 ''
 }
 
-# What an earlier installation left would speak for another cluster: ZooKeeper's server id, the
-# address that dcos-net remembers, the agent's identity.
+# Files from an earlier installation would carry another cluster's state: ZooKeeper's server ID, the
+# address that dcos-net saved, the agent's identity.
 check_leftovers() {
   local path found=()
   seen="DC/OS is $dcos_state${dcos_detail:+: $dcos_detail}"
@@ -76,7 +76,7 @@ check_leftovers() {
   return 1
 }
 
-# Mesos isolates tasks by control groups of version 1: those whose hierarchy is not 0.
+# Mesos isolates tasks with cgroup v1. A v1 controller has a nonzero hierarchy ID.
 check_cgroups() {
   local name hierarchy _ absent=' cpu cpuacct memory '
   while read -r name hierarchy _; do
@@ -115,7 +115,7 @@ check_firewalld() {
   ! unit_runs $unit && ! unit_starts $unit
 }
 
-# Other tools' rules may be meant: they are named, not removed.
+# Other firewalls may be intentional, so they are reported, not disabled.
 check_firewall() {
   local unit active=()
   for unit in iptables.service ip6tables.service nftables.service ufw.service; do
@@ -134,7 +134,7 @@ check_overlay() {
   return 1
 }
 
-# What the daemon says counts; while it does not run, what it would read.
+# Checks the running daemon's settings, or daemon.json if it is not running.
 check_docker_settings() {
   local text
   if [[ -n $docker_server ]]; then
@@ -176,7 +176,7 @@ check_disk() {
   return 2
 }
 
-# XFS without ftype cannot carry overlay2; no option changes that on an existing file system.
+# overlay2 needs XFS with ftype=1, which cannot be enabled on an existing file system.
 check_xfs() {
   local mount_point mount_type mount_options info
   mount_of /var/lib/docker
@@ -241,7 +241,7 @@ check_hostname() {
   return 1
 }
 
-# listens_on_53: whether any socket waits on port 53, TCP or UDP. Starts no process.
+# listens_on_53: whether any socket listens on port 53, TCP or UDP. Starts no process.
 listens_on_53() {
   local file local_address state _
   for file in /proc/net/{tcp,tcp6,udp,udp6}; do
@@ -282,7 +282,7 @@ port_53_owners() {
   done < <(ss -lntup 'sport = :53' 2>/dev/null)
 }
 
-# kernel_has MODULE: whether it is loaded, built in, or there to be loaded.
+# kernel_has MODULE: whether it is loaded, built in, or loadable.
 kernel_has() {
   local file
   [[ -e /sys/module/$1 ]] && return 0
@@ -313,7 +313,7 @@ mount_of() {
   IFS= read -r -d '' mounts </proc/self/mounts
   while [[ -n $path && $mounts != *" $path "* ]]; do path=${path%/*}; done
   mount_point=${path:-/} mount_type=unknown mount_options=''
-  # The last of several on one folder hides the others.
+  # Of several mounts on one directory, the last hides the others.
   [[ $mounts =~ ^.*" $mount_point "([^ ]+)\ ([^ ]+) ]] || return 0
   mount_type=${BASH_REMATCH[1]} mount_options=${BASH_REMATCH[2]}
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# How far DC/OS is installed on this node.
+# Inspects the state of the node's DC/OS installation.
 
-# unit_runs UNIT: whether the unit is active or on its way there or back.
+# unit_runs UNIT: whether the unit is active, starting, stopping or reloading.
 unit_runs() {
   case $(systemctl is-active "$1" 2>/dev/null) in
     active | activating | deactivating | reloading) true ;;
@@ -12,7 +12,7 @@ unit_runs() {
 # is_skipped UNIT: whether a false condition kept it from starting, as DC/OS 2.1.3 does to etcd
 # without Calico. ConditionResult is also "no" before the first start, but then has no timestamp.
 is_skipped() {
-  # A reimage holds the agent back with a condition of our own.
+  # During a reimage, dcosforge blocks the agent with a condition of its own.
   [[ $1 != dcos-mesos-slave* ]] || return 1
   local shown
   shown=$(systemctl show -p ActiveState -p ConditionResult -p ConditionTimestampMonotonic "$1")
@@ -20,20 +20,19 @@ is_skipped() {
     $shown == *ConditionTimestampMonotonic=[1-9]* ]]
 }
 
-# keep_file NAME TEXT: writes a file of the state folder. A power cut leaves the old or the new one.
+# keep_file NAME TEXT: atomically and durably writes a file in the state directory.
 keep_file() {
   { printf '%s\n' "$2" | dd of="$state_folder/$1.new" conv=fsync status=none &&
     mv -f "$state_folder/$1.new" "$state_folder/$1"; } || die "cannot write to $state_folder"
 }
 
-# look_at_dcos: sets dcos_state to absent, installing, installed or broken, dcos_roles to the role
-# files separated by blanks, dcos_detail to what speaks for the state. Changes nothing.
+# look_at_dcos: sets dcos_state (absent, installing, installed or broken), dcos_roles (the role
+# files, separated by spaces) and dcos_detail (the evidence for the state). Changes nothing.
 #
-# The bootstrap archive holds active/ and the marker /opt/mesosphere/bootstrap, in any order. Set-up
-# adds active/dcos-config and removes the marker last. Once dcos-setup is enabled, an installation
-# that was torn or failed can go on; before that, and with nothing of DC/OS on the disk, it can
-# begin again. A stage brings its manifest to /opt/mesosphere in the same rename, so that an
-# installation can go on from then on.
+# The bootstrap archive holds active/ and the marker /opt/mesosphere/bootstrap, in any order. Setup
+# adds active/dcos-config and removes the marker last. An interrupted or failed installation can
+# resume once dcos-setup is enabled; before that, it can start over if no DC/OS files are on disk.
+# It can also resume once a stage has been renamed to /opt/mesosphere, manifest included.
 look_at_dcos() {
   local file
   dcos_roles='' dcos_detail='' dcos_state=absent
@@ -62,8 +61,8 @@ look_at_dcos() {
   fi
 }
 
-# find_release: sets `release` to the DC/OS that is active on this node, and `configuration` to the
-# id of its configuration. Starts no process.
+# find_release: sets `release` to the node's active DC/OS version and `configuration` to its
+# configuration ID. Starts no process.
 find_release() {
   local pattern='"version"[[:space:]]*:[[:space:]]*"([^"]*)"' text='' here=$PWD
   release='' configuration=''
@@ -82,13 +81,13 @@ has_network_manager() {
     ! grep -qsx 'ExecStartPre=' /etc/systemd/system/dcos-net.service.d/*.conf
 }
 
-# record_configuration: notes which configuration the record `installed` speaks of.
+# record_configuration: saves the ID of the configuration that the `installed` record describes.
 record_configuration() {
   find_release
   keep_file configuration "$configuration"
 }
 
-# exec_detect_ip [COMMAND...]: becomes DC/OS's detect_ip, in the environment that its units have.
+# exec_detect_ip [COMMAND...]: execs DC/OS's detect_ip with the environment of the DC/OS units.
 exec_detect_ip() {
   local line variables=(PATH=/opt/mesosphere/bin:/usr/bin:/bin:/sbin)
   while IFS= read -r line; do
@@ -97,14 +96,14 @@ exec_detect_ip() {
   cd / && exec "$@" env -i "${variables[@]}" /opt/mesosphere/bin/detect_ip
 }
 
-# holds_leftovers FOLDER: whether it has any entry but lost+found, empty data disks, settings that
-# belong there before an installation, and what scripts have put into an empty /var/lib/dcos.
+# holds_leftovers DIRECTORY: whether it has any entry except lost+found, empty data disks, settings
+# made before an installation, and files that user scripts put into an empty /var/lib/dcos.
 holds_leftovers() {
   local entry mounts=''
-  # A reimaged node has brought its own state.
+  # A reimaged node keeps its own earlier state.
   [[ $1 != /var/lib/* || ! -e $state_folder/reimaged ]] || return 1
   if [[ $1 == /var/lib/dcos && -e $state_folder/was-empty ]]; then
-    # A script may have mounted a disk with what only DC/OS writes.
+    # A script may have mounted a disk that holds DC/OS data.
     for entry in exhibitor mesos navstar cockroach etcd; do
       holds_leftovers "$1/$entry" && return 0
     done

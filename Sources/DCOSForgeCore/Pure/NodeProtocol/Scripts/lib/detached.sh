@@ -1,24 +1,24 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# Work that must not be torn: it runs as a transient systemd unit, so that neither a lost connection
-# nor the end of dcosforge reaches it. For each unit the state folder holds .run (what it runs),
-# .key (what for), .log, and, once it has ended by itself, .status.
+# Runs work that must not be interrupted as a transient systemd unit, which survives a lost
+# connection or dcosforge's exit. For each unit, the state directory holds .run (the script), .key
+# (identifies the request), .log, and .status (only if the script ran to its end).
 
-# detached_main FUNCTION: the unit's own program; FUNCTION's exit status becomes the result.
-# Its output also goes to the journal, for `dcosforge logs`, unless `is_secret` is set.
+# detached_main FUNCTION: the unit's entry point; FUNCTION's exit status becomes the result. Its
+# output also goes to the journal, for `dcosforge logs`, unless `is_secret` is set.
 detached_main() {
   local status=0 tries copier=''
   if [[ -n ${is_secret-} ]]; then
     exec </dev/null >>"$state_folder/$unit.log" 2>&1
   else
-    # dcos_install.sh restarts journald, which may close the stream; the file must not end there.
+    # dcos_install.sh restarts journald, which may close the stream; the log file must continue.
     exec </dev/null > >(trap '' PIPE && exec tee -a "$state_folder/$unit.log") 2>&1
     copier=$!
   fi
   export HOME=/root
   "$1" || status=$?
   exec &>/dev/null
-  # Files that are not on the disk yet are empty after a power cut, and systemd takes an empty unit
-  # file for a masked one. A dead network file system would hold this for ever.
+  # Unsynced files are empty after a power cut, and systemd treats an empty unit file as masked.
+  # Sync in the background, because a dead network file system would block it forever.
   sync &
   for ((tries = 0; tries < 600; tries++)); do
     [[ -n $(jobs -r) ]] || kill -0 "$copier" || break
@@ -29,7 +29,7 @@ detached_main() {
   exit "$status"
 }
 
-# follow: shows the log of the unit on standard error until the unit's program has ended.
+# follow: streams the unit's log to standard error until its process exits.
 follow() {
   local pid tries
   for ((tries = 0; tries < 50; tries++)); do
@@ -50,8 +50,8 @@ follow() {
   die "unit $unit is still active after its process exited"
 }
 
-# join_detached KEY: waits for the run that is under way, if one is. Sets `joined` to 1 when it was
-# for this KEY, and then REPLY to its exit status, empty when the unit was torn.
+# join_detached KEY: waits for the unit if it is running. If that run was for KEY, sets `joined` to
+# 1 and REPLY to its exit status (empty if it was interrupted).
 join_detached() {
   joined=0 REPLY=''
   unit_runs "$unit.service" || return 0

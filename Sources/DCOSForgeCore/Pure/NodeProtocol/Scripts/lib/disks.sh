@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# The file systems that DC/OS writes to. Given: work, state_folder, and the array paths.
+# The file systems that DC/OS writes to. Parameters: work, state_folder, and the array paths.
 
 # find_mounts: sets `found` to one mount point for each file system that holds one of the paths, or
 # is mounted below a directory of DC/OS or Docker. Starts no process.
@@ -7,14 +7,14 @@ find_mounts() {
   local device point rest path best roots=() points=() docker=/var/lib/docker
   local -A devices=() named=()
   found=()
-  # A link may lead a part of DC/OS's data to another disk.
+  # Follow symlinks, which may put some of DC/OS's data on another disk.
   for path in "${paths[@]}" /dcos /var/lib/dcos/* /var/lib/mesos/*; do
     [[ $path != /var/lib/*/* || -L $path ]] && cd -P "$path" 2>/dev/null && roots+=("$PWD")
   done
   ! cd -P "$docker" 2>/dev/null || docker=$PWD
   cd / || return
   while read -r _ _ device _ point _ rest; do
-    # Containers bring file systems of their own, which may be full or read-only by design.
+    # Skip containers' file systems, which may be full or read-only by design.
     [[ $point == / || ($rest != *-\ @(overlay|nsfs|proc|sysfs|ramfs|autofs|squashfs|iso9660)\ * &&
       $point != "$docker"/*/*/* && $point != */@(slaves|provisioner)/*/*) ]] || continue
     printf -v point %b "${point//\\/\\0}"
@@ -35,13 +35,13 @@ find_mounts() {
   done
 }
 
-# add_mount POINT: adds it to `found`, unless that has its file system under another name.
+# add_mount POINT: adds it to `found`, unless its file system is already listed.
 add_mount() {
   local device=${devices[$1]-$1}
   [[ -n ${named[$device]-} ]] || named[$device]=1 found+=("$1")
 }
 
-# look_at_disks: first the data disks that are not mounted, and the paths that cannot be used.
+# look_at_disks: prints unmounted data disks and unusable paths, then each file system's usage.
 look_at_disks() {
   local path line mounts=() missing=() found table=''
   local -A tested=()

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Docker's daemon, asked by Perl: that starts in a quarter of curl's time and a tenth of docker's.
+# Queries the Docker daemon with Perl, which starts in 1/4 of curl's time and 1/10 of docker's.
 
-# ask_docker PATH SECONDS: becomes a process that prints the last line of the daemon's answer. The
+# ask_docker PATH SECONDS: execs a process that prints the last line of the daemon's response. The
 # numbers are AF_UNIX and SOCK_STREAM.
 # shellcheck disable=SC2016
 ask_docker() {

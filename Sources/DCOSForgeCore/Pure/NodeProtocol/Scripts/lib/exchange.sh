@@ -1,18 +1,19 @@
 # shellcheck shell=bash disable=SC1091,SC2034,SC2154
-# Changing DC/OS where it runs. Given: url, inputs, and alike in length releases, paths and sums:
-# for nodes of each release the place of their dcos_node_upgrade.sh below the URL, and its SHA-256.
+# Shared code for upgrading DC/OS in place. Parameters: url, inputs, and the parallel arrays
+# releases, paths and sums: for each installed release, its dcos_node_upgrade.sh (below url) and
+# SHA-256.
 
 mesosphere=/opt/mesosphere
 upgrade_script=$state_folder/upgrade/dcos_node_upgrade.sh
-# What DC/OS's package manager exchanges, each by way of NAME.new and NAME.old.
+# The paths that pkgpanda swaps, each through NAME.new and NAME.old.
 exchanged=("$mesosphere"/{active,bin,etc,include,lib,environment,environment.export} \
   "$mesosphere/active.buildinfo.full.json" /etc/systemd/system/dcos.target.wants)
-# What an agent noted of its tasks, as JSON.
+# The task list saved on an agent, as JSON.
 noted='""'
 
-# fetch_upgrade: brings the script for this node's release and sets `packages` to what it makes
-# active. `fits` is 0 when there is none for the release: all name the same packages. Fails, and
-# prints what came, unless the script has its SHA-256.
+# fetch_upgrade: downloads the script for this node's release and sets `packages` to those it
+# activates. Without one for this release, sets `fits` to 0 and uses the first: all list the same
+# packages. On a SHA-256 mismatch, prints the download's result and fails.
 fetch_upgrade() {
   local index place=0 sum='' word words folder=${upgrade_script%/*}
   find_release
@@ -20,7 +21,7 @@ fetch_upgrade() {
   for index in "${!releases[@]}"; do
     [[ ${releases[index]} != "$release" ]] || place=$index fits=1
   done
-  # Others may neither look into it nor write there, so what was checked is what runs.
+  # Only root has access, so the script cannot change after it is verified.
   { mkdir -p "$folder" && chmod 700 "$folder" && rm -f "$upgrade_script"; } ||
     die "cannot create $folder"
   fetch upgrade 60 "$url${paths[place]}" -f
@@ -42,8 +43,7 @@ fetch_upgrade() {
   ((${#packages[@]})) || die "$url${paths[place]} lists no packages"
 }
 
-# is_active: whether exactly these packages run here, and no exchange was cut off. Starts no
-# process.
+# is_active: whether these packages are active and no swap was interrupted. Starts no process.
 is_active() {
   local id
   [[ ! -e $mesosphere/install_progress ]] || return 1
@@ -53,7 +53,7 @@ is_active() {
   done
 }
 
-# report_upgrade STATE STATUS: prints the end.
+# report_upgrade STATE STATUS: prints the result and exits.
 report_upgrade() {
   find_release
   json_file "$state_folder/$unit.log" 16384

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The helpers and fixes that prepare.sh and run-script.sh share. One that fails sets `problem`.
+# Helpers and fixes shared by prepare.sh and run-script.sh. On failure they set `problem`.
 
 problem=''
 
@@ -14,7 +14,7 @@ quietly() {
   return 1
 }
 
-# replace_file FILE TEXT: writes a file whole or not at all; keeps its mode and what it links to.
+# replace_file FILE TEXT: writes a file atomically; keeps its mode and follows symlinks.
 replace_file() {
   local file=$1 new
   [[ ! -L $file ]] || file=$(readlink -f "$file")
@@ -32,7 +32,8 @@ replace_file() {
   return 1
 }
 
-# reload_docker: it reads both at its start only, and a restart would end DC/OS's tasks.
+# reload_docker: Docker reads CA certificates and proxy settings only at startup. Does nothing once
+# DC/OS is present, because a restart would kill its tasks.
 reload_docker() {
   if unit_runs docker.service && [[ $dcos_state == absent ]]; then
     run_docker restart
@@ -42,7 +43,7 @@ reload_docker() {
 fix_certificates() {
   rm -f "$certificate_file"
   [[ -z $certificates ]] || replace_file "$certificate_file" "$certificates" || return
-  # Without the file, the next run tries again.
+  # Remove the file on failure, so that the next run retries.
   quietly "$trust_update" || rm -f "$certificate_file"
   reload_docker
 }

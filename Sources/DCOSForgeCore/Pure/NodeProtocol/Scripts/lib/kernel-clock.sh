@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# The clock as the kernel sees it: what DC/OS's check-time asks by adjtimex.
+# Reads the kernel's clock state with adjtimex, as DC/OS's check-time does.
 
-# read_clock: prints the record "clock", or with clock_strict why it cannot be read.
+# read_clock: prints the "clock" record. With clock_strict, prints an error if it cannot be read.
 read_clock() {
   local answer state bits error='' synchronised=false is_exact=1 lag='' REPLY
   if answer=$(ask_kernel); then
-    # State (5: not synchronised), status bits (64: STA_UNSYNC), estimated error in microseconds.
+    # State (5: not synchronized), status bits (64: STA_UNSYNC), estimated error in microseconds.
     read -r state bits error <<<"$answer"
     ((state != 5 && (bits & 64) == 0)) && synchronised=true
     ((error <= 100000)) || is_exact=0
@@ -16,7 +16,7 @@ read_clock() {
     json timedatectl status: 1 text '' error "$answer"
     return
   fi
-  # Who disciplines a good clock need not be asked: that takes another program.
+  # With clock_brief, save a process by not looking up the time source of a good clock.
   if [[ $synchronised == true && $is_exact == 1 && ${clock_brief:-0} == 1 ]]; then
     REPLY=kernel
   else
@@ -26,7 +26,7 @@ read_clock() {
     lagSeconds: "$lag"
 }
 
-# ask_kernel: prints state, status bits and estimated error, by the first means there is.
+# ask_kernel: prints state, status bits and estimated error, using Perl or else Python.
 ask_kernel() {
   local python
   if [[ $HOSTTYPE == x86_64 ]] && have perl; then
@@ -47,8 +47,8 @@ print("%d %d %d" % ((state,) + struct.unpack_from("=i", timex, 40) +
   return 1
 }
 
-# clock_source: sets REPLY to what disciplines the clock. "local" is a server that trusts its own.
-# Sets lag to the seconds that chronyd has yet to slew, which `chronyc tracking` calls System time.
+# clock_source: sets REPLY to the time source. "local" is a server that uses its own clock. Sets lag
+# to the seconds that chronyd has yet to slew, which `chronyc tracking` calls System time.
 clock_source() {
   local answer fields
   REPLY="no NTP daemon"

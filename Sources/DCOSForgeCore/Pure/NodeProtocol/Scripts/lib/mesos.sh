@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What Mesos keeps on a node's disk.
+# Locates Mesos's state on a node's disk.
 
 # find_work_dir DEFAULT FILE...: sets REPLY to MESOS_WORK_DIR of these environment files. Starts no
 # process.
@@ -27,7 +27,7 @@ find_master_work_dir() {
 }
 
 # DC/OS's overlay module has a replicated log of its own, which mesos_master_work_dir does not move
-# (gen/dcos-config.yaml). The registry's comes last, as it tells whether a repair is done.
+# (gen/dcos-config.yaml). The registry's log comes last: it shows whether a repair is done.
 find_replicated_logs() {
   find_master_work_dir
   # shellcheck disable=SC2034 # read by the task files

@@ -1,19 +1,20 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The checks of repositories, packages and Docker's version; yum.sh has their fixes.
 #
-# Values from the caller: packages (name:command), docker_packages, docker_version, the same with
-# el8_ before them, repository_files, repository_texts, replaces_repositories (1 or 0).
+# Parameters: packages (name:command), docker_packages, docker_version, the same with el8_ before
+# them, repository_files, repository_texts, replaces_repositories (1 or 0).
 
 repository_folder=/etc/yum.repos.d
-# yum reads only *.repo. The mark says that the image's own were disabled: those that the operator
-# adds afterwards are meant.
+# yum reads only *.repo. The marker file records that the image's repositories were disabled, so
+# that any the operator adds later stay enabled.
 disabled_ending=.disabled-by-dcosforge replaced_mark=$repository_folder/dcosforge-replaced
 # CentOS switched these hosts off in July 2024.
 retired_mirror='(mirrorlist|baseurl)=https?://mirror(list)?\.centos\.org/'
 # CentOS 7's last release in the vault; the fourth group is the path below it.
 vault_entry='baseurl=(https?://vault\.centos\.org/(centos/)?([$]releasever|7|7\.9\.2009)/([^ ,]*))'
 
-# choose_docker: from Enterprise Linux 8 on its own Docker is wanted, unless the other is installed.
+# choose_docker: on Enterprise Linux 8 and 9, selects the el8 Docker unless the default one is
+# installed.
 choose_docker() {
   local line
   el_release=7
@@ -48,18 +49,18 @@ find_retired() {
   done
 }
 
-# depends_on_vault FILE: a file that the operator has added does not count.
+# depends_on_vault FILE: whether the vault is its only source. Ignores the operator's own files.
 depends_on_vault() {
   [[ $1 == */CentOS-Base.repo || -e $1.before-dcosforge ]] &&
     [[ $'\n'$(<"$1") =~ $'\n'$vault_entry && $(<"$1") != *mddownloadpolicy* ]]
 }
 
-# lacks_replacement: whether the image's repositories are still to be disabled.
+# lacks_replacement: whether the image's repositories still need to be disabled.
 lacks_replacement() {
   ((replaces_repositories)) && [[ ! -e $replaced_mark ]] && needs_yum
 }
 
-# keeps_replacement: whether they are still to be enabled again.
+# keeps_replacement: whether the image's repositories still need to be re-enabled.
 keeps_replacement() {
   local file
   ((!replaces_repositories)) || return 1
@@ -80,7 +81,7 @@ gpgkey=https://download.docker.com/linux/centos/gpg(.module_hotfixes=1)?$'
   [[ -r $file && $(<"$file") =~ $pattern ]]
 }
 
-# lacks_docker_repository: it is needed only as long as Docker is, and the file names none.
+# lacks_docker_repository: one is added only if Docker is missing and no repository is configured.
 lacks_docker_repository() {
   local file seen
   needs_yum && has_single_docker_source && return

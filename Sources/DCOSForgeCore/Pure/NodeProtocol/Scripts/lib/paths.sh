@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Probes TCP ports of other nodes, each target as ADDRESS/PORT. Given: work, address, and
-# paths_limit (the second of the script at which to give up). Needs background.sh and sockets.sh.
+# Probes TCP ports of other nodes, each target as ADDRESS/PORT. Parameters: work, address, and
+# paths_limit (the deadline, in seconds since the script began). Needs background.sh and sockets.sh.
 #
 # All probes append "/TARGET: RESULT" to one file, which is also the form of bash's own errors.
 
@@ -24,7 +24,7 @@ find_mtu() {
 small_request=$'GET /version HTTP/1.0\r\n\r\n'
 large_request() { printf 'GET /version?jsonp=%s HTTP/1.0\r\n\r\n' "$padding"; }
 
-# exchange_large TARGET: on the connection at descriptor 3, and so only if bash_has_sockets.
+# exchange_large TARGET: sends the large request on descriptor 3. Requires bash_has_sockets.
 #
 # A slow server is slow with small requests too, so packets count as lost only if two later small
 # requests overtake the large one.
@@ -47,7 +47,7 @@ exchange_large() {
   read -r -t 0 <&3 || echo "/$1 loses large packets"
 }
 
-# exchange_large_by_python TARGET: the same, after a small request has been answered.
+# exchange_large_by_python TARGET: like exchange_large; call it once a small request has succeeded.
 exchange_large_by_python() {
   local pending socket=(python_socket tcp "${1%/*}" "${1#*/}")
   large_request | "${socket[@]}" 2 >/dev/null
@@ -100,10 +100,10 @@ knock() {
 
 read_knocks() { IFS= read -r -d '' knocks <"$work/knocks"; }
 
-# knock_in_turn TARGET...: one process for all of them, until one stalls or they take too long.
+# knock_in_turn TARGET...: probes the targets in one process, until one stalls or time runs out.
 knock_in_turn() {
   local target ended before rounds=2 seconds=0.7
-  # A long limit means a slow node, on which a process for each target would cost the most.
+  # A long limit implies a slow node, where one process per target is most expensive.
   ((paths_limit < 20)) || rounds=4 seconds=2
   exec {ended}< <(for target; do knock "$target"; done 5>&1 &>>"$work/knocks")
   while ((rounds--)); do
@@ -116,8 +116,8 @@ knock_in_turn() {
   kill -9 $!
 }
 
-# knock_all TARGET...: prints a record for each that is not reached. Those without an answer get a
-# second try, all at once, which is long enough for TCP to resend its SYN.
+# knock_all TARGET...: prints a record for each unreachable target. Silent targets are retried in
+# parallel, for long enough that TCP resends its SYN.
 knock_all() {
   local target pid pids=() failed=()
   local tenths=$((!bash_has_sockets ? 100 : paths_limit < 20 ? 25 : 45))
@@ -167,9 +167,9 @@ print_knock() {
   json knock server "${1%/*}" port: "${1#*/}" status: "$status" error "$error"
 }
 
-# knock_quorum_ports ADDRESS...: ZooKeeper's leader logs an error for each connection to 2888, and
-# a serving follower proves that path anyway. So each server is first asked what it is; one that
-# is slow to say is probed.
+# knock_quorum_ports ADDRESS...: ZooKeeper's leader logs an error for each connection to 2888, and a
+# serving follower proves that path anyway. So ask each server for its mode first. A server that is
+# slow to answer is probed.
 knock_quorum_ports() {
   local peer ports=() client=/2181
   knock_all "$address$client" "${@/%/$client}"

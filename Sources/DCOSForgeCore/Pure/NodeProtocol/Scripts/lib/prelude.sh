@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# The beginning of every script that dcosforge runs on a node: settings, JSON output, endings.
+# The start of every script that dcosforge runs on a node: settings, JSON output and exit helpers.
 #
-# The whole text (assignments, this file, the task's own files) arrives at once and is evaluated by
-# bash as root, standard input from /dev/null. Results go to standard output as JSON, one object a
+# The whole script (assignments, this file, the task's files) is sent at once and evaluated by bash
+# as root, with standard input from /dev/null. Results go to standard output, one JSON object per
 # line; everything else goes to standard error. Works on bash 4.2 and newer.
 
 set -u -o pipefail
@@ -10,8 +10,9 @@ export LC_ALL=C LANG=C
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 umask 022
 
-# Temporary files, bash's own too, go to /run, which a full disk leaves alone, unless that is full.
-# They must be small and cannot be run. A here-string larger than a pipe is a file in every bash.
+# Temporary files, including bash's own, go to /run, which a full disk does not affect, or to /tmp
+# if /run is full. They must be small and cannot be executed. The test is a here-string larger than
+# a pipe buffer, which every bash writes to a file.
 printf -v REPLY %70000s ''
 for TMPDIR in /run /tmp; do
   [[ -w $TMPDIR ]] && { true <<<"$REPLY"; } 2>/dev/null && break
@@ -19,11 +20,11 @@ done
 export TMPDIR
 unset REPLY
 
-# What dcosforge itself keeps on a node.
+# dcosforge's state directory on a node.
 # shellcheck disable=SC2034 # read by the task files
 state_folder=/var/lib/dcosforge
 
-# die MESSAGE [STATUS]: ends the script; the message becomes what the operator sees.
+# die MESSAGE [STATUS]: exits with a message that is shown to the operator.
 die() {
   printf '%s\n' "$1" >&2
   exit "${2:-1}"
@@ -34,8 +35,7 @@ have() {
   type -P "$1" >/dev/null
 }
 
-# has_unit UNIT: whether there is a file of it; systemd forgets units that nothing needs. Starts no
-# process.
+# has_unit UNIT: whether its unit file exists; systemd unloads unused units. Starts no process.
 has_unit() {
   local folder
   for folder in {/etc,/run,/usr/lib,/lib}/systemd/system \
@@ -45,8 +45,8 @@ has_unit() {
   return 1
 }
 
-# json_string TEXT: sets REPLY to TEXT as a JSON string with its quotes. Starts no process.
-# What is no UTF-8 becomes U+FFFD, one for each byte.
+# json_string TEXT: sets REPLY to TEXT as a JSON string with its quotes. Starts no process. Each
+# byte of invalid UTF-8 becomes U+FFFD.
 json_string() {
   local rest=$1 out='' plain code
   if [[ $1 != *[!\ !#-\[\]-~]* ]]; then
@@ -86,9 +86,8 @@ json_string() {
   REPLY=\"$out\"
 }
 
-# json RECORD [KEY VALUE]...: prints one object on a line of its own, its "record" first. A key
-# that ends in a colon takes its value as it is (a number, true, false, null, or JSON); an empty
-# value is null then. RECORD and the keys are plain words.
+# json RECORD [KEY VALUE]...: prints one object on one line, with "record" first. If a key ends in a
+# colon, its value is raw JSON, and empty means null. RECORD and the keys are not escaped.
 json() {
   local line="{\"record\":\"$1\"" REPLY
   shift
@@ -104,7 +103,7 @@ json() {
   printf '%s}\n' "$line"
 }
 
-# finish: the last line of a script that came to its end; without it the output counts as torn.
+# finish: prints the end record. Without it, dcosforge treats the output as incomplete.
 finish() {
   json end
 }

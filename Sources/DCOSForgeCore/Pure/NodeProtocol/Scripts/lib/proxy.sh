@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# The site's proxy for what a script starts: yum, dnf and curl read these variables.
+# Exports the site's proxy settings for yum, dnf and curl.
 #
-# Values from the caller: proxy_url (empty for none), proxy_exceptions.
+# Parameters: proxy_url (empty for none), proxy_exceptions.
 
 if [[ -n $proxy_url ]]; then
   export http_proxy=$proxy_url https_proxy=$proxy_url no_proxy=$proxy_exceptions

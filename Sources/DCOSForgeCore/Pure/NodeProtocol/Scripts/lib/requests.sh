@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2154
-# HTTP requests to DC/OS's own ports. Given: the arrays names, urls and bodies, alike in length; a
-# body that is not empty is posted.
+# HTTP requests to DC/OS's own ports. Parameters: the parallel arrays names, urls and bodies. A
+# request with a body is a POST.
 
-# send_requests: prints for each a record of that name with the answer.
+# send_requests: prints each response as a record named after its request.
 send_requests() {
   local index name asked=() posted=()
   for index in "${!names[@]}"; do
@@ -14,7 +14,7 @@ send_requests() {
       posted+=($!)
     fi
   done
-  # The posts first: GET_MASTER vouches only for a list that comes after it.
+  # POSTs go first: GET_MASTER proves the leader ready only for a list that is read afterward.
   ((!${#posted[@]})) || wait "${posted[@]}"
   ((!${#asked[@]})) || fetch_each 20 40 "${asked[@]}"
   for name in "${names[@]}"; do

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # The nginx container that serves genconf/serve.
 
-# serving_fault FOLDER IMAGE ADDRESS:PORT: prints why the container does not serve
-# FOLDER/genconf/serve as wanted; nothing when it does. Changes nothing.
+# serving_fault DIRECTORY IMAGE ADDRESS:PORT: prints why the container does not serve
+# DIRECTORY/genconf/serve correctly, or nothing if it does. Changes nothing.
 #
-# A folder that was deleted and made again is another one under the old mount: its inode shows it.
+# If the directory was deleted and recreated, the mount still shows the old one: compare inodes.
 serving_fault() {
   local served=$1/genconf/serve image=$2 at=$3
   local running image_id source published policy pid format
@@ -25,7 +25,7 @@ serving_fault() {
   elif [[ $image_id != "$(docker inspect --type image -f '{{.Id}}' "$image" 2>/dev/null)" ]]; then
     echo 'the container uses a different image'
   elif [[ $published != "$at" ]]; then
-    # Without an address Docker publishes a port at every one.
+    # Without an address, Docker publishes the port on all addresses.
     [[ $published != :* ]] || published="all addresses, port ${published#:}"
     echo "the container is published at $published"
   elif [[ $policy != always ]]; then

@@ -9,7 +9,7 @@ network_files=(/etc/sysconfig/network-scripts/ifcfg-eth0
   /etc/{systemd/network,network/interfaces.d,NetworkManager/system-connections}/*cloud-init*)
 resolver_line='^([[:space:]]*)(DNS[0-9]*=|dns=|dns-nameservers )(.*)'
 
-# find_key_file: sets key_file to that of $account. Starts no process.
+# find_key_file: sets key_file to the authorized_keys of $account. Starts no process.
 find_key_file() {
   local name home
   key_file=''
@@ -69,7 +69,7 @@ sync_file() {
   sync -- "$1" 2>/dev/null || sync
 }
 
-# rewrite FILE TEXT: atomically and durably; links, owner, mode and SELinux label stay.
+# rewrite FILE TEXT: writes atomically and durably; keeps links, owner, mode and SELinux label.
 rewrite() {
   local file new
   mkdir -p -- "${1%/*}" && file=$(readlink -f -- "$1") || return

@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The site's CA certificates and Docker's proxy: the checks. Their fixes remove what is no longer
+# Checks the site's CA certificates and Docker's proxy. The fixes remove any that are not
 # configured.
 #
-# Values from the caller: certificates (PEM, or empty), proxy_url, proxy_exceptions.
+# Parameters: certificates (PEM, or empty), proxy_url, proxy_exceptions.
 
 proxy_file=/etc/systemd/system/docker.service.d/dcosforge-proxy.conf
 certificate_file=/etc/pki/ca-trust/source/anchors/dcosforge.crt trust_update=update-ca-trust
@@ -33,8 +33,8 @@ check_certificates() { file_is "$certificate_file" "$certificates"; }
 
 check_proxy() { file_is "$proxy_file" "$proxy_text"; }
 
-# DC/OS's curl, by which Mesos pulls images, trusts its own bundle and the hashed names in this
-# folder (dcos/dcos packages/curl/build). The whole text is written last, and says what is there.
+# Mesos pulls images with DC/OS's curl, which trusts its own bundle and the hashed names in this
+# directory (dcos/dcos packages/curl/build). dcosforge.txt, written last, records what is installed.
 mesos_certificates=/var/lib/dcos/pki/tls/certs
 
 check_mesos_certificates() {

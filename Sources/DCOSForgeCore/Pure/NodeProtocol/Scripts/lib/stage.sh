@@ -1,16 +1,16 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The stage: DC/OS's bootstrap archive and packages, unpacked beside /opt/mesosphere before the
-# installation. Given: url.
+# installation. Parameters: url.
 #
 # dcos-download is skipped once /opt/mesosphere/active exists, and pkgpanda fetches only packages
 # that have no directory. Neither notices missing files, so a stage counts only with its manifest,
 # which is written last and lists the bootstrap ID and the package IDs.
 
 stage_folder=/opt/.dcosforge-stage
-# It moves to /opt/mesosphere with the stage, where look_at_dcos finds it.
+# The manifest moves to /opt/mesosphere with the stage, where look_at_dcos finds it.
 stage_manifest=$stage_folder/.dcosforge-stage
 
-# lock_stage: waits for the script of a lost connection, which may still be unpacking.
+# lock_stage: waits for an earlier run that lost its connection and may still be unpacking.
 lock_stage() {
   mkdir -p "$state_folder" && exec 9>"$state_folder/stage.lock" && flock -w 600 9
 }
@@ -19,8 +19,8 @@ discard_stage() {
   rm -f "$stage_manifest" && rm -rf --one-file-system "$stage_folder"
 }
 
-# download PATH...: with further options of curl in `curl_options`. Every user can read a process's
-# arguments, and the URL may hold a password.
+# download PATH...: takes extra options from `curl_options`. The URL may hold a password, so it
+# stays out of the arguments, which every user can read.
 download() {
   local path text='' base=${url//\\/\\\\}
   for path; do text+="url = \"${base//\"/\\\"}/$path\""$'\n'; done
@@ -39,7 +39,7 @@ read_ids() {
 }
 
 # plan_stage INSTALLER: sets bootstrap_id, packages and manifest from a dcos_install.sh. Fails, with
-# the reason in REPLY, where staging does not fit.
+# the reason in REPLY, if staging is not possible.
 plan_stage() {
   local text id ids
   local archive='/bootstrap/([0-9a-f]{40})\.bootstrap\.tar\.xz'
@@ -63,7 +63,7 @@ plan_stage() {
   ((${#packages[@]}))
 }
 
-# is_staged: whether the stage is complete, and that of plan_stage.
+# is_staged: whether the stage is complete and matches plan_stage's manifest.
 is_staged() {
   [[ -f $stage_manifest && $(<"$stage_manifest") == "$manifest" ]]
 }

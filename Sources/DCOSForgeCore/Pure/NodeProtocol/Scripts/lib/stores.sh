@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Replacing a store's directory.
+# Replaces the directory of a data store.
 
 # replace_store DIRECTORY NEW SUFFIX: may be repeated while NEW exists; sets REPLY to where the old
 # files are kept, if there were any.

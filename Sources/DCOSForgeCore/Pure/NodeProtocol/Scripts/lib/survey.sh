@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # read by checks.sh
-# What is asked once and answers many questions: units, packages, Docker.
+# Queries units, packages and Docker once, for use by many checks.
 
 declare -A unit_load unit_active unit_file rpm_version
 docker_driver='' docker_live_restore='' docker_server='' docker_fault=''
 
-# survey_units UNIT...: sets unit_load, unit_active and unit_file of each, by one process. An answer
-# costs systemd an eighth of a second on an emulated node, also about a unit that it does not have.
+# survey_units UNIT...: sets unit_load, unit_active and unit_file with one systemctl call. On an
+# emulated node, systemd takes 1/8 s per unit, even for one that does not exist.
 survey_units() {
   local unit line
   for unit in "$@"; do
@@ -15,7 +15,7 @@ survey_units() {
     ! has_unit "$unit" || set -- "$@" "$unit"
   done
   (($#)) || return 0
-  # Older releases of systemd answer in blocks in the order asked, parted by an empty line.
+  # Older systemd prints one block per unit, in the order asked, separated by empty lines.
   unit=$1
   while IFS= read -r line; do
     case $line in
@@ -31,7 +31,7 @@ survey_units() {
   done < <(exec systemctl show -p LoadState -p ActiveState -p UnitFileState -- "$@" 2>/dev/null)
 }
 
-# unit_runs UNIT: whether a surveyed unit is active or on its way there or back.
+# unit_runs UNIT: whether a surveyed unit is active, starting, stopping or reloading.
 unit_runs() {
   case ${unit_active[$1]-} in
     active | activating | deactivating | reloading) return 0 ;;
@@ -55,7 +55,7 @@ survey_packages() {
   done < <(exec rpm -q --qf '%{NAME} %{VERSION}-%{RELEASE}\n' -- "$@" 2>/dev/null)
 }
 
-# survey_docker_socket: the cheap way of survey_docker; fails without a whole answer.
+# survey_docker_socket: the fast path of survey_docker; fails on an incomplete response.
 survey_docker_socket() {
   local answer key values=()
   answer=$(ask_docker /info 5 2>/dev/null) || return 1
@@ -66,8 +66,8 @@ survey_docker_socket() {
   docker_driver=${values[0]} docker_live_restore=${values[1]} docker_server=${values[2]}
 }
 
-# survey_docker: asks the daemon, unless it does not run. Before DC/OS is installed, Docker's own
-# client must prove that it works. It also says why the cheap way failed.
+# survey_docker: queries the daemon if it is running. Uses the docker client before DC/OS is
+# installed, to prove that it works, and when the fast path fails, to get the reason.
 survey_docker() {
   local answer
   docker_driver='' docker_live_restore='' docker_server='' docker_fault=''

@@ -1,18 +1,16 @@
 # shellcheck shell=bash
-# What chrony (or, where only that is installed, ntp) needs in its configuration, and whether that
-# is there.
+# Builds and checks the configuration of chrony, or of ntp if only that is installed.
 #
-# Values from the caller: time_servers (may be empty: the image's own stay), time_serves_to (a
-# network in CIDR form, or empty), time_mask (its mask).
+# Parameters: time_servers (empty keeps the image's servers), time_serves_to (a network in CIDR
+# form, or empty), time_mask (its mask).
 # shellcheck disable=SC2154
 
 block_begin='# dcosforge begin: rewritten by each run, do not edit'
 block_end='# dcosforge end'
 disabled_mark='# dcosforge: '
 
-# server_lines MINIMUM: a line for each server. A server of one's own network is asked often, at
-# first each 2^MINIMUM seconds: the first estimates of the error are coarse, and DC/OS bears only
-# 100 ms.
+# server_lines MINIMUM: prints a line per server. Private addresses are polled often, initially
+# every 2^MINIMUM seconds: early error estimates are coarse, and DC/OS tolerates only 100 ms.
 server_lines() {
   local server options
   for server in ${time_servers[@]+"${time_servers[@]}"}; do
@@ -26,8 +24,8 @@ server_lines() {
   done
 }
 
-# chrony_block: what chrony needs besides the image's own configuration. DC/OS asks the kernel, and
-# chronyd reports to it only with rtcsync. A server without a source of its own trusts its clock.
+# chrony_block: prints the lines to add to the image's configuration. DC/OS asks the kernel, which
+# chronyd updates only with rtcsync. A server without an upstream source serves its own clock.
 chrony_block() {
   server_lines 3
   printf 'makestep 1.0 3\nrtcsync\n'
@@ -44,8 +42,8 @@ ntp_block() {
   fi
 }
 
-# new_configuration FILE BLOCK: the file with the block at its end; where the block names servers,
-# the file's own are commented out, and back in where it no longer does.
+# new_configuration FILE BLOCK: prints the file with the block at its end. The file's own servers
+# are commented out if time_servers is set, and restored if it is empty.
 new_configuration() {
   local line word inside=''
   while IFS= read -r line || [[ -n $line ]]; do
@@ -66,7 +64,7 @@ new_configuration() {
   printf '%s\n%s\n%s\n' "$block_begin" "$2" "$block_end"
 }
 
-# find_time_file: sets time_name, time_file and time_block of what is installed.
+# find_time_file: sets time_name, time_file and time_block for the installed daemon.
 # shellcheck disable=SC2034 # configure-time.sh needs the name
 find_time_file() {
   for time_file in /etc/chrony.conf /etc/chrony/chrony.conf; do
@@ -78,7 +76,7 @@ find_time_file() {
   [[ -e $time_file ]]
 }
 
-# time_is_set: whether the file says what it should.
+# time_is_set: whether the configuration file is up to date.
 time_is_set() {
   find_time_file && [[ $(<"$time_file") == "$(new_configuration "$time_file" "$time_block")" ]]
 }

@@ -1,12 +1,11 @@
 # shellcheck shell=bash disable=SC2154
-# The state of systemd units. Given: work, and the array units (those beside DC/OS's own).
+# Reads the state of systemd units. Parameters: work, and the array units (in addition to DC/OS's).
 
 wants=/etc/systemd/system/dcos.target.wants
 
-# show_units: prints the units, and those that dcos.target wants, as `systemctl show` does. systemd
-# answers that with everything it knows of each unit, which costs ten times what the list of loaded
-# units does. So it is asked only about those that neither run nor have ended well.
-# A DC/OS unit that is skipped is left out, as if it were not installed.
+# show_units: prints `units` and those that dcos.target wants, in the format of `systemctl show`.
+# That command fetches every property and costs ten times as much as list-units, so it runs only for
+# units that are neither active nor cleanly stopped. Skipped DC/OS units are omitted.
 show_units() {
   local words unit services=() others=()
   local show=(systemctl show -p Id -p LoadState -p ActiveState -p SubState)
@@ -17,7 +16,7 @@ show_units() {
   systemctl list-units --all --full --no-legend --no-pager "${units[@]}" >"$work/listed" || return
   while read -ra words; do
     ((${#words[@]} > 3)) || continue
-    # What failed has a mark before its name.
+    # A failed unit has a bullet before its name.
     [[ ${words[0]} == *.* ]] || words=("${words[@]:1}")
     listed[${words[0]}]=${words[*]:1:3}
     # The JOB column: at boot, a unit is inactive until those before it have started.
@@ -31,7 +30,7 @@ show_units() {
       # A timer queues its service too; after a bad run, that would be listed as failed.
       printf 'ExecMainStatus=0\n\n'
     elif [[ ${listed[$unit]-} == 'loaded inactive dead' ]]; then
-      # A timer's service may be inactive anyway, which saves the questions.
+      # A timer's service is allowed to be inactive, so it needs no further queries.
       if [[ $unit == dcos-*.service && -z ${listed[${unit%.service}.timer]-} ]]; then
         is_skipped "$unit" || services+=("$unit")
         continue
@@ -63,8 +62,8 @@ checks_are_running() {
   [[ $text == *$'Id=dcos-checks-poststart.service\nLoadState=loaded\nActiveState=active\n'* ]]
 }
 
-# previous_checks: exits as the run before the current one did. systemd forgets that status at each
-# start, and logs only a failure.
+# previous_checks: returns the exit status of the run before the current one. systemd resets that
+# status at each start, and logs only failures.
 previous_checks() {
   local line last=0 previous=0
   while read -r line; do

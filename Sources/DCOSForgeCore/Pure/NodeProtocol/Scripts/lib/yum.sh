@@ -4,9 +4,9 @@
 log_folder=$state_folder/log
 yum_log=$log_folder/yum.log
 transaction_done='' transaction_problem='' transaction_cause='' is_retry=0
-# What each item was that the one transaction of packages was to put right.
+# The earlier state of each item that the package transaction is meant to fix.
 declare -A installed_now
-# How long another yum may hold the lock, and the pauses between tries of our own, in seconds.
+# In seconds: how long to wait for another yum's lock, and the pauses between retries.
 lock_patience=300
 yum_pauses=(5 15)
 # By default, yum 3 shuffles the URLs and wants SQLite metadata, for which the vault may answer 403
@@ -77,9 +77,9 @@ use_archives() {
     -e "s#^$vault_entry#${options}baseurl=\1#" "$1"
 }
 
-# list_second_servers 0|1: in the files that this script wrote. yum spreads its downloads over all
-# servers that are listed (urlgrabber/grabber.py), so a slow second one would set the pace. Only
-# signed packages may come from there. Docker's is one that its own install.sh offers.
+# list_second_servers 0|1: removes or adds fallback mirrors in the files that this script wrote. yum
+# spreads downloads over all listed servers (urlgrabber/grabber.py), so a slow one would set the
+# pace. Only signed packages may come from them. Docker's is one that its install.sh offers.
 list_second_servers() {
   local file edits vault=https://archive.kernel.org/centos-vault/7.9.2009
   local docker=https://mirrors.aliyun.com/docker-ce
@@ -95,7 +95,7 @@ list_second_servers() {
   done
 }
 
-# switch_repositories: disables the image's own or enables them again, and overwrites no file.
+# switch_repositories: disables or re-enables the image's repositories. Overwrites no file.
 switch_repositories() {
   local file
   if lacks_replacement; then
@@ -113,8 +113,9 @@ switch_repositories() {
   fi
 }
 
-# docker_repository: prints Docker's own. That of el8 begins at 19.03.13; an older version comes
-# from el7's, whose containerd.io dnf's module filter would hide (docker/for-linux issue 873).
+# docker_repository: prints Docker's repository file. The el8 repository begins at 19.03.13; older
+# versions come from el7, whose containerd.io dnf's module filter would hide (docker/for-linux issue
+# 873).
 docker_repository() {
   local release=$el_release path
   printf '%s\n' 19.03.13 "$docker_version" | sort -C -V || release=7
@@ -130,9 +131,8 @@ END
   if ((el_release == 7)); then printf '%s\n' "${yum3_options[@]}"; else echo module_hotfixes=1; fi
 }
 
-# run_yum ARGUMENT...: runs yum once nobody else does; REPLY gets the end of its output. It is cut
-# off from this script's signals and channels, because a torn transaction is worse than a late
-# answer.
+# run_yum ARGUMENT...: runs yum once its lock is free; sets REPLY to the end of its output. yum is
+# detached from this script's signals and descriptors, so that no transaction is interrupted.
 run_yum() {
   local options=(-y --setopt=exit_on_lock=1) status deadline=$((SECONDS + lock_patience))
   if ((replaces_repositories)); then
@@ -147,7 +147,7 @@ run_yum() {
       exec setsid yum "${options[@]}" "$@"
     ) </dev/null >"$yum_log" 2>&1 9>&-
     status=$?
-    # Another one holds the lock: dnf ends with 200 then, yum 3 with 1.
+    # If another process holds the lock, dnf exits with 200 and yum 3 with 1.
     ((status == 1)) && grep -q '^Existing lock ' "$yum_log" || ((status == 200)) || break
     ((SECONDS < deadline)) || break
     sleep 5
@@ -157,7 +157,7 @@ run_yum() {
   return $status
 }
 
-# fix_packages: one transaction for all that is missing, tried again when mirrors fail.
+# fix_packages: installs all missing packages in one transaction; retries if mirrors fail.
 fix_packages() {
   local try
   if [[ -z $transaction_done ]]; then
@@ -177,7 +177,7 @@ fix_packages() {
   problem=$transaction_problem cause=$transaction_cause
 }
 
-# plan_transaction: sets wanted to the packages to install, older to those to put back.
+# plan_transaction: sets wanted to the packages to install, older to those to downgrade.
 plan_transaction() {
   local each
   wanted=() older=()
@@ -191,7 +191,7 @@ plan_transaction() {
   plan_docker
 }
 
-# plan_docker: the pinned Docker, unless DC/OS runs on the one that is there.
+# plan_docker: adds the pinned Docker to the plan, unless DC/OS is using the installed one.
 plan_docker() {
   local name present newest
   present=${rpm_version[${docker_packages[0]}]-}

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
-# Lets a public key log in. Given: key (a line of authorized_keys), account, and for an existing
-# machine claim, the cluster and the node that it is from now on, kept in claim_file.
+# Authorizes a public key. Parameters: key (a line of authorized_keys), account, and for an existing
+# machine claim (the cluster and node that it becomes), which is saved in claim_file.
 
-# sync_path PATH: what was written there outlives a loss of power.
+# sync_path PATH: flushes it to disk.
 sync_path() {
-  sync -- "$1" 2>/dev/null || sync # coreutils before 8.24 knows only all of it
+  sync -- "$1" 2>/dev/null || sync # coreutils before 8.24 cannot sync a single file
 }
 
-# add: puts the key behind those that are there; the file is the old one or the new one.
+# add: appends the key to authorized_keys atomically.
 add() {
   local new=$file.dcosforge
   umask 077
@@ -17,7 +17,7 @@ add() {
   fi
   : >"$new" || return
   if [[ -e $file ]]; then
-    awk 1 "$file" >"$new" || return # ends the last line, too
+    awk 1 "$file" >"$new" || return # also adds a missing final newline
   fi
   printf '%s\n' "$key" >>"$new" && chown -- "$account:" "$new" && chmod 600 -- "$new" || return
   sync_path "$new"
@@ -26,7 +26,7 @@ add() {
   ! have restorecon || restorecon -- "$folder" "$file"
 }
 
-# claim_machine: fails when the machine is another node already.
+# claim_machine: fails if the machine already belongs to another node or cluster.
 claim_machine() {
   local new=$claim_file.new
   if [[ -e $claim_file ]]; then

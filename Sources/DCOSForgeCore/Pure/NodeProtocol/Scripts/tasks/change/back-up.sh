@@ -1,9 +1,9 @@
 # shellcheck shell=bash disable=SC2154
-# Archives the node's DC/OS settings; no service stops or pauses. Given: cluster, address (of a
+# Archives the node's DC/OS settings; no service stops or pauses. Parameters: cluster, address (of a
 # master, else empty), with_data (1 to add ZooKeeper, the IAM database and etcd), the array peers
-# (the other masters), is_partial (1 to go on without a database that fails), is_offline (1 if
+# (the other masters), is_partial (1 to continue without a database that fails), is_offline (1 if
 # the services are stopped for a rebuild), with_older (1 to add the snapshots that ZooKeeper falls
-# back on), and removes (1 to only remove the archive again).
+# back on), and removes (1 to only remove the archive).
 
 # The archive is made in the first of these that has room. /var/lib/dcos is often a file system of
 # its own, and /run is in memory.
@@ -11,19 +11,19 @@ places=("$state_folder" /var/lib/dcos/dcosforge /run/dcosforge)
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 snapshots=$zookeeper/snapshot/version-2 logs=$zookeeper/transactions/version-2
 bin=/opt/mesosphere/bin
-# In KiB: for the settings and definitions, and for a disk that ZooKeeper may share, as it does not
-# survive a full one.
+# Free space to leave, in KiB: for a backup of settings and definitions only, and for a disk that
+# ZooKeeper may share, because ZooKeeper does not survive a full disk.
 small_reserve=16384 reserve=262144
 missing='' has_older=false
 
 # write_to FILE: leaves no dirty pages behind, for which ZooKeeper's next fsync would have to wait.
 write_to() { dd of="$1" bs=4M iflag=fullblock oflag=dsync status=none; }
 
-# take FILE: one that ZooKeeper no longer writes to.
+# take FILE: hard-links or copies a file that ZooKeeper has finished writing.
 take() { ln -- "$1" "$content$1" 2>/dev/null || write_to "$content$1" <"$1"; }
 
 # take_growing FILE: the current log is preallocated, so a write that overtakes the copy leaves
-# zeros in the middle of it. Up to its first difference from the original, the copy has none.
+# zeros in the middle of it. Truncate the copy at its first difference from the original.
 take_growing() {
   local copy=$content$1 answer
   write_to "$copy" <"$1" || return
@@ -43,8 +43,8 @@ by_zxid() {
   done | sort -n
 }
 
-# The newest snapshot that is complete, then the logs from there on, then the epochs: each is at
-# least as recent as what was copied before it, as after a crash.
+# Copies the newest complete snapshot, then the logs from there on, then the epochs. Each is thus at
+# least as recent as the files copied before it, as after a crash.
 copy_zookeeper() {
   local zxid file start=0 is_complete=0 needed=()
   [[ -d $snapshots && -d $logs ]] || { echo "$zookeeper has no data" >&2 && return 1; }
@@ -70,7 +70,7 @@ copy_zookeeper() {
     if [[ $file == "${needed[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
   done
   for file in "$snapshots"/{current,accepted}Epoch; do
-    # A power cut tears these first, and ZooKeeper derives missing ones from the last zxid.
+    # A power cut corrupts these first, and ZooKeeper derives missing ones from the last zxid.
     if ((is_offline)) && [[ $file == */currentEpoch || ! -s $file ]]; then continue; fi
     [[ ! -e $file ]] || cp -- "$file" "$content$file" || return
   done
@@ -82,8 +82,8 @@ dump_users() {
     { echo "iam-database-backup failed with status $?" >&2 && return 1; }
 }
 
-# From any member. A snapshot has only the v3 keys, and a member that is cut off serves a stale one;
-# the quorum read of the v2 keys fails there.
+# Dumps etcd from the first member that works. A snapshot has only the v3 keys. A partitioned member
+# would serve a stale snapshot, but fails the quorum read of the v2 keys.
 dump_etcd_of() {
   local member
   for member; do
@@ -142,7 +142,7 @@ copy_stopped_stores() {
     dump_stopped_etcd
 }
 
-# dump UNIT FUNCTION FILE...: a database, if this release has it and it is enabled.
+# dump UNIT FUNCTION FILE...: dumps a database, if this release has it and it is enabled.
 dump() {
   has_unit "$1" && ! is_skipped "$1" || return 0
   "$2" && return
@@ -161,7 +161,7 @@ has_room() {
   df -Pi "$mount" | awk 'NR == 2 && $2 > 0 && $4 < 500 { exit 1 }' || return
   free=$(df -Pk "$mount" | awk 'NR == 2 { print $4 }')
   if [[ $1 == /run/* ]]; then
-    # The services keep half of /run and of the memory.
+    # Leave half of /run and of the available memory to the services.
     room=$(($2 + small_reserve))
     free=$(awk -v free="$free" '$1 == "MemAvailable:" && $2 < free { free = $2 }
       END { printf "%d", free / 2 }' /proc/meminfo)
@@ -170,8 +170,8 @@ has_room() {
   ((free >= room))
 }
 
-# choose_place: sets `place`, and `work` to a new folder in it. The data counts twice: for a copy,
-# where a hard link is not possible, and for the archive.
+# choose_place: sets `place`, and `work` to a new directory in it. The data counts twice: for a
+# copy, where a hard link is not possible, and for the archive.
 choose_place() {
   local size data=0 reasons=''
   ((!with_data)) || while read -r size _; do
@@ -188,7 +188,7 @@ choose_place() {
   die "not enough space for the backup$reasons"
 }
 
-# fetch_any NAME PORT/PATH [CURL ARGUMENT]...: through the first master that passes it on.
+# fetch_any NAME PORT/PATH [CURL ARGUMENT]...: tries each master until one succeeds.
 fetch_any() {
   local master
   for master in "$address" ${peers[@]+"${peers[@]}"}; do
@@ -197,8 +197,8 @@ fetch_any() {
   done
 }
 
-# What the cluster itself lists. A scheduler that is down must not prevent a backup. This precedes
-# ZooKeeper's copy, so that every persistent volume that is listed is also known there.
+# Saves the definitions from the cluster's APIs. A scheduler that is down must not prevent a backup.
+# Runs before ZooKeeper is copied, so that the copy knows every listed persistent volume.
 save_definitions() {
   local name
   local -A calls=([quota]=QUOTA [weights]=WEIGHTS [maintenance]=MAINTENANCE_SCHEDULE)
@@ -268,7 +268,8 @@ back_up() {
   ) && mv "$work/archive" "$archive"
 }
 
-# Also what an interrupted run has left, which ends it if it is still going on.
+# Remove old archives and scratch directories. This also stops an interrupted run that is still
+# going.
 for place in "${places[@]}"; do
   rm -rf -- "$place"/backup{,.tar.gz,-scratch.??????}
   rmdir "$place" 2>/dev/null

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sends a call to the leading Mesos master, beginning at this one. Given: what requests.sh names.
+# Sends a call to the leading Mesos master, via this master. Parameters: see requests.sh.
 
 make_work_folder
 send_requests

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Marks a node of an imported cluster as managed. Given: claim, claim_file, inputs (what its DC/OS
-# was installed from; empty to record nothing), id (of that configuration), and old_claim and
+# Marks a node of an imported cluster as managed. Parameters: claim, claim_file, inputs (what its
+# DC/OS was installed from; empty to record nothing), id (of that configuration), and old_claim and
 # old_inputs, which may be replaced. `attributes` has one entry on an agent: the cluster file's.
 
 mkdir -p "$state_folder" || die "cannot create $state_folder"
@@ -15,7 +15,7 @@ if [[ $REPLY != "$claim" ]]; then
   keep_file "${claim_file##*/}" "$claim"
   state=added
 fi
-# After the claim: a record without one belongs to a VM that dcosforge created.
+# Write the record after the claim: a record without a claim means a VM that dcosforge created.
 if [[ -n $inputs && $installed == "$old_inputs" ]]; then
   [[ -z ${attributes[0]+set} ]] || keep_file attributes-applied "${attributes[0]}"
   keep_file installed "$inputs"

@@ -1,11 +1,10 @@
 # shellcheck shell=bash
-# Points the node's clock at the wanted servers, and starts its service again only when something
-# changed.
+# Configures the node's time servers. Restarts the time service only if something changed.
 #
-# Values from the caller: see time.sh.
+# Parameters: see time.sh.
 # shellcheck disable=SC2154
 
-# find_service: sets time_unit besides what find_time_file sets.
+# find_service: runs find_time_file and sets time_unit.
 find_service() {
   find_time_file || return 1
   survey_units "${time_name}d.service" "$time_name.service"

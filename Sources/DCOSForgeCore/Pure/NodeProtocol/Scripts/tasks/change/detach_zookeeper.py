@@ -106,7 +106,7 @@ def replay(snapshots: "dict[int, Path]", logs: "dict[int, Path]") -> "tuple[int,
     start, sessions = 0, set()
     for zxid in sorted(snapshots, reverse=True):
         if is_intact(snapshots[zxid]):
-            # A server also passes over a broken tree that has a right checksum.
+            # ZooKeeper also skips a snapshot with a valid checksum but a broken tree.
             with suppress(struct.error, ValueError):
                 start, sessions = zxid, sessions_in(snapshots[zxid])
                 break

@@ -1,18 +1,18 @@
 # shellcheck shell=bash disable=SC1091,SC2154,SC2317
-# Brings the packages of an upgrade while the old ones run. Given: what exchange.sh names, and
-# fails_with_network_manager (the new release if it does, else empty).
+# Downloads an upgrade's packages while the old ones run. Parameters: those of exchange.sh, and
+# fails_with_network_manager (the new release if it fails with NetworkManager, else empty).
 
 make_work_folder
 unit=dcosforge-fetch
 
-# In the unit.
+# Runs in the detached unit.
 fetch_packages() {
   set +u
   . "$mesosphere/environment.export" || return
   pkgpanda fetch --repository-url="$url" "${packages[@]}"
 }
 
-# has_room: whether there is room for as much again as is active.
+# has_room: whether the free space exceeds the size of the active packages.
 has_room() {
   local used free
   used=$(du -sck -- "$mesosphere"/active/*/ 2>/dev/null | tail -n 1 | cut -f 1)
@@ -23,7 +23,7 @@ has_room() {
   ((free > ${used:-0}))
 }
 
-# No node is upgraded before all masters have come this far. One that has the release may finish.
+# No node is upgraded until all masters pass this check. A node with the new release may finish.
 find_release
 if [[ -n $fails_with_network_manager && $fails_with_network_manager != "$release" &&
   ! -e $mesosphere/install_progress ]] && has_network_manager; then

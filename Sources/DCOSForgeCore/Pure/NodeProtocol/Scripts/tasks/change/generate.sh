@@ -1,13 +1,13 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Runs dcos_generate_config.sh. Given: folder, installer (its name there), sha256, inputs (what it
-# is generated from, a line each), releases (those of nodes that will be upgraded; none for a new
-# cluster), proof (none, or an ID, the directory that must give it, and one to create in that).
+# Runs dcos_generate_config.sh. Parameters: folder, installer (its file name there), sha256, inputs
+# (one line per input), releases (of the nodes to upgrade; none for a new cluster), proof (empty, or
+# a configuration ID, the directory that must reproduce it, and a subdirectory to create).
 
 make_work_folder
 unit=dcosforge-generate
 unproved=86
 
-# In the unit. A failed proof keeps its directory, for the operator to compare.
+# Runs in the detached unit. On a mismatch, keeps the directory for the operator to compare.
 prove() {
   local id
   ((${#proof[@]})) || return 0
@@ -19,16 +19,16 @@ prove() {
     [[ ${id%%$'\n'*} == "${proof[0]}" ]] || return "$unproved"
     echo "$sha256" >"$state_folder/proved"
   fi
-  # On an imported cluster the directory above may be the operator's own.
+  # On an imported cluster, the parent directory may be the operator's own.
   rm -rf proof/dcos-config--setup_*
   rmdir proof 2>/dev/null
   return 0
 }
 
-# In the unit. The record of success is written last, and only together with what it speaks of.
+# Runs in the detached unit. Records success last, and only if the generated files exist.
 generate() {
   cd "$folder" || return 1
-  # A prepared layer brings the stage, which this node does not need.
+  # A prepared layer includes the stage, which this node does not need.
   rm -rf --one-file-system /opt/.dcosforge-stage
   prove || return
   retire_checks || return
@@ -44,8 +44,8 @@ generate() {
   mv -f "$state_folder/generated.new" "$state_folder/generated"
 }
 
-# DC/OS ships whatever is in check_bins, and that the directory exists is part of the ID. An input
-# is a name and 16 digits.
+# Moves unconfigured checks away: DC/OS ships everything in check_bins, and the directory's
+# existence affects the configuration ID. A line of `inputs` is a name and 16 digits.
 retire_checks() {
   local file
   for file in genconf/check_bins/*; do
@@ -56,7 +56,7 @@ retire_checks() {
   return 0
 }
 
-# A script for each release. What nodes run now stays served beside what they will run.
+# Generates an upgrade script per release. The old packages stay served beside the new ones.
 generate_upgrades() {
   local release path sum
   for release in "${releases[@]}"; do
@@ -64,14 +64,14 @@ generate_upgrades() {
       tee "$state_folder/upgrade-url" || return
     path=$(grep -o 'Node upgrade script URL: [^[:cntrl:][:space:]]*' "$state_folder/upgrade-url")
     path=/upgrade/${path##*/upgrade/}
-    # Without it the exit status may be 0 all the same.
+    # The generator may exit with 0 without writing the script.
     [[ $path != /upgrade/ && -s genconf/serve$path ]] || return 1
     sum=$(sha256sum <"genconf/serve$path")
     printf '%s %s %s\n' "$release" "$path" "${sum%% *}" >>"$state_folder/upgrade-scripts"
   done
 }
 
-# is_current: whether genconf/serve comes from these very inputs, with a script for each release.
+# is_current: whether genconf/serve comes from these inputs, with a script for each release.
 is_current() {
   local release scripts=''
   [[ $(cat "$state_folder/generated" 2>/dev/null) == "$inputs" ]] &&
@@ -100,7 +100,7 @@ report() {
 }
 
 [[ -d $folder ]] || die "directory $folder does not exist"
-# What runs already is never torn; what it leaves counts when it is for these very inputs.
+# Wait for a running generator instead of interrupting it. Use its result if the inputs match.
 join_detached "$inputs"
 status=$REPLY
 if ((!joined)); then

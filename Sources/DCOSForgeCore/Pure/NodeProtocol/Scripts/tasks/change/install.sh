@@ -1,12 +1,12 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Installs DC/OS on this node, or goes on with it. Given: role, url, installer, inputs, attributes,
-# region, zone, stages (1 or 0).
+# Installs DC/OS on this node, or resumes doing so. Parameters: role, url, installer, inputs,
+# attributes, region, zone, stages (1 or 0).
 
 make_work_folder
 unit=dcosforge-install
 
-# In the unit. The preflight has passed in a step of its own; here it would refuse a stage, and what
-# an interrupted installation has left.
+# Runs in the detached unit. The preflight has passed in an earlier step; here it would reject a
+# stage, or the files of an interrupted installation.
 install_dcos() {
   if ((uses_stage)); then
     mv -T "$stage_folder" /opt/mesosphere || return 1
@@ -30,13 +30,13 @@ choose_stage() {
   fi
 }
 
-# The units of agents read the file in all releases; the last line for a variable counts.
+# In all releases, the agent units read this file. The last assignment of a variable wins.
 set_attributes() {
   mkdir -p /var/lib/dcos &&
     printf "\nMESOS_ATTRIBUTES='%s'\n" "$attributes" >>/var/lib/dcos/mesos-slave-common
 }
 
-# Before 1.13 the unit of masters reads no file that outlives an upgrade.
+# Uses a drop-in: before 1.13, the master unit reads no file that survives an upgrade.
 set_fault_domain() {
   local folder=/etc/systemd/system/dcos-mesos-${role/_/-}.service.d domain
   printf -v domain '{"fault_domain":{"region":{"name":"%s"},"zone":{"name":"%s"}}}' \
@@ -45,13 +45,13 @@ set_fault_domain() {
     printf "[Service]\nEnvironment='MESOS_DOMAIN=%s'\n" "$domain" >"$folder/fault-domain.conf"
 }
 
-# report STATE STATUS: prints the end; with the journal when it is not a good one.
+# report STATE STATUS: prints the result, with the journal after a failure, and exits.
 report() {
   local log
   look_at_dcos
-  # From here on /var/lib/dcos holds more than the scripts put there.
+  # From here on, /var/lib/dcos holds more than the files of user scripts.
   [[ $dcos_state == absent ]] || rm -f "$state_folder/was-empty"
-  # Set-up may have finished by itself, after a reboot.
+  # Setup may have finished by itself after a reboot.
   [[ $dcos_state != installed ]] || rm -f /opt/mesosphere/.dcosforge-stage
   [[ $1 != installed && $1 != joined ]] || record_configuration
   json_file "$state_folder/$unit.log" 16384
@@ -68,7 +68,7 @@ report() {
   exit 0
 }
 
-# What runs already is never torn: our unit, or, after a reboot, dcos-setup by itself.
+# Never interrupt a running installation: wait for our unit or, after a reboot, for dcos-setup.
 mkdir -p "$state_folder" || die "cannot create $state_folder"
 join_detached "$role $url"
 status=$REPLY
@@ -103,7 +103,7 @@ if ((!joined)); then
     exit 0
   fi
   choose_stage
-  # What is begun is kept before it begins: a later run compares it with what it wants.
+  # Record the inputs before installing, so that a later run can compare them with its own.
   if ((!resumes)); then
     keep_file installed "$inputs"
     [[ $role == master ]] || keep_file attributes-applied "$attributes"

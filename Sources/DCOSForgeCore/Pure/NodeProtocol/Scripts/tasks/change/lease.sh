@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# Keeps the lease of an imported cluster on a master, and prints the lease that is there afterward.
-# Given: part (read, write or remove), uuid, lease (a line that begins with the UUID), claim_file.
+# Stores the lease of an imported cluster on a master, and prints the lease that is there afterward.
+# Parameters: part (read, write or remove), uuid, lease (a line that begins with the UUID),
+# claim_file.
 
 file=/run/dcosforge.lease
 REPLY=''

@@ -58,7 +58,7 @@ def disk_sizes(path: str, *inner: int) -> "dict[str, float]":
                         [size] = struct.unpack("<d", fields(resource, *SCALAR_VALUE)[0])
                         sizes[root.decode()] = sizes.get(root.decode(), 0) + size
     except (FileNotFoundError, IndexError, ValueError, struct.error):
-        pass  # Mesos itself reports a torn checkpoint.
+        pass  # Mesos itself reports an incomplete checkpoint.
     return sizes
 
 

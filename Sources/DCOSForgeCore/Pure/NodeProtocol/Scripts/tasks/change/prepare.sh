@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Brings the prerequisites: each is checked, put right, and checked again. One JSON line per item.
+# Checks, fixes and rechecks each prerequisite. Prints one JSON line per item.
 # shellcheck disable=SC2154
 
 spoilt=''
@@ -35,14 +35,14 @@ ensure() {
   json item item "$1" state $state detail "$seen" cause "$cause"
 }
 
-# untouched_by_dcos: whether what would disturb DC/OS may be done; says why not.
+# untouched_by_dcos: whether DC/OS is absent, so disruptive fixes are safe. If not, sets `problem`.
 untouched_by_dcos() {
   [[ $dcos_state == absent ]] && return 0
   problem="not changed because DC/OS is $dcos_state on this node"
   return 1
 }
 
-# set_line FILE NAME VALUE: makes NAME=VALUE the one line of that name; keeps all others.
+# set_line FILE NAME VALUE: replaces all assignments of NAME with NAME=VALUE; keeps other lines.
 set_line() {
   local line text=''
   if [[ -r $1 ]]; then
@@ -67,7 +67,7 @@ fix_selinux() {
 fix_firewalld() {
   quietly systemctl stop firewalld.service
   quietly systemctl disable firewalld.service
-  # Its end takes Docker's own rules along.
+  # Stopping firewalld also removes Docker's iptables rules.
   if unit_runs docker.service && [[ $dcos_state == absent ]]; then
     quietly systemctl restart docker.service
   fi
@@ -106,8 +106,8 @@ fix_mesos_certificates() {
   replace_file "$mesos_certificates/dcosforge.txt" "$certificates"
 }
 
-# remove_mesos_certificates: ours only. OpenSSL stops at the first number that is missing, so the
-# later ones of the same hash move up.
+# remove_mesos_certificates: removes only dcosforge's. OpenSSL stops at the first missing number, so
+# later links with the same hash are renumbered.
 remove_mesos_certificates() {
   local link next
   rm -f "$mesos_certificates/dcosforge.txt"
@@ -128,8 +128,8 @@ fix_overlay() {
   quietly modprobe overlay && replace_file /etc/modules-load.d/dcosforge-overlay.conf overlay
 }
 
-# fix_docker_settings: our two keys into daemon.json; the operator's others stay. yum needs Python,
-# so there is one wherever this runs.
+# fix_docker_settings: merges two keys into daemon.json and keeps the others. Python is always
+# available, because yum needs it.
 fix_docker_settings() {
   local python merged
   untouched_by_dcos || return
@@ -164,7 +164,7 @@ PYTHON
   fi
 }
 
-# run_docker VERB: starts or restarts it, and looks again.
+# run_docker VERB: starts or restarts Docker, then surveys it again.
 run_docker() {
   systemctl reset-failed docker.service 2>/dev/null
   if ! quietly systemctl "$1" docker.service; then
@@ -180,7 +180,7 @@ fix_docker_service() {
     survey_units "${surveyed_units[@]}"
     return
   fi
-  # A start ends nothing that runs, and after a boot it waits for the one that has begun.
+  # Try `start` first: it kills nothing, and after a boot it waits for the start in progress.
   run_docker start
   if [[ -n $docker_fault && $dcos_state == absent ]]; then
     run_docker restart
@@ -209,7 +209,7 @@ fix_locale() {
   set_line /etc/environment LC_ALL en_US.utf8
 }
 
-# fix_hostname: the node's own name and first address into /etc/hosts.
+# fix_hostname: adds the node's name and first address to /etc/hosts.
 fix_hostname() {
   local name address
   name=$(</proc/sys/kernel/hostname)
@@ -252,11 +252,11 @@ fix_port_53() {
 
 main() {
   mkdir -p "$log_folder" || die "cannot create $log_folder"
-  # After a lost connection the one before may still be at work.
+  # An earlier run that lost its connection may still be running.
   exec 9>"$state_folder/prepare.lock" || die "cannot write to $state_folder"
   flock -w "$lock_patience" 9 || die "another run is still preparing this node"
   survey
-  # A node that must be wiped is not worked on.
+  # Fix nothing on a node that must be wiped.
   [[ $role == bootstrap ]] || check_leftovers || spoilt=yes
   items ensure
   finish

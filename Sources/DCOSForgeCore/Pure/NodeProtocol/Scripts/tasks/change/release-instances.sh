@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Makes Marathon forget instances and their persistent volumes, then lists its tasks and pods.
-# Given: url (Marathon's), and the arrays tasks (IDs) and pods (paths of instances).
+# Parameters: url (Marathon's), and the arrays tasks (IDs) and pods (paths of instances).
 
 make_work_folder
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Repairs what Mesos keeps on this node's disk. Given: part, unit, archive.
+# Repairs what Mesos keeps on this node's disk. Parameters: part, unit, archive.
 
 suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''
@@ -11,8 +11,8 @@ stop_for_now() {
   systemctl stop "$unit" || die "cannot stop $unit"
 }
 
-# By their processes: the checkpoint that lists them may be the one that is damaged.
-# A Docker that runs but does not answer may have some.
+# Looks for task processes, because the checkpoint that lists tasks may be damaged. If Docker is
+# running but does not respond, assumes that it has tasks.
 runs_tasks() {
   local containers
   ! grep -aqsz '^MESOS_EXECUTOR_ID=' /proc/[0-9]*/environ || return 0

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Inspects or repairs this master's ZooKeeper files. Given: part, the array volumes.
+# Inspects or repairs this master's ZooKeeper files. Parameters: part, the array volumes.
 
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 snapshots=$zookeeper/snapshot/version-2
@@ -15,7 +15,7 @@ stop_for_now() {
 
 is_torn() { [[ -e $snapshots/$1 ]] && ! grep -aqxE '[0-9]+' "$snapshots/$1"; }
 
-# Without a complete snapshot, ZooKeeper 3.4 would load the logs as the whole tree.
+# Without a complete snapshot, ZooKeeper 3.4 would load the logs as if they were the whole tree.
 has_lost_snapshots() {
   local file
   for file in "$snapshots"/snapshot.*; do
@@ -47,7 +47,7 @@ part_repair_epochs() {
   sync
 }
 
-# An empty server gets a snapshot from the leader. The logs go first, see has_lost_snapshots.
+# An empty server gets a snapshot from the leader. Move the logs first; see has_lost_snapshots.
 part_reset() {
   local data
   stop_for_now

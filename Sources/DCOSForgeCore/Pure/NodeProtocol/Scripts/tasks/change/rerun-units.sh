@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Runs again the services whose last scheduled run failed. Given: the array units.
+# Reruns the services whose last scheduled run failed. Parameters: the array units.
 
 for unit in "${units[@]}"; do
   systemctl start --no-block "$unit" || die "cannot start $unit"

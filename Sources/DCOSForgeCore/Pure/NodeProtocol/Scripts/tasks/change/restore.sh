@@ -1,9 +1,9 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# One part of restoring a backup on a node; each may be repeated. Given: part, archive (its path
-# here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
+# One part of restoring a backup on a node; each may be repeated. Parameters: part, archive (its
+# path here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
 # with_users (1 to restore it), epoch, force, program (the part's Python program), and rebuilds (1
-# if the archive is that of a surviving master, and the others may never have run).
-# with_overlay is 1 to restore the overlay network's log too.
+# if the archive is that of a surviving master, and the others may never have run). with_overlay is
+# 1 to restore the overlay network's log too.
 
 content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
@@ -15,7 +15,7 @@ shell=/opt/mesosphere/bin/dcos-shell
 calico_nodes=/calico/resources/v3/projectcalico.org/nodes/
 # The first master loads these once the databases run.
 users=$state_folder/restore-iam.sql keys=$state_folder/restore-etcd-v2.json
-# A kept copy is never overwritten, not by a second restore within the second either.
+# Never overwrite a saved copy, even if two restores run within one second.
 while stamp=$(date -u +%Y%m%dT%H%M%SZ) &&
   [[ $(ls -d {"$zookeeper"/*,"$etcd","$state_folder"}/*.replaced-"$stamp"* 2>/dev/null) ]]; do
   sleep 1
@@ -26,7 +26,7 @@ servers=() clients=() directories=()
 if ((with_zookeeper)); then
   servers+=(dcos-exhibitor.service) directories+=("$zookeeper"/{snapshot,transactions}/version-2)
   directories+=("$overlay")
-  # They cache ZooKeeper's data.
+  # These cache ZooKeeper's data.
   for unit in dcos-{marathon,metronome,cosmos,oauth,mesos-master,mesos-dns}.service; do
     ! has_unit "$unit" || clients+=("$unit")
   done
@@ -34,7 +34,7 @@ fi
 ((!with_etcd)) || servers+=(dcos-etcd.service) directories+=("$etcd/default.etcd")
 
 # A rebuild also replaces Mesos's logs, and empties CockroachDB, whose ranges have lost their
-# quorum. Units are fenced before they are installed.
+# quorum. Units are fenced even if they are not installed yet.
 fenced=(${servers[@]+"${servers[@]}"}) state=''
 reason='a restore is in progress: repeat that command'
 { read -r state <"$state_folder/rebuild"; } 2>/dev/null
@@ -59,7 +59,7 @@ need_space() {
     die "not enough space in $1: $((needed / 1024)) MiB needed, $((free / 1024)) MiB free"
 }
 
-# Exhibitor would create them; pkgpanda has given it their parent.
+# Exhibitor normally creates these. pkgpanda has made its user the owner of their parent.
 make_zookeeper_directories() {
   local path
   for path in "$zookeeper"{,/snapshot,/transactions}; do
@@ -67,7 +67,7 @@ make_zookeeper_directories() {
   done
 }
 
-# A run that is repeated after the data were replaced must find room for them once more.
+# Reserve room for two copies: a rerun after the data is replaced must stage it again.
 part_space() {
   local copies=2
   ((rebuilds || !with_etcd)) || ! is_skipped dcos-etcd.service ||
@@ -79,7 +79,7 @@ part_space() {
     need_space "${zookeeper%/*}" $((copies * unpacked))
 }
 
-# Always detached: a copy that was restored before has the original's cluster ID, too.
+# Always runs detach_zookeeper.py: a previously restored copy also has the original's cluster ID.
 stage_zookeeper() {
   local name new arguments=("${masters[@]}")
   if ((rebuilds)); then
@@ -125,7 +125,7 @@ delete_calico_nodes() (
   rm -rf detached && return "$status"
 )
 
-# As dcos-etcdctl does (dcos/dcos, packages/etcd), which would delete the data in use first.
+# Follows dcos-etcdctl (dcos/dcos, packages/etcd), which itself would delete the live data first.
 stage_etcd() {
   local peers=() master
   for master in "${masters[@]}"; do peers+=("etcd-$master=https://$master:2380"); done
@@ -138,8 +138,8 @@ stage_etcd() {
     chown -R --reference="$etcd" "$etcd/default.etcd.restore"
 }
 
-# An archive of f3c29dd has no v2 keys, so the current ones are carried over. After an interrupted
-# restore they may be gone, and the file of that run counts.
+# An archive written by commit f3c29dd has no v2 keys, so the current ones are carried over. After
+# an interrupted restore they may be gone, so the file saved by that run is used.
 stage_keys() {
   local listing=$content/etcd-v2.json master
   [[ -e $listing || ! -e $keys ]] || return 0
@@ -155,7 +155,7 @@ stage_keys() {
   fi
 }
 
-# The epoch is raised here, as a later run that replaces the data would bring another.
+# Raises the epoch here, because a later run that replaces the data would pass a different one.
 stage_rebuild() {
   local log
   for log in "${replicated_logs[@]}"; do
@@ -176,7 +176,7 @@ stage_overlay() {
   mkdir -p "${overlay%/*}" && mv -T "$content/${overlay##*/}" "$overlay.restore"
 }
 
-# The data go next to those in use, on the same file system, so that replacing them is a rename.
+# Stages the data beside the live data, on the same file system, so that replacing it is a rename.
 part_stage() {
   rm -rf "$content" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore" "$users"
   mkdir -m 700 "$content" && tar -xf "$archive" --no-same-owner -C "$content" || return
@@ -201,8 +201,8 @@ fence() {
     printf "[Service]\nExecStartPre=/bin/sh -c 'echo %s; exit 1'\n" "$reason" >"$REPLY"
 }
 
-# A server turns away for good a client that has seen a higher zxid than its own. The next leader's
-# epoch, which is the upper half of a zxid, follows the highest accepted one.
+# A server permanently rejects a client that has seen a higher zxid than its own. The next leader's
+# epoch, which is the upper half of a zxid, follows the highest accepted epoch.
 raise_epoch() {
   local staged=$zookeeper/snapshot/version-2.restore file accepted
   [[ -e $staged ]] && ((${#masters[@]} > 1)) || return 0
@@ -288,17 +288,17 @@ part_users() {
   "$shell" iam-database-restore "$users" >&2 && rm -f "$users"
 }
 
-# restart UNIT [OPTION]: where the node has it.
+# restart UNIT [OPTION]: does nothing if the node lacks the unit.
 restart() {
   has_unit "$1" || return 0
   note+="${note:+, }${1%.service}"
   systemctl restart "${@:2}" "$1"
 }
 
-# What has read the replaced data only once. Bouncer prefers its copy of the signing key to the
-# database. Admin Router reads the key that verifies logins when it starts; from 1.13 on its
-# bootstrap then also rewrites the cluster ID.
-# Calico's watches wait for etcd revisions that are now in the future.
+# Restarts the services that read the replaced data only once. Bouncer prefers its copy of the
+# signing key to the database. Admin Router reads the key that verifies logins when it starts; from
+# 1.13 on its bootstrap then also rewrites the cluster ID. Calico's watches wait for etcd revisions
+# that are now in the future.
 part_clients() {
   rm -f "$archive"
   if ((with_users)); then

@@ -1,11 +1,12 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Runs a script of the operator, unless it has succeeded on this node. Given: script (its text),
-# digest, environment (NAME=VALUE), is_imported (1 or 0), and the values of packages.sh and site.sh.
+# Runs a script of the operator, unless it has succeeded on this node. Parameters: script (its
+# text), digest, environment (NAME=VALUE), is_imported (1 or 0), and the values of packages.sh and
+# site.sh.
 
 unit=dcosforge-script
 folder=$state_folder/scripts
 
-# In the unit, so that a lost connection neither tears the script nor runs it twice.
+# Runs in the detached unit, so that a lost connection neither interrupts nor repeats the script.
 run_script() {
   local status=0
   umask 022
@@ -15,13 +16,14 @@ run_script() {
   return $status
 }
 
-# In place of those that need a survey: a script may want any package, and Docker is not its matter.
+# Override the functions that need a survey: a script may install any package, and Docker is not set
+# up here.
 needs_yum() { true; }
 lacks_docker_repository() { false; }
 run_docker() { quietly systemctl "$1" docker.service; }
 
-# prepare_yum: the repositories, and the certificates that they may need. What works in an imported
-# cluster stays as it is.
+# prepare_yum: sets up the repositories and the certificates that they may need. Leaves working
+# nodes of an imported cluster unchanged.
 prepare_yum() {
   if ((is_imported)) && { [[ $dcos_state == installed ]] ||
     { [[ $role == bootstrap ]] && unit_runs docker.service; }; }; then

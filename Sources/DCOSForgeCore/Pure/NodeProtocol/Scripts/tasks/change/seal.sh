@@ -1,11 +1,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
-# Takes from the node's disk what is this machine's own, so that each disk made over it boots for
-# the first time, then powers the machine off.
+# Removes the machine's identity from its disk, so that each overlay on it boots as a new machine,
+# then powers off.
 
-# erase PATH...: removes files and folders. Their content is overwritten first: host keys, and the
-# seed with them in cloud-init's folders, would show through in the free blocks of every disk that
-# is made over this one.
+# erase PATH...: overwrites and removes files and directories. Otherwise the host keys, and their
+# copies in cloud-init's seed, would be readable in the free blocks of every overlay.
 erase() {
   local path
   for path; do
@@ -16,7 +15,7 @@ erase() {
   done
 }
 
-# The first boot writes these again, under its own address.
+# The first boot rewrites these files with the new VM's address.
 forget_network() {
   local file
   for file in /etc/sysconfig/network-scripts/ifcfg-* /etc/network/interfaces.d/* /etc/netplan/* \
@@ -34,16 +33,16 @@ look_at_dcos
 
 erase /etc/ssh/ssh_host_* /var/lib/cloud/{data,handlers,instance,instances,sem}
 forget_network
-# Stopped, it does not write the seed again when the machine goes down.
+# Stop the service, or it would write the seed again at shutdown.
 systemctl stop systemd-random-seed.service >&2
 rm -f /var/lib/systemd/random-seed /etc/docker/key.json /var/lib/docker/engine-id
 rm -rf -- /var/log/cloud-init*.log /var/log/journal/* "$state_folder"
-# Empty, not absent: systemd then takes the id from the domain's UUID, and asks nothing. It would
-# prefer that of D-Bus.
+# Empty, not absent: systemd then derives the ID from the domain's UUID, without first-boot prompts.
+# It would prefer D-Bus's ID, so remove that.
 : >/etc/machine-id || die "cannot empty /etc/machine-id"
 [[ -L /var/lib/dbus/machine-id ]] || rm -f /var/lib/dbus/machine-id
 sync
-# A moment later, so that this answer gets through.
+# Delay the power-off, so that this script's output reaches dcosforge.
 systemd-run --unit=dcosforge-poweroff /bin/bash -c 'sleep 1; exec systemctl poweroff' >&2 ||
   die "cannot power off"
 finish

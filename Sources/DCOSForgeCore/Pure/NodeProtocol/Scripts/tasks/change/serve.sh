@@ -1,11 +1,11 @@
 # shellcheck shell=bash disable=SC2154
-# Serves genconf/serve by nginx. Given: folder, image, archive (may be empty),
-# published (ADDRESS:PORT).
+# Serves genconf/serve with nginx. Parameters: folder, image, archive (may be empty), published
+# (ADDRESS:PORT).
 
 make_work_folder
 served=$folder/genconf/serve
 
-# answers: whether the installer comes back whole from this very node; sets REPLY to what came.
+# answers: whether this node serves dcos_install.sh intact; sets REPLY to describe the response.
 answers() {
   local tries code
   for ((tries = 0; tries < 20; tries++)); do
@@ -16,7 +16,7 @@ answers() {
       cmp -s "$work/installer.body" "$served/dcos_install.sh" && return 0
       REPLY='a dcos_install.sh that differs from the one in genconf/serve'
     fi
-    # Not up yet answers differently from up and wrong.
+    # Retry only while there is no HTTP response at all.
     [[ $code == 000 ]] || return 1
     sleep 0.5
   done

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Changes the attributes of a Mesos agent. Given: part, unit, text, zone.
+# Changes the attributes of a Mesos agent. Parameters: part, unit, text, zone.
 
 # From DC/OS 2.1 on, an executor that reconnects starts the agent through its socket, which also
 # cancels a stop job (socket_enter_running in systemd 219).
@@ -11,7 +11,7 @@ write_attributes() {
   if [[ -e $attributes_file ]]; then
     others=$(sed '/^[[:blank:]]*MESOS_ATTRIBUTES[[:blank:]]*=/d' "$attributes_file") || return
   fi
-  # The empty line ends a last line that is continued.
+  # The empty line guards against a last line that ends in a backslash.
   [[ -z $others ]] || others+=$'\n\n'
   rewrite "$attributes_file" "${others}MESOS_ATTRIBUTES='$text'"$'\n'
 }
@@ -44,13 +44,13 @@ part_begin() {
   sync && start_agent
 }
 
-# The socket stays, for the executors.
+# Leaves the socket up for the executors.
 part_extend() {
   write_attributes && sync && systemctl restart "$unit"
 }
 
-# The ID goes first: with it, the agent would exit on the new values at every start. Reservations
-# and persistent volumes are checkpointed elsewhere, in meta/resources, and stay.
+# Remove the agent ID first: with it, the agent would exit on the new values at every start.
+# Reservations and persistent volumes are checkpointed elsewhere, in meta/resources, and stay.
 part_replace() {
   trap start_agent EXIT
   shut_down_agent
@@ -66,7 +66,7 @@ part_end() {
   rm -f "$state_folder/attributes-pending" && sync
 }
 
-# The script of a killed run goes on, and the next one waits for it.
+# If dcosforge is killed, this script continues, and the next run waits for its lock.
 trap '' HUP PIPE
 { mkdir -p "$state_folder" && exec 9<"$state_folder" && flock 9; } ||
   die "cannot lock $state_folder"

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
 # Edits the authorized_keys of $account, and prints them. Given, unless it only prints: own (the
-# cluster's key in Base64), remove (other keys), append (lines), and the record of the lines that
-# dcosforge has added, as it is during and after the edit.
+# cluster's key in Base64), remove (other keys), append (lines), during and after (the record of
+# lines added by dcosforge, during and after the edit).
 
 # has_key TEXT KEY...
 has_key() {
@@ -31,7 +31,7 @@ edit() {
   [[ -n $has_own ]] ||
     die "$key_file lacks the cluster's key: make it a link to the file that sshd reads"
   if ! rewrite "$key_record" "$during" || ! rewrite "$key_file" "$text$append"; then
-    # Commenting a line out takes no space. Offsets hold only without NUL bytes, which read drops.
+    # Commenting a line out needs no disk space. Recheck each offset: `read` drops NUL bytes.
     for offset in ${revoked[@]+"${revoked[@]}"}; do
       line=$(tail -c "+$((offset + 1))" -- "$key_file" | head -n 1)
       ! has_key "$line" "${remove[@]}" || has_key "$line" "$own" ||

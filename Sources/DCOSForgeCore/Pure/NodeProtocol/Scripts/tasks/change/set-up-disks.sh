@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2154
-# Formats, mounts and grows the disks of a VM. Given: the arrays serials, mounts and types, alike in
-# length, kept (the mount points whose disks have been in use), replaces (1 if the others may be
+# Formats, mounts and grows the disks of a VM. Parameters: the parallel arrays serials, mounts and
+# types, kept (the mount points whose disks have been in use), replaces (1 if the others may be
 # blank although they were set up before), agent_unit (empty except on agents), updates_agent (0
-# before its installation) and program (offer_disks.py).
+# before the agent is installed) and program (offer_disks.py).
 
 notes=() volumes=()
 users=({docker,dcos-{exhibitor,cockroach,etcd,net,mesos-{master,slave{,-public}}}}.service)
@@ -50,16 +50,17 @@ format() {
   fi
 }
 
-# copy_contents DEVICE MOUNT: what the image has in the directory must not vanish under the disk.
+# copy_contents DEVICE MOUNT: copies the directory's files to the disk, or the mount would hide
+# them.
 copy_contents() {
   local staging=/run/dcosforge-disk entry
-  # Docker may come with the image; the prerequisites start it again.
+  # The image may include Docker. The prerequisites step starts it again.
   [[ /var/lib/docker/ != "$2"/* ]] || ! unit_runs docker.service || systemctl stop docker.service
   mkdir -p "$2" "$staging" || return
   ! mountpoint -q "$staging" || umount "$staging" || return
   mount "$1" "$staging" || return
   if is_kept "$2"; then
-    # Its files stay as they are, and so does its owner.
+    # A kept disk keeps its files and its owner.
     for entry in "$2"/* "$2"/.[!.]*; do
       [[ ! -e $entry || -e $staging/${entry##*/} ]] || cp -a "$entry" "$staging/" || return
     done
@@ -109,7 +110,7 @@ grow_root() {
   if [[ -r $block/partition ]]; then
     disk=${block%/*}
     have growpart || die 'cannot grow the root partition: growpart is not installed in the image'
-    # It exits with 1 when there is nothing to grow.
+    # growpart exits with 1 when there is nothing to grow.
     growpart "/dev/${disk##*/}" "$(<"$block/partition")" >&2 || (($? == 1)) ||
       die 'cannot grow the root partition'
   fi
@@ -154,7 +155,7 @@ os.rename(path + ".new", path)
 END
 }
 
-# A drop-in's ExecStartPre follows the unit's own, which writes the file.
+# Runs offer_disks.py from a drop-in, after the unit's own ExecStartPre has written the resources.
 guard_offers() {
   local folder=/etc/systemd/system/$agent_unit.d
   local command="/opt/mesosphere/bin/python3 $state_folder/offer_disks.py"
@@ -176,8 +177,8 @@ offer_disks() {
   notes+=("updated the agent's disk resources")
 }
 
-# They failed at boot, with the mount that they require. pkgpanda creates their directories only
-# when it activates packages.
+# Starts the services that failed at boot along with their mount. Recreates their directories, which
+# pkgpanda creates only when it activates packages.
 resume_services() {
   local package folder unit pattern='"username": *"([^"]+)"'
   for package in /opt/mesosphere/active/*; do
@@ -201,8 +202,8 @@ for index in "${!mounts[@]}"; do
   grow "$device" "$type" "$mount"
 done
 keep_file mounts "${mounts[*]-}"
-# A disk that a snapshot restore has detached comes back with its files, and one that cannot be
-# listed may have some.
+# A disk detached by a snapshot restore comes back with its files. Treat an unreadable disk as
+# nonempty.
 for mount in ${volumes[@]+"${volumes[@]}"}; do
   if files=$(ls -A -I lost+found "$mount") && [[ -z $files ]]; then continue; fi
   grep -qsF "$mount\"" $resources || guard_offers

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Downloads and unpacks DC/OS into the stage. It runs nothing of DC/OS, so dcos_install.sh needs no
-# checksum here: install.sh compares the stage with the verified one. Given: url.
+# checksum here: install.sh compares the stage with the verified one. Parameters: url.
 
 # In memory: dcos_install.sh holds configuration, which must not stay in a layer's free blocks.
 make_work_folder
@@ -15,7 +15,7 @@ report() {
 }
 
 # list_archives: sets `archives` to lines of "BYTES PATH DIRECTORY", the largest first, and `bytes`
-# to their sum. The bootstrap archive brings some packages itself.
+# to their sum. The bootstrap archive already contains some packages.
 list_archives() {
   local id ids name size index=0 lines=''
   local paths=("bootstrap/$bootstrap_id.bootstrap.tar.xz") folders=(.)
@@ -89,8 +89,7 @@ done
 [[ -d $stage_folder/active && -f $stage_folder/bootstrap ]] ||
   report skipped 'the bootstrap archive has an unknown format'
 
-# Files that are not on the disk yet are empty after a power cut. So is a torn manifest, which then
-# matches no release.
+# Sync first: unsynced files are empty after a power cut. An empty manifest matches no release.
 sync 9>&-
 look_at_dcos
 [[ $dcos_state == absent ]] || report skipped "DC/OS is $dcos_state"

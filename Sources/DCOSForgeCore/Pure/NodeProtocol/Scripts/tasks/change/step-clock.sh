@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Steps the clock: chronyd and ntpd do so when they start, and only slew it later. Given: time
+# Steps the clock: chronyd and ntpd do so when they start, and only slew it later. Parameters: time
 # (seconds since 1970 for a time server without a source, else empty).
 
 [[ -z $time ]] || date -s "@$time" >/dev/null || die 'cannot set the clock'

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# One round of a trial on a master. Given: part (check, launch or delete), url (Marathon's), run,
-# items (the apps to create, or the IDs to delete), has_volumes (1 if an agent has a persistent
+# One round of a trial on a master. Parameters: part (check, launch or delete), url (Marathon's),
+# run, items (the apps to create, or the IDs to delete), has_volumes (1 if an agent has a persistent
 # volume), silence (seconds) and archive (where restore uploads its backup).
 
 name=dcosforge-trial-$run
@@ -31,7 +31,7 @@ watchdog() {
   done
 }
 
-# The unit file is only for a reboot, which spares a daemon-reload.
+# The unit file is used only after a reboot, so no daemon-reload is needed.
 write_watchdog() {
   mkdir -p "$state_folder" "${link%/*}" || return
   {
@@ -42,7 +42,7 @@ write_watchdog() {
   printf '[Service]\nExecStart=/bin/bash %s\n' "$program" >"$unit" && ln -sf "$unit" "$link"
 }
 
-# The heartbeat comes last, as it shows that the watchdog runs.
+# Creates the heartbeat file last, because it shows that the watchdog is running.
 start_watchdog() {
   local error
   [[ ! -e $heartbeat ]] || return 0
@@ -54,7 +54,7 @@ start_watchdog() {
     /bin/bash "$program" >&2 && : >"$heartbeat"
 }
 
-# call NAME PATH [OPTION]...: sets `code` to the HTTP status, 0 without a whole response.
+# call NAME PATH [OPTION]...: sets `code` to the HTTP status, 0 without a complete response.
 call() {
   [[ ! -e $heartbeat ]] || echo >"$heartbeat"
   fetch "$1" 15 "$url$2" "${@:3}"
@@ -98,7 +98,7 @@ list_apps() {
   json_fetched apps apps 4194304
 }
 
-# What does not fit into 15 seconds is left to the next round.
+# Apps that are not created within 15 seconds are left to the next round.
 part_launch() {
   local app
   part_check

@@ -1,26 +1,26 @@
 # shellcheck shell=bash disable=SC1091,SC2034,SC2154,SC2317
-# Exchanges the packages of DC/OS on this node, or ends an exchange that was cut off. Given: what
-# exchange.sh names, change (a name for it), tasks (what runs on an agent), and part: begin (only
-# notes that the node is unfinished, and its tasks), exchange, reported (somebody was shown what
-# became of its tasks), or end (the node has proved itself).
+# Swaps this node's DC/OS packages, or finishes an interrupted swap. Parameters: those of
+# exchange.sh, change (a name for the change), tasks (those on an agent), and part: begin (only
+# marks the node as unfinished and saves its tasks), exchange, reported (the user has been shown
+# what happened to the tasks), or end (the node has passed its checks).
 
 make_work_folder
 unit=dcosforge-upgrade
 
-# In the unit. All units of DC/OS stop and start meanwhile.
+# Runs in the detached unit. Stops and starts all DC/OS units.
 upgrade() {
   local name
-  # After a reboot in the middle DC/OS goes on by itself; two package managers would tear it.
+  # After a reboot, dcos-setup resumes the swap. Wait for it: two pkgpandas would corrupt the node.
   [[ $(systemctl is-active dcos-setup.service) != activating ]] ||
     systemctl start dcos-setup.service
-  # Between two renames a name is gone; what is there again is enough for the package manager.
+  # An interruption between two renames leaves a path missing. pkgpanda only needs the old one back.
   for name in "${exchanged[@]}"; do
     [[ -e $name || ! -e $name.old ]] || mv "$name.old" "$name" || return
   done
   if ((fits)) && [[ ! -e $mesosphere/install_progress ]]; then
-    # DC/OS's instructions for agents begin with this; the exchange makes the folder again.
+    # DC/OS's upgrade instructions for agents begin with this. The swap recreates the directory.
     [[ -e /etc/mesosphere/roles/master ]] || rm -f "$mesosphere/lib/libltdl.so.7"
-    # Its checks are ours to make: from 1.12 on they are empty.
+    # dcosforge runs its own checks; from 1.12 on, the script's checks are empty.
     bash "$upgrade_script" --skip-checks --verbose
   else
     set +u
@@ -29,7 +29,7 @@ upgrade() {
   fi
 }
 
-# note_unfinished: until the end the node counts as changed otherwise than anything.
+# note_unfinished: marks the record, so that it matches no configuration until the `end` part.
 note_unfinished() {
   local before=''
   { before=$(<"$state_folder/installed"); } 2>/dev/null
@@ -55,7 +55,7 @@ revert_scripts() {
   done
 }
 
-# complete STATE STATUS: starts what an exchange left down.
+# complete STATE STATUS: starts the units that a swap left stopped, and reports.
 complete() {
   local is_reverted=1
   revert_scripts || is_reverted=0
@@ -69,7 +69,7 @@ complete() {
 case $part in
   begin)
     note_unfinished
-    # What ran before the first attempt counts, also on the way back.
+    # Keep the task list from before the first attempt, also during a rollback.
     [[ -z $tasks || -s $state_folder/tasks ]] || keep_file tasks "$tasks"
     json_whole_file "$state_folder/tasks" 1048576
     noted=$REPLY
@@ -93,7 +93,7 @@ if ! fetch_upgrade; then
   exit 0
 fi
 if ((!joined)); then
-  # After a power cut in the middle the new files may be empty.
+  # After a power cut during the swap, the new files may be empty.
   if is_active && [[ ! -e $state_folder/$unit.key || -e $state_folder/$unit.status ]]; then
     : >"$state_folder/$unit.log"
     complete current ''

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Asks the cluster through this master. Given: what requests.sh names.
+# Queries the cluster's APIs through this master. Parameters: see requests.sh.
 
 make_work_folder
 send_requests

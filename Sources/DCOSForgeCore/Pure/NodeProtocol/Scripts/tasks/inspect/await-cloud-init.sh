@@ -2,12 +2,12 @@
 # Waits until cloud-init has ended in this boot. Polls the files it leaves, because each `cloud-init
 # status` starts a Python.
 #
-# Values from the caller: cloud_init_limit (seconds).
+# Parameters: cloud_init_limit (seconds).
 # shellcheck disable=SC2154
 
 result_file=/run/cloud-init/result.json
 
-# cloud_init_off: why none will run in this boot, in REPLY.
+# cloud_init_off: whether cloud-init will not run in this boot; sets REPLY to the reason.
 cloud_init_off() {
   REPLY=''
   if [[ -e /run/cloud-init/disabled || -e /etc/cloud/cloud-init.disabled ]]; then
@@ -20,13 +20,13 @@ cloud_init_off() {
   [[ -n $REPLY ]]
 }
 
-# final_stage_failed: then no result will come. After an earlier stage fails, the others still run.
+# final_stage_failed: if so, no result will appear. A failed earlier stage does not stop the rest.
 final_stage_failed() {
   survey_units cloud-final.service
   [[ ${unit_active[cloud-final.service]} == failed ]]
 }
 
-# report: cloud-init's own account, and what became of the host name and the root file system.
+# report: prints cloud-init's result and status, the host name and the root file system's size.
 report() {
   local result size
   json_file "$result_file"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Prints the reading of the clock.
+# Prints the state of the clock.
 
 read_clock
 finish

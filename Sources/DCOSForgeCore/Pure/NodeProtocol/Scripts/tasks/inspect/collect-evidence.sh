@@ -1,9 +1,9 @@
 # shellcheck shell=bash disable=SC2154,SC2016
-# Looks at everything on this node that may explain a fault; changes nothing, needs no temporary
-# file. Given: role, address, the arrays units and journal_units, container (may be empty), seconds,
-# limit.
+# Collects everything on this node that may explain a fault; changes nothing, needs no temporary
+# file. Parameters: role, address, the arrays units and journal_units, container (may be empty),
+# seconds, limit.
 
-# json_text: standard input as the inside of a JSON string.
+# json_text: escapes standard input for a JSON string, without the quotes.
 json_text() {
   tr -d '\000-\010\013\014\016-\032\034\035\037\177' |
     sed -e 's/\\/\\\\/g' -e 's/"/\\"/g' -e 's/\t/\\t/g' -e 's/\r/\\r/g' -e 's/\x1b/\\u001b/g' \
@@ -11,8 +11,8 @@ json_text() {
     awk 'BEGIN { ORS = "\\n" } 1'
 }
 
-# part NAME SECONDS COMMAND...: prints the end of what a command says, then its exit status behind a
-# record separator. A command that hangs in the kernel cannot be ended; what reads from it can.
+# part NAME SECONDS COMMAND...: prints the end of a command's output, a record separator and its
+# exit status. A command that hangs in the kernel cannot be killed, but its reader can.
 part() {
   local name=$1 most=$2 left=$((seconds - SECONDS))
   shift 2
@@ -29,7 +29,7 @@ part() {
   printf '"}\n'
 }
 
-# asking NAME WORD: what ZooKeeper answers to a four-letter word.
+# asking NAME WORD: prints ZooKeeper's response to a four-letter command.
 asking() {
   local script='exec 3<>"/dev/tcp/$1/2181" && printf %s "$2" >&3 && cat <&3'
   bash_has_sockets ||

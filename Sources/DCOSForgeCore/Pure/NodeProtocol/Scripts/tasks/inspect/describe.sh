@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# What a node knows of its cluster. Changes nothing. Given: claim_file.
+# Prints what a node knows about its cluster. Changes nothing. Parameters: claim_file.
 
 look_at_dcos
 find_release

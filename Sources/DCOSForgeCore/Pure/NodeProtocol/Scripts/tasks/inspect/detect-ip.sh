@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Runs an ip-detect script as DC/OS does (a program of its own under an empty environment) and
-# prints exactly what it did. Evaluating it is the caller's.
+# Runs an ip-detect script as DC/OS does (as an executable, with an empty environment) and prints
+# the raw result for the caller to evaluate.
 #
-# Values from the caller: detect_script, detect_runs (how often at most), detect_limit (seconds).
+# Parameters: detect_script, detect_runs (the maximum number of runs), detect_limit (seconds).
 # shellcheck disable=SC2154
 
 # uptime_ms: sets REPLY to the time since boot, to 10 ms. Starts no process.
@@ -16,7 +16,7 @@ main() {
   local folder run status before REPLY text
   mkdir -p "$state_folder"
   folder=$(mktemp -d "$state_folder/ip-detect.XXXXXX") || die "cannot write to $state_folder"
-  # shellcheck disable=SC2064 # the folder of now
+  # shellcheck disable=SC2064 # expand the path here, not on exit
   trap "trap '' HUP TERM; rm -rf -- '$folder'" EXIT
   printf '%s' "$detect_script" >"$folder/ip-detect" || die "cannot write to $state_folder"
   chmod 755 "$folder/ip-detect"

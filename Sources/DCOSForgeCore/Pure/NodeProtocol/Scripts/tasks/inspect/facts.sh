@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# What a node says of itself. Changes nothing, and starts few processes.
+# Prints facts about the node. Changes nothing, and starts few processes.
 #
-# Besides the values that checks.sh and time.sh name: serving_folder (empty but on the bootstrap
-# node), serving_image and serving_published (ADDRESS:PORT), claim_file (empty but on an
-# existing machine) and account (empty there).
+# Parameters: those of checks.sh and time.sh, serving_folder (only on the bootstrap node),
+# serving_image, serving_published (ADDRESS:PORT), claim_file (only on an existing machine) and
+# account (empty on an existing machine).
 # shellcheck disable=SC2154
 
-# observe ITEM CHECK FIX [ARGUMENT]: what the item is.
+# observe ITEM CHECK FIX [ARGUMENT]: checks one item and prints its state, without fixing it.
 observe() {
   local state
   "$2" "${4-}"
@@ -18,8 +18,8 @@ observe() {
   json item item "$1" state $state detail "$seen"
 }
 
-# observe_serving: what was generated, and the SHA-256 of its dcos_install.sh when the right
-# container serves exactly that.
+# observe_serving: prints the generator's inputs, and the SHA-256 of dcos_install.sh if the expected
+# container serves exactly that file.
 observe_serving() {
   local generated='' served='' installer=$serving_folder/genconf/serve/dcos_install.sh
   if [[ -r $installer && -r $state_folder/generated ]]; then
@@ -32,8 +32,8 @@ observe_serving() {
   json bootstrap generated "$generated" served "${served%% *}"
 }
 
-# observe_master: the release of DC/OS that is active on a master, since when (seconds since 1970),
-# and since when all services run that elect a leader among the masters: 0 while one does not.
+# observe_master: prints the active DC/OS release, when it was activated (Unix time), and since when
+# Mesos, Marathon and Metronome, which elect leaders, have all been running (0 if one is not).
 observe_master() {
   local key value now uptime activated running=0 electing=0
   activated=$(stat -c %Y /opt/mesosphere/active)
@@ -54,7 +54,7 @@ observe_master() {
   json master release "$release" activated: "$activated" electing: "$electing"
 }
 
-# observe_machine: who an existing machine is, and what it runs before it has DC/OS.
+# observe_machine: prints an existing machine's identity and, before DC/OS, what runs on it.
 observe_machine() {
   local id='' claim='' containers='' sockets=''
   { read -r id </etc/machine-id; IFS= read -r claim <"$claim_file"; } 2>/dev/null

@@ -1,9 +1,9 @@
 # shellcheck shell=bash disable=SC2154
-# Fetches what a node of DC/OS fetches first. Given: url.
+# Downloads the first files that a DC/OS installation needs. Parameters: url.
 
 make_work_folder
 
-# Two pieces: the first shows that it is there and how large it is, the second how fast it comes.
+# Two requests for the archive: HEAD for its existence and size, a range for the download speed.
 # dcos-download gives up below 100 kB/s.
 fetch script 20 "$url/dcos_install.sh" -f
 fetch latest 10 "$url/bootstrap.latest" -f
@@ -18,7 +18,7 @@ json_served() {
   json_fetched served "$name" "$limit" name "$name" path "$path" bytes: "${size:-0}"
 }
 
-# Of the installer only the line with the URL that is burnt into it is of interest.
+# Only the bootstrap URL embedded in the installer is needed.
 grep -o 'https\?://[^ "'\'']*/bootstrap/[^ "'\'']*' "$work/script.body" 2>/dev/null |
   sort -u >"$work/burnt"
 json_served script /dcos_install.sh 0

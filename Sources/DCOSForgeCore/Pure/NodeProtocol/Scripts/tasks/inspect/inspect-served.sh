@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Looks at what a bootstrap node that dcosforge does not manage serves. Given: url.
+# Inspects the files served by a bootstrap node that dcosforge does not manage. Parameters: url.
 
 make_work_folder
 find_release

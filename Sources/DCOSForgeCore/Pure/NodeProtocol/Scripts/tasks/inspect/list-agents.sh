@@ -1,10 +1,10 @@
 # shellcheck shell=bash disable=SC2154
-# Asks the leading Mesos master for its agents, beginning at this one. Given: address, query.
+# Asks the leading Mesos master for its agents, via this master. Parameters: address, query.
 
 make_work_folder
 
-# A master that does not lead redirects to the elected one. That one lists no agents, with status
-# 200, until it has recovered its registry, and fails operator calls just as long: so a call first.
+# Other masters redirect to the leader. Until it has recovered its registry, the leader lists no
+# agents (with status 200) and fails operator calls. So make an operator call first.
 fetch master 10 "http://$address:5050/master/api/v1" -L --max-redirs 3 \
   -H 'Content-Type: application/json' -d '{"type":"GET_MASTER"}'
 fetch slaves 25 "http://$address:5050/master/slaves$query" -L --max-redirs 3

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Runs DC/OS's own preflight and looks at what it misses. Given: role, url, installer,
+# Runs DC/OS's own preflight and checks what it misses. Parameters: role, url, installer,
 # fails_with_network_manager (1 or 0).
 
 make_work_folder
@@ -13,7 +13,7 @@ fi
 
 if fetch_installer; then
   status=0
-  # Not on a terminal: there it asks tput, which an unknown TERM makes fail.
+  # Avoid a terminal: there the script runs tput, which fails on an unknown TERM.
   (cd "$installer_folder" && exec timeout -k 5 180 bash dcos_install.sh --preflight-only "$role") \
     </dev/null >"$work/out" 2>"$work/err" || status=$?
   json_whole_file "$work/out" 1048576
@@ -26,7 +26,7 @@ ss -lntup >"$work/sockets" 2>/dev/null || die 'cannot run ss; install iproute'
 json_whole_file "$work/sockets" 1048576
 json sockets text: "$REPLY"
 
-# What an earlier installation leaves behind and the preflight does not look at.
+# Leftovers of an earlier installation that the preflight does not check.
 for path in /var/lib/dcos /var/lib/mesos; do
   holds_leftovers "$path" && json path path "$path" fault leftover
 done

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# Sends each peer small packets, and large ones that must not be cut, all at once; prints what came
-# back and whose hardware address it was.
+# Pings all peers in parallel, with small packets and with large ones that must not be fragmented.
+# Prints which were answered, and each peer's MAC address.
 #
-# Values from the caller: peers (addresses), large (bytes that a large packet carries).
+# Parameters: peers (addresses), large (the payload of a large packet, in bytes).
 # shellcheck disable=SC2154
 
-# answers PEER BYTES: whether one of three packets comes back.
+# answers PEER BYTES: sets REPLY to whether any of three pings is answered.
 answers() {
   REPLY=false
   ! ping -n -q -c 3 -i 0.3 -W 2 -M 'do' -s "$2" "$1" >/dev/null 2>&1 || REPLY=true

@@ -1,20 +1,20 @@
 # shellcheck shell=bash disable=SC2154
-# Reads this node and every component of DC/OS on it. Given: address, member (1 for masters and
-# agents), zookeeper (1 to ask it), neighbours (1 to print them), limit (seconds for everything),
-# runs_checks (1 to run DC/OS's own checks in any case), pings_peers (1 to do so), and the arrays
-# peers (the other masters' addresses), targets (each ADDRESS/PORT to connect to), units (those
-# beside DC/OS's own), timed_units (others whose age is printed), paths (what DC/OS writes to),
-# resolvers (the name servers that DC/OS asks for other names), and, alike in length, probe_names,
+# Reads the health of this node and its DC/OS components. Parameters: address, member (1 for masters
+# and agents), zookeeper (1 to ask it), neighbours (1 to print them), limit (seconds for
+# everything), runs_checks (1 to run DC/OS's own checks in any case), pings_peers (1 to do so), and
+# the arrays peers (the other masters' addresses), targets (each ADDRESS/PORT to connect to), units
+# (in addition to DC/OS's), timed_units (others whose age is printed), paths (what DC/OS writes to),
+# resolvers (the name servers that DC/OS asks for other names), and the parallel arrays probe_names,
 # probe_urls, probe_accepts (a media type, or empty) and probe_fields (`all`, `none`, `leader` for
 # all of a probe that only the Mesos leader makes, or a regular expression for the names of the
 # fields to keep). After hang_seconds without a response, a service counts as hung.
 #
 # Everything runs in the background and into files, and starts as few programs as it can. This
-# process prints each part as soon as it has ended, so that a slow one does not cost the others.
-# What has not ended when the time is up is killed and has no record.
+# process prints each part as soon as it has ended, so that a slow one does not block the others. A
+# part that times out is killed and has no record.
 
-# print_outcome NAME [KEY VALUE]...: prints how something ended. The record has the first part of
-# its name.
+# print_outcome NAME [KEY VALUE]...: prints a command's result. The record is named after NAME, up
+# to its first dot.
 print_outcome() {
   local name=$1 bytes=1048576 text REPLY
   shift
@@ -28,13 +28,13 @@ print_outcome() {
   json "${name%%.*}" status: "${outcome[$name]}" text: "$text" error: "$REPLY" "$@"
 }
 
-# print_part NAME: prints what has ended, and starts what follows from it.
+# print_part NAME: prints a finished command's result, and starts any follow-up.
 print_part() {
   local text index
   case $1 in
     probes)
       print_probes
-      # If the shared curl failed, each of the rest gets an answer or an error of its own.
+      # If the shared curl failed, retry each remaining probe separately.
       for index in "${!probe_names[@]}"; do ask_alone "$index"; done
       ;;
     probes.*) print_probes ;;
@@ -45,7 +45,7 @@ print_part() {
     units)
       print_outcome units
       ((member && !runs_checks)) || return 0
-      # What the last run of DC/OS's checks found may be a minute old, and any failed unit fails them.
+      # The last result of DC/OS's checks may be a minute old, and any failed unit fails them.
       ! has_failed_run || start checks check_node
       ! checks_are_running || start previous-checks previous_checks
       ;;
@@ -65,7 +65,7 @@ print_part() {
   esac
 }
 
-# print_probes: prints the answers that have come since the last call.
+# print_probes: prints the responses that have arrived since the last call.
 print_probes() {
   local index name bytes status
   for index in "${!probe_names[@]}"; do
@@ -80,14 +80,14 @@ print_probes() {
     [[ $name != mesos-master ]] || ask_leader
     json_fetched probe "probe.$name" "$bytes" name "$name"
     read -r status <"$work/probe.$name.status"
-    # Exhibitor is expected to time out while a peer is away.
+    # Exhibitor is expected to time out while a peer is down.
     [[ $status == 28 && $name != exhibitor ]] && ask_alone "$index" && continue
     { [[ $name == etcd ]] && retry_etcd "$index"; } || unset "probe_names[index]"
   done
 }
 
-# ask_alone INDEX: gives a probe, once, a curl of its own and the time that is left, or enough of it
-# to tell a busy service from a hung one. The last record counts.
+# ask_alone INDEX: runs a probe in its own curl, at most once. The timeout is the remaining time,
+# capped at what it takes to tell a busy service from a hung one. The last record wins.
 ask_alone() {
   local name=${probe_names[$1]} left=$((limit - SECONDS - 1))
   local enough=$((limit / 3 > hang_seconds ? limit / 3 : hang_seconds))
@@ -106,7 +106,7 @@ ask_leader() {
 }
 
 # retry_etcd INDEX: etcd also answers 503 when a single read took over a second (`checkHealth` in
-# etcdhttp/metrics.go), as on a busy master. The last record counts.
+# etcdhttp/metrics.go), as on a busy master. The last record wins.
 retry_etcd() {
   local code
   read -r code _ <"$work/probe.etcd.meta"
@@ -123,8 +123,8 @@ keep_fields() {
     printf '{%s}' "${fields//$'\n'/,}" >"$1"
 }
 
-# start_probes: one curl asks all that need no header, as starting it costs a slow node more than
-# an answer does. A busy Mesos leader would hold up the others.
+# start_probes: one curl sends all probes that need no header, because on a slow node starting curl
+# costs more than a request. Mesos gets its own, since a busy leader would delay the others.
 start_probes() {
   local index name seconds=$((limit < 6 ? 2 : limit / 3)) urls=()
   # The installer is a static file, and worth only a warning: one short try.
@@ -143,7 +143,7 @@ start_probes() {
   start probes fetch_each "$seconds" "$limit" "${urls[@]}"
 }
 
-# print_time: prints when the script began, and what time it is now; the last one counts.
+# print_time: prints the script's start time and the current time. The last record wins.
 print_time() {
   local REPLY
   up_time
@@ -166,7 +166,7 @@ wall_time() {
   fi
 }
 
-# show_filter: the rules that traffic between nodes passes; Calico adds thousands of others.
+# show_filter: prints the iptables rules for traffic between nodes; Calico adds thousands of others.
 show_filter() {
   local rule
   # Before iptables 1.6, -w takes no number: status 2.
@@ -183,8 +183,7 @@ ping_docker() {
   docker version --format '{{.Server.Version}}' >/dev/null && echo OK
 }
 
-# check_node: DC/OS's own checks of a node that has started. Releases before 1.12 have another
-# program for them.
+# check_node: runs DC/OS's node-poststart checks. Releases before 1.12 use dcos-diagnostics.
 check_node() {
   local bin=/opt/mesosphere/bin runner=dcos-check-runner
   [[ -e $bin/$runner ]] || runner=dcos-diagnostics
@@ -192,8 +191,8 @@ check_node() {
 }
 
 
-# ask_name_servers: asks each server that the node or DC/OS uses for a name that it has itself.
-# Starts no process where bash has sockets.
+# ask_name_servers: queries each server that the node or DC/OS uses, for a name that it can resolve
+# locally. Starts no process where bash has sockets.
 ask_name_servers() {
   local word server name label question socket
   while read -r word server _; do
@@ -220,8 +219,8 @@ dns_query() { printf 'dc\1\0\0\1\0\0\0\0\0\0%b\0\0\1\0\1' "$1"; }
 
 ask_name_server() { dns_query "$2" | python_socket udp "$1" 53 $((limit > 8 ? 5 : 2)); }
 
-# print_name_servers [SECONDS]: prints which of them have answered since the last call; given
-# SECONDS to wait, all that are left. When one was waited for, the others have had that time, too.
+# print_name_servers [SECONDS]: prints the servers that have answered since the last call. With
+# SECONDS, waits and prints all that remain; after one timeout, the others have had that time too.
 print_name_servers() {
   local server status patience=${1:-1}
   for server in "${!name_servers[@]}"; do
@@ -251,7 +250,7 @@ if ((zookeeper)); then
   ! is_empty_replica "$REPLY/replicated_log" || json empty-replica
 fi
 if [[ $dcos_state == installed ]] && ((${#targets[@]})); then
-  # The last record counts. They get a second beyond the limit to end their own connections.
+  # Report a timeout first; a later record overrides it. Probes get an extra second to disconnect.
   json paths status: 124 text '' error ''
   # shellcheck disable=SC2034 # read by paths.sh
   paths_limit=$limit
@@ -269,7 +268,7 @@ if ((member)); then
   start dns getent ahostsv4 ready.spartan
   [[ ! -x /opt/mesosphere/bin/detect_ip ]] || start detect exec_detect_ip
   if ((runs_checks)); then
-    # The last record counts. Without this one, checks that hang would pass by their run before.
+    # Report a timeout first, or hung checks would pass on their previous run. A later record wins.
     json checks status: 124 text '' error ''
     start checks check_node
   fi

@@ -1,32 +1,32 @@
 # shellcheck shell=bash disable=SC2154
-# Reads journals and the log of a container. Given: the array units, container, lines, since, boot
-# (0 or 1), own (1 to leave out systemd's messages), cursor, container_since, follow (0 or 1),
+# Reads journals and the log of a container. Parameters: the array units, container, lines, since,
+# boot (0 or 1), own (1 to leave out systemd's messages), cursor, container_since, follow (0 or 1),
 # seconds, limit (bytes).
 #
 # Prints the journal's own JSON objects, and a container's lines as they are: each begins with
-# Docker's time stamp, so no line of either can be taken for a record of ours; what else comes is a
-# complaint of one of the two. Needs no temporary file.
+# Docker's timestamp, so neither can be mistaken for a dcosforge record. Any other line is an error
+# from journalctl or docker. Needs no temporary file.
 
-# ended NAME STATUS: how reading one of them ended. Cutting off what is too much is no fault.
+# ended NAME STATUS: prints the exit status of one log source. Truncation is not an error.
 ended() {
-  # What was cut off may have torn its last line.
+  # Truncated output may end in the middle of a line.
   printf '\n'
   json source name "$1" status: "$2"
 }
 
-# read_newest NAME LINES COMMAND...: prints what the command does, up to LINES and the limit.
+# read_newest NAME LINES COMMAND...: prints the command's output, up to LINES and `limit` bytes.
 read_newest() {
   local name=$1 count=$2 statuses
   shift 2
   timeout -k 1 "$seconds" "$@" </dev/null 2>&1 | head -n "$count" | head -c "$limit"
   statuses=("${PIPESTATUS[@]}")
-  # SIGPIPE (141) that the line count caused is no cut.
+  # SIGPIPE (141) caused by the line count does not count as truncation.
   ((statuses[0] != 141)) || statuses[0]=${statuses[1]}
   ended "$name" "${statuses[0]}"
 }
 
-# follow_one NAME COMMAND...: prints what the command does as it comes. Each read counts, so a flood
-# ends soon and is continued by the next exchange; dd writes at once what it has read.
+# follow_one NAME COMMAND...: streams the command's output. dd writes each read at once and counts
+# reads, so a flood ends this call early and the next call continues it.
 follow_one() {
   local name=$1 pid
   shift

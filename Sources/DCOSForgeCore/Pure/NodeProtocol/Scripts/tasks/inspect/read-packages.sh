@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Reads DC/OS's packages. Writes nothing, not even a temporary file. Given: part, id, excludes.
+# Reads DC/OS's packages. Writes nothing, not even a temporary file. Parameters: part, id, excludes.
 
 home=/opt/mesosphere
 
@@ -12,10 +12,10 @@ print_build() {
   finish
 }
 
-# tar has given every file its time from the build, which began by writing pkginfo.json. So a file
-# was written on this node if it is a day later than that, or later than the inode of that file.
-# Only the latter holds for a link, which bears the release's date even in an older package
-# (make_bootstrap_tarball in pkgpanda/build). A file that cannot be read has no checksum.
+# tar restored each file's mtime from the build, which wrote pkginfo.json first. So a file was
+# written on this node if it is a day newer than pkginfo.json's mtime, or newer than its ctime. Only
+# the latter applies to a symlink, which has the release's date even in an older package
+# (make_bootstrap_tarball in pkgpanda/build). An unreadable file has no checksum.
 print_files() {
   local entries sums built unpacked
   if [[ -f pkginfo.json ]]; then
@@ -37,7 +37,7 @@ print_archive() {
     ${options[@]+"${options[@]}"} .
 }
 
-# Tasks go first. The idle I/O class would starve on a busy disk.
+# Give the cluster's tasks priority. The idle I/O class would starve on a busy disk.
 renice -n 19 -p $$ >/dev/null 2>&1
 ionice -c 2 -n 7 -p $$ >/dev/null 2>&1
 case $part in

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Reads ZooKeeper on every master and Exhibitor on this one. Given: masters (an array).
+# Reads ZooKeeper on every master and Exhibitor on this one. Parameters: masters (an array).
 
 # shellcheck disable=SC2034 # read by background.sh
 limit=8
@@ -32,7 +32,7 @@ for master in "${masters[@]}"; do
     tail_of "$work/$master.error"
     die "${REPLY:-cannot write to $TMPDIR}" 69
   fi
-  # ZooKeeper's answer has 300 bytes; a longer one is not ZooKeeper's.
+  # ZooKeeper's response is about 300 bytes; a much longer one is from another service.
   REPLY='""'
   exceeds "$work/$master" 4096 || json_file "$work/$master" 4096
   text=$REPLY
